@@ -49,6 +49,8 @@ public sealed record ClusterConfiguration
 
     public required LevelDbSection LevelDb { get; init; }
 
+    public ReplicasSection Replicas { get; init; } = new();
+
     /// <summary>Known components in the file, as <c>section.component</c>.</summary>
     public IReadOnlySet<string> Present { get; init; } = new HashSet<string>();
 

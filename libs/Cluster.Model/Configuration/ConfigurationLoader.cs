@@ -81,6 +81,7 @@ public static class ConfigurationLoader
             Badger = SectionLoading.ApplyEnvironment(configuration.Badger, context),
             Badger3 = SectionLoading.ApplyEnvironment(configuration.Badger3, context),
             LevelDb = SectionLoading.ApplyEnvironment(configuration.LevelDb, context),
+            Replicas = SectionLoading.ApplyEnvironment(configuration.Replicas, context),
             Log = [.. configuration.Log, .. context.Log],
         };
     }
@@ -150,7 +151,7 @@ public static class ConfigurationLoader
             }
         }
 
-        if (Member(root, "cluster") is not { } cluster)
+        if (Member(root, "cluster") is null)
         {
             throw new ConfigurationException(IsFlat(root)
                 ? "old format: this is a configuration of version 0.0.12 or earlier. Run \"ipfs-cluster-service init\" to create a new one. "
@@ -167,7 +168,7 @@ public static class ConfigurationLoader
 
         var configuration = Build(
             context,
-            schema => schema.Name == "cluster" ? cluster : components.TryGetValue((schema.Section, schema.Name), out var json) ? json : null,
+            schema => schema.IsTopLevel ? Member(root, schema.Name) : components.TryGetValue((schema.Section, schema.Name), out var json) ? json : null,
             unknown) with
         {
             Source = source,
@@ -178,7 +179,7 @@ public static class ConfigurationLoader
     }
 
     private static readonly HashSet<string> KnownComponents =
-        [.. ComponentList.Schemas.Where(static schema => schema.Section != "cluster").Select(static schema => $"{schema.Section}.{schema.Name}")];
+        [.. ComponentList.Schemas.Where(static schema => !schema.IsTopLevel).Select(static schema => $"{schema.Section}.{schema.Name}")];
 
     // Keys of the only level that files of version 0.0.12 and earlier have.
     private static bool IsFlat(JsonElement root) =>
@@ -209,6 +210,7 @@ public static class ConfigurationLoader
             Badger = Load<BadgerSection>(),
             Badger3 = Load<Badger3Section>(),
             LevelDb = Load<LevelDbSection>(),
+            Replicas = Load<ReplicasSection>(),
             Unknown = unknown,
             Log = context.Log,
         };

@@ -45,6 +45,13 @@ internal static class ConfigurationWriter
             writer.Close('}');
         }
 
+        // Only if it is changed: the default file equals that of v1.1.6.
+        if (configuration.Replicas != defaults.Replicas)
+        {
+            writer.Name("replicas");
+            known.First(static c => c.Section == "replicas").Write(writer);
+        }
+
         writer.Close('}');
         return writer.ToString();
     }

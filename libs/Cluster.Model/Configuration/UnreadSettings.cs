@@ -40,7 +40,7 @@ internal static class UnreadSettings
         {
             var name = GoJsonText.NameOf(section).ToLowerInvariant();
             var components = ComponentList.Schemas.Where(schema => schema.Section == name).ToArray();
-            if (name == "cluster")
+            if (components is [{ IsTopLevel: true }])
             {
                 foreach (var line in FindKeys(section.Value, components[0].Settings, name))
                     yield return line;

@@ -186,6 +186,7 @@ public sealed class LocalCluster : IAsyncDisposable
         cluster["peer_watch_interval"] = "1s";
         cluster["state_sync_interval"] = "5s";
         cluster["pin_recover_interval"] = "5s";
+        json["replicas"] = new JsonObject { ["release_delay"] = "0s" };
         json["monitor"]!["pubsubmon"]!["check_interval"] = "1s";
         json["informer"]!["disk"]!["metric_ttl"] = "30s";
         json["consensus"]!["crdt"]!["rebroadcast_interval"] = "5s";

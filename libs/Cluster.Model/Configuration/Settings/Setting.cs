@@ -76,6 +76,9 @@ internal sealed record Setting(string Key, SettingKind Kind, OmitWhen Hidden = O
 /// <summary>The settings of a component in the order in which they are written.</summary>
 internal sealed record Schema(string Section, string Name, string EnvironmentPrefix, string GoType, IReadOnlyList<Setting> Settings)
 {
+    /// <summary>Whether the settings are members of the section itself, which has no components.</summary>
+    public bool IsTopLevel => Section == Name;
+
     /// <summary>Returns the keys of all settings; those of groups are joined with dots.</summary>
     public IEnumerable<string> GetPaths() => GetPaths(Settings, string.Empty);
 

@@ -1,0 +1,45 @@
+namespace Cluster.Model.Configuration;
+
+/// <summary>The optional section <c>replicas</c>, which v1.1.6 ignores.</summary>
+public sealed record ReplicasSection : ISection<ReplicasSection>
+{
+    private static readonly Schema Keys = new("replicas", "replicas", "CLUSTER_REPLICAS", "replicas",
+    [
+        new("copy_before_release", SettingKind.Boolean),
+        new("add_requires_minimum", SettingKind.Boolean),
+        new("release_delay", SettingKind.Text),
+    ]);
+
+    static Schema ISection<ReplicasSection>.Schema => Keys;
+
+    /// <summary>Whether content that is allocated to other peers stays pinned until they confirm their copies.</summary>
+    public bool CopyBeforeRelease { get; init; } = true;
+
+    /// <summary>Whether an add fails if fewer IPFS daemons than <c>replication_factor_min</c> store it.</summary>
+    public bool AddRequiresMinimum { get; init; } = true;
+
+    /// <summary>Minimum age of a copy that the local peer confirms. The IPFS daemon does not sync its blocks by default.</summary>
+    public GoDuration ReleaseDelay { get; init; } = GoDuration.FromSeconds(60);
+
+    static ReplicasSection ISection<ReplicasSection>.CreateDefault(LoadingContext context) => new();
+
+    ReplicasSection ISection<ReplicasSection>.Apply(RawSettings raw, LoadingContext context)
+    {
+        var section = this with
+        {
+            CopyBeforeRelease = raw["copy_before_release"] as bool? ?? CopyBeforeRelease,
+            AddRequiresMinimum = raw["add_requires_minimum"] as bool? ?? AddRequiresMinimum,
+            ReleaseDelay = raw.Duration("release_delay", "replicas", ReleaseDelay),
+        };
+        return section.ReleaseDelay < GoDuration.Zero
+            ? throw new ConfigurationException("replicas.release_delay is negative; use 0s or more")
+            : section;
+    }
+
+    RawSettings ISection<ReplicasSection>.ToRaw() => new()
+    {
+        ["copy_before_release"] = CopyBeforeRelease,
+        ["add_requires_minimum"] = AddRequiresMinimum,
+        ["release_delay"] = ReleaseDelay.ToString(),
+    };
+}
