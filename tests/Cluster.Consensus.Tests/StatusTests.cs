@@ -1,4 +1,5 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Status;
 using Cluster.Model;
 using Libp2p;
@@ -155,7 +156,7 @@ public sealed class StatusTests : IAsyncLifetime
     {
         var page = FakePinTracker.Page([FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.PinError, "text")]).Message.ToArray();
         using var transcoder = new StatusTranscoder(new V1.PinInfo());
-        using var batch = new Services.RawMessage(16);
+        using var batch = new RawMessage(16);
         var random = new Random(3);
         for (var i = 0; i < 5000; i++)
         {
@@ -240,7 +241,7 @@ public sealed class StatusTests : IAsyncLifetime
     private static async Task<List<V1.GlobalPinInfo>> AllAsync(StatusMerger merge)
     {
         var items = new List<V1.GlobalPinInfo>();
-        using var message = new Services.RawMessage(1024);
+        using var message = new RawMessage(1024);
         while (await merge.NextAsync(message))
         {
             items.AddRange(V1.GlobalPinInfoBatch.Parser.ParseFrom(message.Span).Items);

@@ -1,4 +1,3 @@
-using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Cluster.IpfsUploads;

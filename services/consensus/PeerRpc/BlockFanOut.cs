@@ -223,7 +223,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
             catch (Exception e)
             {
                 lock (_lock)
-                    Failure ??= Services.GrpcErrors.ItemOf(e, logger);
+                    Failure ??= GrpcErrors.ItemOf(e, logger);
             }
             finally
             {

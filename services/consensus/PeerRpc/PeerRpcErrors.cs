@@ -1,6 +1,5 @@
 using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Msgpack;
-using Cluster.Consensus.Peering;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerRpc;

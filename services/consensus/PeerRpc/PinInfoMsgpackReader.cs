@@ -1,6 +1,6 @@
 using System.Text;
 using Cluster.Consensus.PeerRpc.Msgpack;
-using Cluster.Consensus.Services;
+using Cluster.Consensus.RawMessages;
 using Cluster.Model;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;

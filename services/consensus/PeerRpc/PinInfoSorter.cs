@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Services;
+using Cluster.Consensus.RawMessages;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PeerRpc;

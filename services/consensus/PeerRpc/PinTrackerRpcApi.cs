@@ -1,7 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Msgpack;
-using Cluster.Consensus.Services;
 using Cluster.Model;
 using Google.Protobuf;
 using Ipld;

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Msgpack;
-using Cluster.Consensus.Services;
+using Cluster.Consensus.RawMessages;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;

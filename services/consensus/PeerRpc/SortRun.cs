@@ -1,4 +1,3 @@
-using Cluster.Consensus.Services;
 using Cluster.Model;
 using V1 = Cluster.Contracts.V1;
 

@@ -1,5 +1,4 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Replication;
 using Libp2p;

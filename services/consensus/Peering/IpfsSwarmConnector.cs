@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Cluster.Consensus.HostedServices;
 using Cluster.Hosting.Clients;
 using Grpc.Core;
 using Libp2p;

@@ -1,3 +1,4 @@
+using Cluster.Consensus.PeerRpc;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,5 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Services;
 using Cluster.Hosting.Telemetry;
 using Cluster.Model;
 using Ipld;

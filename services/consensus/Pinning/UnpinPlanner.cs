@@ -1,3 +1,4 @@
+using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
@@ -5,14 +6,6 @@ using Ipld;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Pinning;
-
-/// <summary>Reads the links of a cluster DAG's root block: the shards.</summary>
-public interface IClusterDagReader
-{
-    /// <summary>Returns the links of a cluster DAG.</summary>
-    /// <exception cref="ClusterException">The IPFS daemon does not have the block, or it is not a cluster DAG.</exception>
-    Task<IReadOnlyList<Cid>> ReadLinksAsync(Cid clusterDag, CancellationToken cancellationToken);
-}
 
 /// <summary>A planned unpin.</summary>
 /// <param name="Pin">The pin in the pinset.</param>

@@ -1,4 +1,3 @@
-using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Microsoft.Extensions.Hosting;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Batching;

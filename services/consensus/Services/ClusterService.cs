@@ -1,9 +1,9 @@
 using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Status;
 using Cluster.Contracts;

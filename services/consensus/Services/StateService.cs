@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Text;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;

@@ -1,6 +1,5 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peerset;
-using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;

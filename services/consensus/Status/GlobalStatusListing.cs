@@ -1,7 +1,7 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peerset;
+using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Services;
 using Cluster.Model;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Services;
+using Cluster.Consensus.RawMessages;
 using Cluster.Model;
 using Google.Protobuf;
 using Libp2p;

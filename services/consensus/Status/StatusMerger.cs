@@ -1,5 +1,5 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Services;
+using Cluster.Consensus.RawMessages;
 using Cluster.Model.PinningService;
 using Google.Protobuf;
 using Libp2p;

@@ -1,4 +1,4 @@
-using Cluster.Consensus.Services;
+using Cluster.Consensus.RawMessages;
 using Cluster.Model;
 using Google.Protobuf;
 using V1 = Cluster.Contracts.V1;

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Peering;
 using Cluster.Model;
 using Libp2p;
 using Microsoft.Extensions.Logging;

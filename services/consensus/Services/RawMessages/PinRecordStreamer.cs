@@ -1,3 +1,4 @@
+using Cluster.Consensus.RawMessages;
 using Cluster.Pinset;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;

@@ -1,3 +1,4 @@
+using Cluster.Consensus.RawMessages;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

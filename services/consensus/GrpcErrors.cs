@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Services;
+namespace Cluster.Consensus;
 
 /// <summary>Failures as gRPC statuses; the texts are what users get.</summary>
 internal static class GrpcErrors
@@ -38,6 +38,24 @@ internal static class GrpcErrors
                 ClusterLog.UnexpectedFailure(logger, failure);
                 return new Grpc.Core.Status(StatusCode.Internal, failure.Message, failure);
         }
+    }
+
+    /// <summary>Maps errors of other services to exceptions of this one.</summary>
+    internal static Exception ToCluster(RpcException failure, string service)
+    {
+        var text = failure.Status.Detail.Length > 0 ? failure.Status.Detail : $"the {service} answered {failure.StatusCode}";
+        var kind = failure.StatusCode switch
+        {
+            StatusCode.Cancelled => (ClusterErrorKind?)null,
+            StatusCode.InvalidArgument => ClusterErrorKind.InvalidArgument,
+            StatusCode.NotFound => ClusterErrorKind.NotFound,
+            StatusCode.FailedPrecondition => ClusterErrorKind.FailedPrecondition,
+            StatusCode.ResourceExhausted => ClusterErrorKind.ResourceExhausted,
+            StatusCode.Unavailable or StatusCode.DeadlineExceeded => ClusterErrorKind.Unavailable,
+            StatusCode.Unimplemented => ClusterErrorKind.Unimplemented,
+            _ => ClusterErrorKind.Internal,
+        };
+        return kind is { } known ? new ClusterException(known, text, failure) : new OperationCanceledException(text, failure);
     }
 
     internal static V1.ItemError ItemOf(Exception failure, ILogger logger)

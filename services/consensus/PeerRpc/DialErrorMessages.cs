@@ -1,7 +1,7 @@
 using System.Text;
 using Libp2p;
 
-namespace Cluster.Consensus.Peering;
+namespace Cluster.Consensus.PeerRpc;
 
 /// <summary>Messages for failed dials in v1.1.6's wording, with advice where it is known.</summary>
 public static class DialErrorMessages

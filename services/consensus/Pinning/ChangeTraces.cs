@@ -1,7 +1,7 @@
 using Cluster.Hosting.Telemetry;
 using Ipld;
 
-namespace Cluster.Consensus.Services;
+namespace Cluster.Consensus.Pinning;
 
 /// <summary>
 /// Connects the changes that watchers of the pinset receive with the requests that made them: the database and the log of changes between them keep no trace

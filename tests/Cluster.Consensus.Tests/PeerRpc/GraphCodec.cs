@@ -1,9 +1,10 @@
 using System.Globalization;
+using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Codecs;
+namespace Cluster.Consensus.Tests.PeerRpc;
 
 /// <summary>Codec of ConnectGraph and BandwidthByProtocol. Map keys are base58 text, ids in lists are binary.</summary>
 public static class GraphCodec

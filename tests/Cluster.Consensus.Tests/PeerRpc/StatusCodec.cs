@@ -1,9 +1,10 @@
+using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
 using Ipld;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Codecs;
+namespace Cluster.Consensus.Tests.PeerRpc;
 
 /// <summary>Codec of PinInfo and GlobalPinInfo. The id of an IPFS daemon is binary on the wire; an invalid one is omitted.</summary>
 public static class StatusCodec

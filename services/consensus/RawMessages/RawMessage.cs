@@ -2,7 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace Cluster.Consensus.Services;
+namespace Cluster.Consensus.RawMessages;
 
 /// <summary>
 /// A message that is already in wire form. Lists are copied from the disk into it without being decoded: a field of repeated

@@ -1,11 +1,10 @@
 using System.Diagnostics.Metrics;
-using Cluster.Consensus.RaftReplication;
 using Cluster.Hosting;
 using Libp2p;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
 /// Takes part in Raft as soon as the host listens. Ends the peer when it finds no leader in time, and the process when committed entries can no longer be applied:

@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus;
 
 /// <summary>Whether the peer is ready, and what it is waiting for.</summary>
 public sealed class Readiness

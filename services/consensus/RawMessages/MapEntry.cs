@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.Services;
+namespace Cluster.Consensus.RawMessages;
 
 /// <summary>Field numbers of the entries of a map, which protobuf defines.</summary>
 internal static class MapEntry

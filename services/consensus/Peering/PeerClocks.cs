@@ -1,9 +1,8 @@
-using Cluster.Consensus.Peering;
 using Cluster.Model;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.Metrics;
+namespace Cluster.Consensus.Peering;
 
 /// <summary>
 /// Corrects the expiry of received metrics when the sender's clock differs from this machine's by minutes, and names it. Metrics carry the time at which they

@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus;
 
 /// <summary>Pauses as the configuration has them: of a year, too, by which people turn something off. A timer runs for 49 days at most.</summary>
 internal static class LongDelay

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Model;

@@ -1,8 +1,9 @@
+using Cluster.Consensus.Replication;
 using Cluster.Pinset;
 using Cluster.Pinset.Transfer;
 using Libp2p;
 
-namespace Cluster.Consensus.Replication;
+namespace Cluster.Consensus.Tests;
 
 /// <summary>Consensus of a single peer: operations are written to the state, durable with each commit.</summary>
 public sealed class SinglePeerConsensus : IConsensus
