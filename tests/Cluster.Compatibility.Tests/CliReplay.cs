@@ -9,7 +9,7 @@ internal static class CliReplay
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(12);
 
-    private static readonly string Ctl = Path.Combine(NpmInstaller.RepositoryRoot, "tests", "Cluster.Compatibility.Tests", "ctl.sh");
+    private static readonly string Ctl = Path.Combine(RepositoryPaths.Root, "tests", "Cluster.Compatibility.Tests", "ctl.sh");
 
     /// <summary>Plays one transcript; the lines that the tool printed.</summary>
     /// <param name="transcript">The file.</param>
@@ -40,7 +40,7 @@ internal static class CliReplay
         var start = new ProcessStartInfo("node") { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
         string[] arguments =
         [
-            Path.Combine(GoldenFiles.Folder, "cli", "replay.mjs"), "--ctl", Ctl, "--service", Program("service"), "--follow", Program("follow"),
+            GoldenFiles.GetPath("cli", "replay.mjs"), "--ctl", Ctl, "--service", Program("service"), "--follow", Program("follow"),
             "--ports", string.Create(CultureInfo.InvariantCulture, $"{ports.First}-{ports.First + PortReservation.Size - 1}"), "--ipfs", daemons, transcript,
         ];
         foreach (var argument in arguments)
@@ -63,7 +63,7 @@ internal static class CliReplay
     }
 
     /// <summary>An executable under test.</summary>
-    public static string Program(string name) => Path.Combine(GoldenFiles.Programs, "ipfs-cluster-" + name);
+    public static string Program(string name) => Path.Combine(RepositoryPaths.Programs, "ipfs-cluster-" + name);
 
     private static async Task ConnectAsync(List<IpfsDaemon> daemons)
     {

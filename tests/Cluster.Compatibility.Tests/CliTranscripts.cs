@@ -58,7 +58,7 @@ internal static class CliTranscripts
     public static TheoryData<string, int> With(Predicate<int> peers)
     {
         var files = new TheoryData<string, int>();
-        var folder = Path.Combine(GoldenFiles.Folder, "cli", "ctl");
+        var folder = GoldenFiles.GetPath("cli", "ctl");
         if (!Directory.Exists(folder))
             return files;
         foreach (var file in Directory.EnumerateFiles(folder, "*.json").Order(StringComparer.Ordinal))
@@ -80,7 +80,7 @@ internal static class CliTranscripts
     /// <param name="consensus">Mode of the peers: they were recorded in CRDT mode, and Raft mode answers alike.</param>
     public static async Task PlayAsync(string file, int peers, ITestOutputHelper output, string consensus = "crdt")
     {
-        var recorded = Path.Combine(GoldenFiles.Folder, "cli", "ctl", file);
+        var recorded = GoldenFiles.GetPath("cli", "ctl", file);
         var lines = await CliReplay.PlayAsync(await RelaxedTimeoutTranscript.OfAsync(recorded, consensus), peers);
         foreach (var line in lines)
             output.WriteLine(line);

@@ -34,7 +34,7 @@ public sealed class FollowTranscriptTests(ITestOutputHelper output)
 
     public static TheoryData<string> Transcripts => [.. Directory.Exists(Folder) ? Directory.GetFiles(Folder, "*.json").Order(StringComparer.Ordinal).Select(static file => Path.GetFileName(file)) : []];
 
-    private static string Folder => Path.Combine(GoldenFiles.Folder, "cli", "follow");
+    private static string Folder => GoldenFiles.GetPath("cli", "follow");
 
     [Theory]
     [MemberData(nameof(Transcripts))]

@@ -21,7 +21,7 @@ internal static class HttpScenarios
     public static TheoryData<string> Of(string kind)
     {
         var files = new TheoryData<string>();
-        string folder = Path.Combine(GoldenFiles.Folder, "http", kind);
+        string folder = GoldenFiles.GetPath("http", kind);
         if (!Directory.Exists(folder)) return files;
         foreach (string file in Directory.EnumerateFiles(folder, "*.json").Order(StringComparer.Ordinal)) files.Add(Path.GetFileName(file));
         return files;
@@ -30,7 +30,7 @@ internal static class HttpScenarios
     /// <summary>Replays a scenario and compares every response.</summary>
     public static async Task ReplayAsync(string kind, string scenario, ITestOutputHelper output)
     {
-        string recorded = Path.Combine(GoldenFiles.Folder, "http", kind, scenario);
+        string recorded = GoldenFiles.GetPath("http", kind, scenario);
         string relaxed = await RelaxedTimeoutScenario.OfAsync(kind, recorded);
         int code;
         IReadOnlyList<string> lines;

@@ -29,7 +29,7 @@ internal static class ScenarioRunner
                 RedirectStandardInput = true,
                 WorkingDirectory = run,
             };
-            foreach (string argument in (string[])[GoldenFiles.Tool("lab.mjs"), "--bin", GoldenFiles.Programs, "--jsipfs", NpmInstaller.Folder, "--run", Path.Combine(run, "lab"), "--ports", before, scenario])
+            foreach (string argument in (string[])[GoldenFiles.GetPath("http", "lab.mjs"), "--bin", RepositoryPaths.Programs, "--jsipfs", NpmInstaller.Folder, "--run", Path.Combine(run, "lab"), "--ports", before, scenario])
                 start.ArgumentList.Add(argument);
             using Process lab = Process.Start(start) ?? throw new InvalidOperationException("node did not start");
             lab.StandardInput.Close();

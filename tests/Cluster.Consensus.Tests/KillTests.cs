@@ -18,7 +18,7 @@ public sealed class KillTests
         try
         {
             foreach (var (file, name) in new[] { ("identity.json", "identity.json"), ("service.crdt.json", "service.json") })
-                File.Copy(Path.Combine(Golden(), "files", file), Path.Combine(folder, name));
+                File.Copy(GoldenFiles.GetPath("files", file), Path.Combine(folder, name));
             var acknowledged = new List<ByteString>();
             for (var round = 0; round < 3; round++)
             {
@@ -125,14 +125,4 @@ public sealed class KillTests
             },
         },
     });
-
-    private static string Golden()
-    {
-        if (Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } folder)
-            return folder;
-        var at = new DirectoryInfo(AppContext.BaseDirectory);
-        while (at is not null && !File.Exists(Path.Combine(at.FullName, "Cluster.Micro.sln")))
-            at = at.Parent;
-        return Path.Combine(at?.FullName ?? throw new DirectoryNotFoundException("no Cluster.Micro.sln above the tests"), "tests", "golden");
-    }
 }

@@ -50,7 +50,7 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public static PeerId Self { get; } = Id(0);
 
-    public FakeTimeProvider Clock { get; } = new();
+    public RecordingTimeProvider Clock { get; } = new();
 
     public FakePinTracker Tracker { get; } = new();
 

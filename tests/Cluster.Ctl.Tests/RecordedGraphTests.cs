@@ -23,7 +23,7 @@ public sealed partial class RecordedGraphTests
     public static TheoryData<string> Transcripts()
     {
         var files = new TheoryData<string>();
-        foreach (var file in Directory.EnumerateFiles(Path.Combine(Golden.Folder, "cli", "ctl"), "*.json").Order(StringComparer.Ordinal))
+        foreach (var file in Directory.EnumerateFiles(GoldenFiles.GetPath("cli", "ctl"), "*.json").Order(StringComparer.Ordinal))
         {
             if (Drawings(file).Any())
                 files.Add(Path.GetFileName(file));
@@ -36,7 +36,7 @@ public sealed partial class RecordedGraphTests
     [MemberData(nameof(Transcripts))]
     public async Task A_graph_is_drawn_as_recorded(string file)
     {
-        foreach (var drawing in Drawings(Path.Combine(Golden.Folder, "cli", "ctl", file)))
+        foreach (var drawing in Drawings(GoldenFiles.GetPath("cli", "ctl", file)))
         {
             var expected = WithIds(drawing);
             await using var peer = new StubPeer(StubPeer.Json(AnswerOf(expected)));

@@ -28,7 +28,7 @@ public sealed class TranscriptTests : IDisposable
     public static TheoryData<string> Transcripts()
     {
         var files = new TheoryData<string>();
-        var folder = Path.Combine(Golden.Folder, "cli", "ctl");
+        var folder = GoldenFiles.GetPath("cli", "ctl");
         if (!Directory.Exists(folder))
             return files;
         foreach (var file in Directory.EnumerateFiles(folder, "*.json").Order(StringComparer.Ordinal))
@@ -44,7 +44,7 @@ public sealed class TranscriptTests : IDisposable
     [MemberData(nameof(Transcripts))]
     public async Task The_program_prints_the_recorded_output(string file)
     {
-        var transcript = JsonNode.Parse(File.ReadAllText(Path.Combine(Golden.Folder, "cli", "ctl", file)))!;
+        var transcript = JsonNode.Parse(File.ReadAllText(GoldenFiles.GetPath("cli", "ctl", file)))!;
         // The program resolves names against the working directory; nothing else in this assembly does.
         Environment.CurrentDirectory = _folder.FullName;
         var failures = new StringBuilder();

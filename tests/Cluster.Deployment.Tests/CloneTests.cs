@@ -22,7 +22,7 @@ public sealed partial class CloneTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         // Git asks for this where the repository belongs to another user.
-        await File.WriteAllTextAsync(Path.Combine(home, ".gitconfig"), $"[safe]\n\tdirectory = {NpmInstaller.RepositoryRoot}/.git\n");
+        await File.WriteAllTextAsync(Path.Combine(home, ".gitconfig"), $"[safe]\n\tdirectory = {RepositoryPaths.Root}/.git\n");
         Directory.CreateDirectory(Path.Combine(home, "tmp"));
         await Command.RunAsync("chown", ["-R", $"{user}:{user}", home]);
     }
@@ -36,7 +36,7 @@ public sealed partial class CloneTests : IAsyncLifetime
     [ContainerFact]
     public async Task A_clone_builds_and_runs_and_leaves_nothing_behind()
     {
-        await RunAsync("git", "clone", "--quiet", NpmInstaller.RepositoryRoot, Project);
+        await RunAsync("git", "clone", "--quiet", RepositoryPaths.Root, Project);
         await RunAsync("./build");
         await AllProcessesEndAsync();
 

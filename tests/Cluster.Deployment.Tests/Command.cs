@@ -10,7 +10,7 @@ internal static class Command
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
     /// <summary>The output folder of <c>./build</c>, or the folder in <c>CLUSTER_OUT</c>.</summary>
-    public static string Programs { get; } = Environment.GetEnvironmentVariable("CLUSTER_OUT") ?? Path.Combine(NpmInstaller.RepositoryRoot, "out");
+    public static string Programs { get; } = Environment.GetEnvironmentVariable("CLUSTER_OUT") ?? Path.Combine(RepositoryPaths.Root, "out");
 
     /// <summary>Runs a program to its end and returns its standard output. Any exit code but 0 fails the test with all that was printed.</summary>
     public static async Task<string> RunAsync(string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? variables = null)
@@ -25,14 +25,14 @@ internal static class Command
         string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? variables = null)
     {
         // Scripts of the repository are named relative to it, other programs are in the path.
-        var path = program.Contains('/', StringComparison.Ordinal) ? Path.Combine(NpmInstaller.RepositoryRoot, program) : program;
+        var path = program.Contains('/', StringComparison.Ordinal) ? Path.Combine(RepositoryPaths.Root, program) : program;
         var start = new ProcessStartInfo(path, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             StandardOutputEncoding = Encoding.UTF8,
-            WorkingDirectory = NpmInstaller.RepositoryRoot,
+            WorkingDirectory = RepositoryPaths.Root,
         };
         foreach (var (name, value) in variables ?? new Dictionary<string, string>())
             start.Environment[name] = value;

@@ -9,8 +9,8 @@ public sealed class DashboardTests
     [Fact]
     public async Task The_dashboard_has_only_fields_that_Grafana_knows()
     {
-        var folder = Path.Combine(NpmInstaller.RepositoryRoot, "tests", "Cluster.Deployment.Tests", "grafana");
+        var folder = Path.Combine(RepositoryPaths.Root, "tests", "Cluster.Deployment.Tests", "grafana");
         await Command.RunAsync("npm", ["ci", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund"]);
-        Assert.Empty(await Command.RunAsync("node", [Path.Combine(folder, "check.mjs"), Path.Combine(NpmInstaller.RepositoryRoot, "deploy", "grafana", "ipfs-cluster.json")]));
+        Assert.Empty(await Command.RunAsync("node", [Path.Combine(folder, "check.mjs"), Path.Combine(RepositoryPaths.Root, "deploy", "grafana", "ipfs-cluster.json")]));
     }
 }

@@ -18,8 +18,8 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         await Command.RunAsync("deploy/package", [Command.Programs, packages], new Dictionary<string, string> { ["DPKG_DEB_COMPRESSOR_TYPE"] = "none" });
         await containers.PodmanAsync(
             "run", "-d", "--name", machine, "--privileged", "--systemd=always", "--tmpfs", "/tmp:notmpcopyup", "--tmpfs", "/run:notmpcopyup", "--tmpfs", "/run/lock:notmpcopyup",
-            "--tmpfs", $"{NpmInstaller.RepositoryRoot}:notmpcopyup", "-v", $"{packages}:/packages:ro",
-            "-v", $"{NpmInstaller.RepositoryRoot}/deploy/ansible:/ansible:ro", "--rootfs", "/:O", "/lib/systemd/systemd", "--unit=basic.target");
+            "--tmpfs", $"{RepositoryPaths.Root}:notmpcopyup", "-v", $"{packages}:/packages:ro",
+            "-v", $"{RepositoryPaths.Root}/deploy/ansible:/ansible:ro", "--rootfs", "/:O", "/lib/systemd/systemd", "--unit=basic.target");
         await containers.PodmanAsync("run", "-d", "--name", Ipfs, "--network", "container:" + machine, containers.IpfsImage);
         await containers.UntilAsync("running", "exec", machine, "systemctl", "is-system-running");
     }

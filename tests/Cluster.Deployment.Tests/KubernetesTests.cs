@@ -36,7 +36,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     {
         await kubernetes.UntilReadyAsync();
         var (code, added, error) = await kubernetes.RunAsync(
-            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), "--host", await ServiceAsync(), "add", "--wait", Path.Combine(NpmInstaller.RepositoryRoot, "README.md"));
+            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), "--host", await ServiceAsync(), "add", "--wait", Path.Combine(RepositoryPaths.Root, "README.md"));
         Assert.True(code == 0, added + error);
         var cid = added.Split(' ')[1];
         var peer = await IdAsync();

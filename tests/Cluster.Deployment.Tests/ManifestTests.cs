@@ -7,7 +7,7 @@ namespace Cluster.Deployment.Tests;
 /// <summary>The files in <c>deploy/kubernetes</c>, read by the types of the Kubernetes API.</summary>
 public sealed class ManifestTests
 {
-    private static readonly string folder = Path.Combine(NpmInstaller.RepositoryRoot, "deploy", "kubernetes");
+    private static readonly string folder = Path.Combine(RepositoryPaths.Root, "deploy", "kubernetes");
 
     [Fact]
     public void The_manifests_have_only_fields_that_Kubernetes_knows_and_name_each_other()

@@ -86,8 +86,7 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"{compared} requests compared");
-        // A folder that GOLDEN names may lack these recordings.
-        Assert.True(compared > 0 || files.Length == 0, "no recording has a request that can be replayed");
+        Assert.True(compared > 0, "no recording has a request that can be replayed");
         Assert.True(differences.Count == 0, $"{differences.Count} of {compared} responses differ:\n{string.Join('\n', differences)}");
     }
 

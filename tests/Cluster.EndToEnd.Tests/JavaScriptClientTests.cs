@@ -17,11 +17,7 @@ public sealed class JavaScriptClientTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     public async Task The_nftstorage_client_works_unchanged()
     {
-        // A folder that GOLDEN names may lack it; then it is played as this repository has it.
-        var file = Path.Combine("kubo", "js-clients", "nftstorage-ipfs-cluster.json");
-        var recording = Path.Combine(PublishedPrograms.Repository, "tests", "golden", file);
-        if (Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } named && File.Exists(Path.Combine(named, file)))
-            recording = Path.GetFullPath(Path.Combine(named, file));
+        var recording = GoldenFiles.GetPath("kubo", "js-clients", "nftstorage-ipfs-cluster.json");
         await Clients.Value;
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
@@ -35,7 +31,7 @@ public sealed class JavaScriptClientTests(ITestOutputHelper output)
     [InlineData("ipfs-http-client")]
     public async Task Clients_of_IPFS_daemons_work_unchanged_with_the_IPFS_proxy(string client)
     {
-        var recording = Path.Combine(PublishedPrograms.Repository, "tests", "golden", "kubo", "js-clients", client + ".json");
+        var recording = GoldenFiles.GetCommittedPath("kubo", "js-clients", client + ".json");
         await Clients.Value;
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);

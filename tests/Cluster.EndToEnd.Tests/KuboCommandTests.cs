@@ -5,7 +5,6 @@ using Cluster.Testing.LocalIpfs;
 namespace Cluster.EndToEnd.Tests;
 
 /// <summary>Kubo's command line as client of a peer beside Kubo: of the IPFS proxy, and of the Pinning Service API.</summary>
-[Trait("Category", "Kubo")]
 public sealed class KuboCommandTests : IAsyncLifetime
 {
     private const string Unknown = "bafkreiczzz7f5svxhq5pz2m3v5oxvt5rzhpvlzqvqbwlbqcmrzb5l7hhuu";
@@ -29,7 +28,7 @@ public sealed class KuboCommandTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [KuboFact]
     public async Task Files_and_folders_go_up_to_the_cluster_and_come_down_again()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_folder, "folder", "below")).Parent!.FullName;
@@ -55,7 +54,7 @@ public sealed class KuboCommandTests : IAsyncLifetime
         Assert.Equal(await DirectlyAsync("refs", "-r", "-u", root), string.Concat(parts.Select(static part => part + "\n")));
     }
 
-    [Fact]
+    [KuboFact]
     public async Task Pins_are_added_listed_updated_and_removed()
     {
         var (first, second, third) = (InlineCids.Create(95, 1), InlineCids.Create(95, 2), InlineCids.Create(95, 3));
@@ -75,7 +74,7 @@ public sealed class KuboCommandTests : IAsyncLifetime
         Assert.Equal($"{third}\n", await RunAsync("pin", "ls", "-q"));
     }
 
-    [Fact]
+    [KuboFact]
     public async Task Blocks_and_nodes_are_stored_and_archives_imported()
     {
         var block = (await RunWithInputAsync("a block of this test", "block", "put", "--pin")).Trim();
@@ -97,7 +96,7 @@ public sealed class KuboCommandTests : IAsyncLifetime
         Assert.Equal("a block of this test", await RunAsync("block", "get", block));
     }
 
-    [Fact]
+    [KuboFact]
     public async Task Content_of_another_IPFS_daemon_is_pinned_through_the_Pinning_Service_API()
     {
         // The IPFS daemons are not connected: the cluster finds the content at the origin that Kubo names.

@@ -7,24 +7,23 @@ using Cluster.Testing.LocalIpfs;
 namespace Cluster.EndToEnd.Tests;
 
 /// <summary>A peer beside a Kubo that restarts, collects garbage, requires credentials, or has no space left.</summary>
-[Trait("Category", "Kubo")]
 public sealed class KuboFaultTests
 {
     private const int Megabyte = 1024 * 1024;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
-    [Fact]
+    [KuboFact]
     public Task Blocks_of_an_upload_are_kept_while_Kubo_collects_garbage() => UploadWithPauseAsync(TimeSpan.FromSeconds(3));
 
-    [Fact]
+    [KuboFact]
     [Trait("Category", "Long")]
     public Task Blocks_of_an_upload_with_a_long_pause_are_kept_too() => UploadWithPauseAsync(TimeSpan.FromSeconds(40));
 
-    [Fact]
+    [KuboFact]
     [Trait("Category", "Long")]
     public Task Blocks_of_a_CAR_with_a_long_pause_are_kept_although_its_root_comes_first() => UploadWithPauseAsync(TimeSpan.FromSeconds(40), isCar: true);
 
-    [Fact]
+    [KuboFact]
     public async Task A_Kubo_that_requires_credentials_is_used_with_the_configured_ones()
     {
         await using var ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions
@@ -40,7 +39,7 @@ public sealed class KuboFaultTests
         Assert.DoesNotContain("secret-token", peer.Log, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [KuboFact]
     [Trait("Category", "Long")]
     public async Task Pins_that_wait_while_Kubo_restarts_or_is_replaced_are_all_pinned_soon_after()
     {
@@ -60,7 +59,7 @@ public sealed class KuboFaultTests
         await UntilPinnedAsync(peer, pins);
     }
 
-    [Fact]
+    [KuboFact]
     [Trait("Category", "Long")]
     public async Task Imported_pins_all_reach_Kubo_and_none_is_reported_as_lost_meanwhile()
     {
@@ -85,11 +84,11 @@ public sealed class KuboFaultTests
         await UntilPinnedAsync(peer, pins);
     }
 
-    [Fact]
+    [MountFact]
     [Trait("Category", "Long")]
     public async Task A_full_disk_of_Kubo_is_named_and_uploads_work_again_when_there_is_room()
     {
-        using var disk = SmallDisk.TryMount(40 * Megabyte) ?? throw new InvalidOperationException("this test needs root");
+        using var disk = SmallDisk.Mount(40 * Megabyte);
         await using var ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo, Repository = Path.Combine(disk.Folder, "ipfs") });
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
         disk.Fill(30 * Megabyte);

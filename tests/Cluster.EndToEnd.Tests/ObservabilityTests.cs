@@ -77,7 +77,7 @@ public sealed partial class ObservabilityTests
     private static void AssertComplete(string page)
     {
         var (types, labels) = Read(page);
-        var (recordedTypes, recordedLabels) = Read(File.ReadAllText(Path.Combine(GoldenFiles.Folder, "files", "metrics.txt")));
+        var (recordedTypes, recordedLabels) = Read(File.ReadAllText(GoldenFiles.GetPath("files", "metrics.txt")));
         Assert.Empty(recordedTypes.Except(types));
         foreach (var (name, recorded) in recordedLabels)
         {

@@ -26,7 +26,7 @@ public sealed class PinRemoteTests
     [Fact]
     public async Task The_pin_remote_commands_of_kubo_get_what_they_need()
     {
-        var file = Path.Combine(GoldenFiles.Folder, "kubo", "cli-through-proxy", "pin-remote.json");
+        var file = GoldenFiles.GetPath("kubo", "cli-through-proxy", "pin-remote.json");
         var cases = JsonNode.Parse(await File.ReadAllTextAsync(file))!["cases"]!.AsArray();
         await using var ipfs = new FakeIpfsDaemon(Answer);
         await using var peer = await PeerProcess.StartAsync($"/ip4/127.0.0.1/tcp/{ipfs.Port}");

@@ -6,10 +6,10 @@ namespace Cluster.EndToEnd.Tests;
 /// <summary>The published executables, and starting them.</summary>
 internal static class PublishedPrograms
 {
-    public static string Repository { get; } = FindRepository();
+    public static string Repository { get; } = RepositoryPaths.Root;
 
     /// <summary>The output folder of <c>./build</c>, or the folder in <c>CLUSTER_OUT</c>.</summary>
-    public static string Out { get; } = Environment.GetEnvironmentVariable("CLUSTER_OUT") ?? Path.Combine(Repository, "out");
+    public static string Out { get; } = RepositoryPaths.Programs;
 
     public static string Service => Existing("ipfs-cluster-service");
 
@@ -58,12 +58,5 @@ internal static class PublishedPrograms
         var path = Path.Combine(Out, name);
         Assert.True(File.Exists(path), $"{path} is missing: run ./build first.");
         return path;
-    }
-
-    private static string FindRepository()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-            if (File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln"))) return folder.FullName;
-        throw new InvalidOperationException("The tests run outside of the repository.");
     }
 }

@@ -11,7 +11,7 @@ public sealed class TakeoverTests
     [Fact]
     public async Task A_peer_continues_with_the_pinset_of_v1_1_6()
     {
-        var samples = Path.Combine(PublishedPrograms.Repository, "tests", "golden", "files", "folders");
+        var samples = GoldenFiles.GetCommittedPath("files", "folders");
         var folder = Directory.CreateTempSubdirectory("takeover-");
         using (var tar = Process.Start("tar", ["-xJf", Path.Combine(samples, "pebble.tar.xz"), "-C", folder.FullName]))
             await tar.WaitForExitAsync();

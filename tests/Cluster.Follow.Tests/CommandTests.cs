@@ -93,7 +93,7 @@ public sealed class CommandTests : IDisposable
     public async Task List_says_that_the_pinset_of_v1_1_6_is_taken_over_by_a_run()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_folder, "mine")).FullName;
-        using (var tar = Process.Start("tar", ["-xJf", Path.Combine(GoldenFiles.Folder, "files", "folders", "badger3.tar.xz"), "-C", folder]))
+        using (var tar = Process.Start("tar", ["-xJf", GoldenFiles.GetPath("files", "folders", "badger3.tar.xz"), "-C", folder]))
             await tar.WaitForExitAsync();
         Assert.Equal(new FollowRun(0, "", $"The pinset in {folder}/badger3 is of v1.1.6. \"run\" takes it over.\n"), await FollowRun.RunAsync(_folder, ["mine", "list"]));
     }

@@ -19,14 +19,14 @@ public sealed class TracingTests
     [Fact]
     public void A_context_is_forgotten_after_its_lifetime()
     {
-        var time = new Clock();
+        var time = new FakeTimeProvider();
         var contexts = new TraceContexts<string>(TimeSpan.FromSeconds(10), time);
         contexts.Set("a", null);
         Assert.True(contexts.IsEmpty);
         contexts.Set("a", "1");
         Assert.Equal("1", contexts.Find("a"));
         contexts.Set("a", "2");
-        time.Seconds = 11;
+        time.Advance(TimeSpan.FromSeconds(11));
         Assert.Equal("", contexts.Find("a"));
         contexts.Set("b", "3");
         contexts.Set("b", "");
@@ -86,14 +86,5 @@ public sealed class TracingTests
         var error = await Assert.ThrowsAsync<RpcException>(async () => await client.SetLogLevelsAsync(new SetLogLevelsRequest { Levels = "loud" }));
         Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
         Assert.Contains("\"loud\"", error.Status.Detail, StringComparison.Ordinal);
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
     }
 }

@@ -10,7 +10,7 @@ internal sealed class NpmInstaller
 
     private NpmInstaller(string folder)
     {
-        Folder = Path.Combine(FindRoot(), "tests", "Cluster.Interop.Tests", folder);
+        Folder = Path.Combine(RepositoryPaths.Root, "tests", "Cluster.Interop.Tests", folder);
         installation = new Lazy<Task>(InstallAsync);
     }
 
@@ -59,14 +59,5 @@ internal sealed class NpmInstaller
                 await Task.Delay(200);
             }
         }
-    }
-
-    private static string FindRoot()
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            if (File.Exists(Path.Combine(at.FullName, "Cluster.Micro.sln"))) return at.FullName;
-        }
-        throw new InvalidOperationException($"no folder above {AppContext.BaseDirectory} holds Cluster.Micro.sln");
     }
 }

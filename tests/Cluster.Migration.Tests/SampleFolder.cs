@@ -13,17 +13,9 @@ internal sealed class SampleFolder : IDisposable
         Assert.Equal(0, tar.ExitCode);
     }
 
-    public static string Samples { get; } = Find();
+    public static string Samples { get; } = GoldenFiles.GetCommittedPath("files", "folders");
 
     public string Path { get; }
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
-
-    private static string Find()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(System.IO.Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-            folder = folder.Parent!;
-        return System.IO.Path.Combine(folder.FullName, "tests", "golden", "files", "folders");
-    }
 }

@@ -26,7 +26,7 @@ public class AnswerGoldenTests
 
     [Fact]
     public void Every_recorded_response_is_written_again_identically() => Golden.All(
-        Golden.Cases("bytes/msgpack.json", "encode").Where(golden => Types.ContainsKey(Golden.Of(golden, "type")!)),
+        GoldenFiles.Cases("bytes/msgpack.json", "encode").Where(golden => Types.ContainsKey(Golden.Of(golden, "type")!)),
         golden => Golden.Of(golden, "type")!,
         golden =>
         {

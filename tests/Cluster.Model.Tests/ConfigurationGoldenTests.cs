@@ -14,18 +14,14 @@ public class ConfigurationGoldenTests
     [Fact]
     public void Every_row_of_the_table_resolves_as_recorded()
     {
-        if (!Golden.Has(File))
-            return;
-        var table = Golden.Read(File).AsObject();
+        var table = GoldenFiles.Read(File).AsObject();
         Golden.All(table["rows"]!.AsArray().Select(row => row!.AsObject()), row => Golden.Of(row, "name")!, row => Check(table, row));
     }
 
     [Fact]
     public void Every_base_resolves_as_recorded()
     {
-        if (!Golden.Has(File))
-            return;
-        var table = Golden.Read(File).AsObject();
+        var table = GoldenFiles.Read(File).AsObject();
         Golden.All(table["bases"]!.AsObject(), item => item.Key, item =>
         {
             var loaded = ConfigurationLoader.Load(item.Value!.ToJsonString(), Surroundings([]));
@@ -35,16 +31,15 @@ public class ConfigurationGoldenTests
 
     [Fact]
     public void A_generated_file_is_written_again_as_it_was() => Golden.All(
-        new[] { "crdt", "raft", "badger", "badger3", "leveldb" }.Select(name => $"files/service.{name}.json").Where(Golden.Has), file => file, file =>
+        new[] { "crdt", "raft", "badger", "badger3", "leveldb" }.Select(name => $"files/service.{name}.json"), file => file, file =>
         {
-            var text = Golden.Text(file);
+            var text = GoldenFiles.Text(file);
             return Golden.Compare(text, ConfigurationLoader.Load(text, Surroundings([])).ToJson());
         });
 
     [Fact]
     public void A_new_configuration_equals_the_one_of_v1_1_6() => Golden.All(
-        new[] { ("crdt", "crdt", "pebble"), ("raft", "raft", "pebble"), ("badger", "crdt", "badger"), ("badger3", "crdt", "badger3"), ("leveldb", "crdt", "leveldb") }
-            .Where(item => Golden.Has($"files/service.{item.Item1}.json")),
+        new[] { ("crdt", "crdt", "pebble"), ("raft", "raft", "pebble"), ("badger", "crdt", "badger"), ("badger3", "crdt", "badger3"), ("leveldb", "crdt", "leveldb") },
         item => item.Item1,
         item =>
         {
@@ -53,7 +48,7 @@ public class ConfigurationGoldenTests
                 ["CLUSTER_SECRET"] = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", ["CLUSTER_PEERNAME"] = "node",
             };
             var created = DefaultConfiguration.Create(item.Item2, item.Item3, new byte[32], Surroundings(environment));
-            return Golden.Compare(Golden.Text($"files/service.{item.Item1}.json"), created.ToJson());
+            return Golden.Compare(GoldenFiles.Text($"files/service.{item.Item1}.json"), created.ToJson());
         });
 
     private static string? Check(JsonObject table, JsonObject row)

@@ -13,10 +13,10 @@ public class FuzzTests
 
     private static Dictionary<string, (FuzzTarget Target, Func<IEnumerable<byte[]>> Corpus)> All { get; } = new()
     {
-        ["stored pins"] = (PinProtobufTarget.Fuzz, () => Golden.Cases("bytes/pin.json", "pins").Select(c => Convert.FromHexString(Golden.Of(c, "proto_hex")!))),
-        ["pins in JSON"] = (PinJsonTarget.Fuzz, () => Golden.Cases("bytes/pin.json", "pins").Select(c => Utf8(Golden.Of(c, "json")!))),
-        ["answers in JSON"] = (AnswerJsonTarget.Fuzz, () => Golden.Cases("bytes/msgpack.json", "encode").Select(c => Utf8(Golden.Of(c, "json")!))),
-        ["queries"] = (PinQueryTarget.Fuzz, () => Golden.Cases("bytes/pin.json", "from_query").Select(c => Utf8(Golden.Of(c, "query")!))),
+        ["stored pins"] = (PinProtobufTarget.Fuzz, () => GoldenFiles.Cases("bytes/pin.json", "pins").Select(c => Convert.FromHexString(Golden.Of(c, "proto_hex")!))),
+        ["pins in JSON"] = (PinJsonTarget.Fuzz, () => GoldenFiles.Cases("bytes/pin.json", "pins").Select(c => Utf8(Golden.Of(c, "json")!))),
+        ["answers in JSON"] = (AnswerJsonTarget.Fuzz, () => GoldenFiles.Cases("bytes/msgpack.json", "encode").Select(c => Utf8(Golden.Of(c, "json")!))),
+        ["queries"] = (PinQueryTarget.Fuzz, () => GoldenFiles.Cases("bytes/pin.json", "from_query").Select(c => Utf8(Golden.Of(c, "query")!))),
         ["scalars"] = (ScalarTarget.Fuzz, () => new[]
         {
             "1h30m5.25s", "300ms", "-1.5µs", "2030-01-02T03:04:05.6+02:00", "0001-01-01T00:00:00Z", "pinned,pin_error", "error",
@@ -24,7 +24,7 @@ public class FuzzTests
             "12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB", "QmcgpsyWgH8Y8ajJz1Cu72KnS5uo2Aa2LpzU7kinSupNKC", "CAESQHXYot9y",
         }.Select(Utf8)),
         ["configurations"] = (ConfigurationTarget.Fuzz, () => new[] { "crdt", "raft", "badger" }
-            .Select(name => $"files/service.{name}.json").Where(Golden.Has).Select(file => Utf8(Golden.Text(file)))),
+            .Select(name => $"files/service.{name}.json").Select(file => Utf8(GoldenFiles.Text(file)))),
     };
 
     [Theory]

@@ -8,7 +8,7 @@ public class GoAddressesTests
 
     [Fact]
     public void Invalid_multiaddresses_fail_with_the_error_text_of_v1_1_6() => Golden.All(
-        Golden.Cases("libp2p/multiaddr.json", "bad_text"), golden => Golden.Of(golden, "text")!, golden =>
+        GoldenFiles.Cases("libp2p/multiaddr.json", "bad_text"), golden => Golden.Of(golden, "text")!, golden =>
         {
             var text = Golden.Of(golden, "text")!;
             if (GoAddressParser.TryParseMultiaddr(text, out _, out var error))

@@ -3,28 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace Cluster.Model.Tests;
 
-/// <summary>Locates the recordings: the folder in GOLDEN, else tests/golden of the repository.</summary>
+/// <summary>Runs recorded cases.</summary>
 internal static class Golden
 {
-    private static readonly string? Named = Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } named ? named : null;
-
-    public static string Folder { get; } = Named ?? InRepository();
-
-    /// <summary>Whether there is such a file. A folder that GOLDEN names may lack it, this repository may not.</summary>
-    public static bool Has(string path)
-    {
-        var found = File.Exists(Path.Combine(Folder, path));
-        return found || Named is not null ? found : throw new FileNotFoundException("These recorded answers are missing from the repository.", path);
-    }
-
-    public static string Text(string path) => File.ReadAllText(Path.Combine(Folder, path));
-
-    public static JsonNode Read(string path) => JsonNode.Parse(Text(path))!;
-
-    /// <summary>The objects of an array of a file; none where a held-out folder lacks the file.</summary>
-    public static IReadOnlyList<JsonObject> Cases(string path, string array) =>
-        Has(path) && Read(path)[array] is JsonArray cases ? [.. cases.Select(node => node!.AsObject())] : [];
-
     public static string? Of(JsonObject golden, string key) => golden[key]?.GetValue<string>();
 
     /// <summary>Runs every case; the failures are reported together. A check returns what is wrong, or null.</summary>
@@ -32,7 +13,9 @@ internal static class Golden
     {
         var failures = new StringBuilder();
         var count = 0;
-        foreach (var item in cases)
+        var all = cases.ToList();
+        Assert.True(all.Count > 0 || GoldenFiles.AreReplaced, "there is no case");
+        foreach (var item in all)
         {
             string? wrong;
             try
@@ -56,15 +39,4 @@ internal static class Golden
     /// <summary>Null when equal, else both texts.</summary>
     public static string? Compare(string? expected, string? actual, string what = "") =>
         expected == actual ? null : $"{what}\n  expected {expected}\n  actual   {actual}";
-
-    private static string InRepository()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-                return Path.Combine(folder.FullName, "tests", "golden");
-        }
-
-        throw new DirectoryNotFoundException("no Cluster.Micro.sln above the test assembly, and GOLDEN is not set");
-    }
 }

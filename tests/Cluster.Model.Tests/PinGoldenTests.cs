@@ -11,7 +11,7 @@ public class PinGoldenTests
     private const string File = "bytes/pin.json";
 
     [Fact]
-    public void A_pin_is_printed_stored_and_asked_for_as_recorded() => Golden.All(Golden.Cases(File, "pins"), Name, golden =>
+    public void A_pin_is_printed_stored_and_asked_for_as_recorded() => Golden.All(GoldenFiles.Cases(File, "pins"), Name, golden =>
     {
         var pin = ApiJsonReader.ReadPin(Utf8(Golden.Of(golden, "json")!));
         // JSON does not distinguish type 0 from bad-type, so the stored form is derived from the printed one.
@@ -25,7 +25,7 @@ public class PinGoldenTests
     });
 
     [Fact]
-    public void A_stored_pin_equals_the_recorded_one() => Golden.All(Golden.Cases(File, "pins"), Name, golden =>
+    public void A_stored_pin_equals_the_recorded_one() => Golden.All(GoldenFiles.Cases(File, "pins"), Name, golden =>
     {
         var pin = ApiJsonReader.ReadPin(Utf8(Golden.Of(golden, "json")!));
         if (golden["stored_equals_original"] is not { } expected || pin.Type == PinType.Bad)
@@ -35,7 +35,7 @@ public class PinGoldenTests
     });
 
     [Fact]
-    public void Stored_bytes_are_read_as_recorded() => Golden.All(Golden.Cases(File, "proto_decode"), Name, golden =>
+    public void Stored_bytes_are_read_as_recorded() => Golden.All(GoldenFiles.Cases(File, "proto_decode"), Name, golden =>
     {
         var read = PinProtobuf.TryParse(Convert.FromHexString(Golden.Of(golden, "proto_hex")!), out var pin, out var error);
         if (Golden.Of(golden, "error") is { } expected)
@@ -47,7 +47,7 @@ public class PinGoldenTests
     });
 
     [Fact]
-    public void Json_is_read_as_recorded() => Golden.All(Golden.Cases(File, "json_decode"), Name, golden =>
+    public void Json_is_read_as_recorded() => Golden.All(GoldenFiles.Cases(File, "json_decode"), Name, golden =>
     {
         Pin pin;
         try
@@ -64,7 +64,7 @@ public class PinGoldenTests
     });
 
     [Fact]
-    public void Queries_are_read_as_recorded() => Golden.All(Golden.Cases(File, "from_query"), Name, golden =>
+    public void Queries_are_read_as_recorded() => Golden.All(GoldenFiles.Cases(File, "from_query"), Name, golden =>
     {
         var query = GoQuery.Parse(Golden.Of(golden, "query")!);
         var complaint = Golden.Compare(Golden.Of(golden, "query_parse_error"), query.Error, "query_parse_error");
@@ -84,7 +84,7 @@ public class PinGoldenTests
     });
 
     [Fact]
-    public void Cids_are_read_as_recorded() => Golden.All(Golden.Cases(File, "cids"), golden => Golden.Of(golden, "in")!, golden =>
+    public void Cids_are_read_as_recorded() => Golden.All(GoldenFiles.Cases(File, "cids"), golden => Golden.Of(golden, "in")!, golden =>
     {
         var read = Cid.TryParse(Golden.Of(golden, "in"), out var cid, out var error);
         return Golden.Of(golden, "error") is { } expected
@@ -95,9 +95,7 @@ public class PinGoldenTests
     [Fact]
     public void Names_of_statuses_and_types_are_as_recorded()
     {
-        if (!Golden.Has(File))
-            return;
-        var misc = Golden.Read(File)["misc"]!.AsObject();
+        var misc = GoldenFiles.Read(File)["misc"]!.AsObject();
         Golden.All(misc["pin_type_from_string"]!.AsObject(), e => e.Key, e => Same(e.Value!.GetValue<int>(), (int)PinTypes.Parse(e.Key)));
         Golden.All(misc["tracker_status_from_string"]!.AsObject(), e => e.Key, e => Same(e.Value!.GetValue<int>(), (int)TrackerStatuses.Parse(e.Key)));
         Golden.All(misc["tracker_status_to_string"]!.AsObject(), e => e.Key, e =>
@@ -111,8 +109,8 @@ public class PinGoldenTests
     [Fact]
     public void Exported_states_are_printed_again_as_they_were()
     {
-        var lines = new[] { "files/state-export.crdt.jsonl", "files/state-export.raft.jsonl" }.Where(Golden.Has)
-            .SelectMany(file => Golden.Text(file).Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        var lines = new[] { "files/state-export.crdt.jsonl", "files/state-export.raft.jsonl" }
+            .SelectMany(file => GoldenFiles.Text(file).Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Golden.All(lines, line => line, line =>
         {
             var pin = ApiJsonReader.ReadPin(Utf8(line));
@@ -123,17 +121,15 @@ public class PinGoldenTests
     [Fact]
     public void An_imported_state_is_exported_as_recorded()
     {
-        if (!Golden.Has("files/state-import.jsonl") || !Golden.Has("files/state-export.crdt.jsonl"))
-            return;
         // Later lines of one CID win; the store sorts by key.
         var state = new SortedDictionary<string, Pin>(StringComparer.Ordinal);
-        foreach (var line in Golden.Text("files/state-import.jsonl").Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var line in GoldenFiles.Text("files/state-import.jsonl").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             var pin = ApiJsonReader.ReadPin(Utf8(line));
             state[pin.Cid.ToDatastoreKey()] = PinProtobuf.Parse(PinProtobuf.ToBytes(pin));
         }
 
-        Assert.Equal(Golden.Text("files/state-export.crdt.jsonl"), string.Concat(state.Values.Select(pin => Print(pin) + "\n")));
+        Assert.Equal(GoldenFiles.Text("files/state-export.crdt.jsonl"), string.Concat(state.Values.Select(pin => Print(pin) + "\n")));
     }
 
     private static string? Expiry(JsonObject golden, Pin pin)

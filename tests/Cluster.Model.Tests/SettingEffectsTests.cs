@@ -184,7 +184,7 @@ public sealed class SettingEffectsTests
     [Trait("Category", "Golden")]
     public void Only_changed_settings_without_effect_are_explained()
     {
-        var table = Golden.Read("cli/config.json").AsObject();
+        var table = GoldenFiles.Read("cli/config.json").AsObject();
         Golden.All(
             table["rows"]!.AsArray().Select(row => row!.AsObject()).Where(row => row["error"] is null && row["text"] is null),
             row => Golden.Of(row, "name")!,
@@ -210,7 +210,7 @@ public sealed class SettingEffectsTests
     [InlineData("badger3")]
     [InlineData("leveldb")]
     public void A_generated_file_starts_without_a_warning(string name) =>
-        Assert.Empty(IneffectiveSettings.Describe(Load(Golden.Text($"files/service.{name}.json"))));
+        Assert.Empty(IneffectiveSettings.Describe(Load(GoldenFiles.Text($"files/service.{name}.json"))));
 
     [Theory]
     [InlineData("cluster", "peers", "[\"/ip4/192.0.2.1/tcp/9096\"]", "cluster.peers has no effect: peers are named in cluster.peer_addresses or in the file \"peerstore\"")]
@@ -225,7 +225,7 @@ public sealed class SettingEffectsTests
     [InlineData("cluster", "listen_multiaddress", "[\"/ip4/0.0.0.0/tcp/9097/ws\"]", null)]
     public void A_key_that_is_not_read_is_named(string section, string key, string value, string? expected)
     {
-        var json = JsonNode.Parse(Golden.Text("files/service.crdt.json"))!;
+        var json = JsonNode.Parse(GoldenFiles.Text("files/service.crdt.json"))!;
         section.Split('.').Aggregate(json, (at, name) => at[name]!)[key] = JsonNode.Parse(value);
         Assert.Equal(expected is null ? [] : [expected], IneffectiveSettings.Describe(Load(json.ToJsonString())));
     }
@@ -238,12 +238,12 @@ public sealed class SettingEffectsTests
     [InlineData("CLUSTER_BOOTSTRAP", null)]
     public void A_variable_that_is_not_read_is_named(string variable, string? reason) => Assert.Equal(
         reason is null ? [] : [$"{variable} has no effect: {reason}"],
-        IneffectiveSettings.Describe(Load(Golden.Text("files/service.crdt.json"), new() { [variable] = "2" })));
+        IneffectiveSettings.Describe(Load(GoldenFiles.Text("files/service.crdt.json"), new() { [variable] = "2" })));
 
     [Fact]
     public void A_batch_size_of_0_in_the_environment_switches_batching_off()
     {
-        var json = JsonNode.Parse(Golden.Text("files/service.crdt.json"))!;
+        var json = JsonNode.Parse(GoldenFiles.Text("files/service.crdt.json"))!;
         json["consensus"]!["crdt"]!["batching"] = JsonNode.Parse("""{"max_batch_size": 500, "max_batch_age": "1m"}""");
         Assert.True(Load(json.ToJsonString()).Crdt.Batching.IsEnabled);
         Assert.False(Load(json.ToJsonString(), new() { ["CLUSTER_CRDT_BATCHING_MAXBATCHSIZE"] = "0" }).Crdt.Batching.IsEnabled);

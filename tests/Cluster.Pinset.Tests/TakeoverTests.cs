@@ -197,16 +197,7 @@ public sealed class TakeoverTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private static string Samples
-    {
-        get
-        {
-            var folder = new DirectoryInfo(AppContext.BaseDirectory);
-            while (!File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-                folder = folder.Parent!;
-            return Path.Combine(folder.FullName, "tests", "golden", "files", "folders");
-        }
-    }
+    private static string Samples => GoldenFiles.GetCommittedPath("files", "folders");
 
     /// <summary>Writes the data of a peer that has made one pin after the other.</summary>
     private static void WriteFolder(string folder, int pins)

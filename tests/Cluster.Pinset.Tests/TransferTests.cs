@@ -182,7 +182,7 @@ public sealed class GoldenImportTests
     [InlineData("import-raft.json")]
     public async Task Every_recorded_import_gives_the_recorded_export_or_error(string file)
     {
-        using var cases = JsonDocument.Parse(File.ReadAllBytes(Golden.Path("bytes", "state", file)));
+        using var cases = JsonDocument.Parse(File.ReadAllBytes(GoldenFiles.GetPath("bytes", "state", file)));
         var failures = new List<string>();
         foreach (var item in cases.RootElement.EnumerateArray())
         {
@@ -251,22 +251,4 @@ public sealed class GoldenImportTests
     private static byte[]? Input(JsonElement item) =>
         item.TryGetProperty("stdin", out var text) ? Encoding.UTF8.GetBytes(text.GetString()!)
         : item.TryGetProperty("stdin_hex", out var hex) ? Convert.FromHexString(hex.GetString()!) : null;
-}
-
-internal static class Golden
-{
-    public static string Path(params string[] parts) => System.IO.Path.Combine([Root(), .. parts]);
-
-    private static string Root()
-    {
-        if (Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } folder)
-            return folder;
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            if (File.Exists(System.IO.Path.Combine(at.FullName, "Cluster.Micro.sln")))
-                return System.IO.Path.Combine(at.FullName, "tests", "golden");
-        }
-
-        throw new DirectoryNotFoundException("no folder with Cluster.Micro.sln above the tests");
-    }
 }

@@ -5,7 +5,7 @@ internal static class RepositoryFiles
 {
     private static readonly string[] GeneratedFolders = [".git", ".idea", ".run", ".test", ".vs", "bin", "node_modules", "obj", "out", "TestResults"];
 
-    public static string Root { get; } = FindRoot();
+    public static string Root { get; } = RepositoryPaths.Root;
 
     /// <summary>Paths relative to the root, with slashes, of all files that are in a folder or are named by the path.</summary>
     public static IEnumerable<string> In(string path)
@@ -20,15 +20,4 @@ internal static class RepositoryFiles
 
     private static IEnumerable<string> Walk(DirectoryInfo folder) => folder.EnumerateFiles().Select(static file => Path.GetRelativePath(Root, file.FullName))
         .Concat(folder.EnumerateDirectories().Where(static child => child.LinkTarget is null && !GeneratedFolders.Contains(child.Name)).SelectMany(Walk));
-
-    private static string FindRoot()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-                return folder.FullName;
-        }
-
-        throw new InvalidOperationException("The tests run outside of the repository.");
-    }
 }

@@ -54,10 +54,6 @@ public sealed partial class GoldenTranscriptTests
 
     public static TheoryData<string> WithDaemon => Transcripts(needsDaemon: true);
 
-    private static string Golden => Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } given
-        ? given
-        : Path.Combine(NpmInstaller.RepositoryRoot, "tests", "golden");
-
     [Theory]
     [MemberData(nameof(WithoutDaemon))]
     public Task Commands_print_and_write_the_same_as_v1_1_6(string file) => ReplayAsync(file, ServiceProcessFixture.Program, ipfs: null);
@@ -78,13 +74,11 @@ public sealed partial class GoldenTranscriptTests
         if (file.Length == 0)
         {
             // Of this repository's own there are both kinds.
-            Assert.False(string.IsNullOrEmpty(Environment.GetEnvironmentVariable("GOLDEN")));
+            Assert.True(GoldenFiles.AreReplaced);
             return;
         }
 
-        var tool = Path.Combine(Golden, "cli", "replay.mjs");
-        if (!File.Exists(tool))
-            tool = Path.Combine(NpmInstaller.RepositoryRoot, "tests", "golden", "cli", "replay.mjs");
+        var tool = GoldenFiles.GetPath("cli", "replay.mjs");
         var transcript = await PreparedAsync(file);
         using var ports = PortReservation.Take();
         var start = new ProcessStartInfo("node", [tool, "--service", program, "--ports", $"{ports.First}-{ports.First + PortReservation.Size - 1}", .. ipfs is null ? Array.Empty<string>() : ["--ipfs", ipfs], transcript])
@@ -118,7 +112,7 @@ public sealed partial class GoldenTranscriptTests
     /// </summary>
     private static async Task<string> PreparedAsync(string file)
     {
-        var path = Path.Combine(Golden, "cli", "service", file);
+        var path = GoldenFiles.GetPath("cli", "service", file);
         var transcript = JsonNode.Parse(await File.ReadAllTextAsync(path))!;
         var steps = transcript["steps"]!.AsArray();
         var changes = steps.RemoveAll(step => step?["name"] is { } name && waiting.ContainsKey((file, name.GetValue<string>())));
@@ -161,7 +155,7 @@ public sealed partial class GoldenTranscriptTests
     private static TheoryData<string> Transcripts(bool needsDaemon)
     {
         var data = new TheoryData<string>();
-        var folder = Path.Combine(Golden, "cli", "service");
+        var folder = GoldenFiles.GetPath("cli", "service");
         foreach (var path in Directory.Exists(folder) ? Directory.GetFiles(folder, "*.json").Order().ToArray() : [])
         {
             using var document = JsonDocument.Parse(File.ReadAllBytes(path));

@@ -118,7 +118,7 @@ public sealed class StateCommandsTests
         var folder = await ServiceProcessFixture.InitialisedAsync();
         await using (var init = ServiceProcessFixture.Start(folder, ["init", "-f", "--consensus", "raft"]))
             Assert.Equal(0, await init.ExitAsync());
-        var recorded = await File.ReadAllLinesAsync(Path.Combine(NpmInstaller.RepositoryRoot, "tests", "golden", "files", "state-export.raft.jsonl"));
+        var recorded = await File.ReadAllLinesAsync(GoldenFiles.GetCommittedPath("files", "state-export.raft.jsonl"));
         Assert.Equal(0, (await RunAsync(folder, ["import", "-f"], string.Join('\n', recorded))).Code);
         Assert.Equal(recorded.Order(), (await RunAsync(folder, ["export"])).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order());
 

@@ -8,7 +8,7 @@ public sealed class TakeoverTests : IDisposable
 {
     private readonly string _folder = ServiceProcessFixture.NewFolder();
 
-    private static string Samples => Path.Combine(NpmInstaller.RepositoryRoot, "tests", "golden", "files", "folders");
+    private static string Samples => GoldenFiles.GetCommittedPath("files", "folders");
 
     [Theory]
     [InlineData("pebble")]

@@ -9,16 +9,10 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 {
     private static readonly DatabaseOptions Options = new() { Format = new FormatVersion("test", 1), WriteBufferBytes = 256 << 10 };
 
-    [Fact]
+    [MountFact]
     public async Task A_full_disk_rejects_writes_at_once_and_accepts_them_again_when_there_is_room()
     {
-        using var disk = SmallDisk.TryMount(16 << 20);
-        if (disk is null)
-        {
-            output.WriteLine("not run: this user may not mount a file system");
-            return;
-        }
-
+        using var disk = SmallDisk.Mount(16 << 20);
         using var database = Database.Open(Path.Combine(disk.Folder, "db"), Options);
         disk.Fill(12 << 20);
         var value = new byte[20_000];

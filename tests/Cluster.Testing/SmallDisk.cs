@@ -12,8 +12,16 @@ public sealed class SmallDisk : IDisposable
 
     private string Ballast => Path.Combine(Folder, "ballast");
 
-    /// <summary>Mounts a file system; null if this user may not do so.</summary>
-    public static SmallDisk? TryMount(int bytes)
+    /// <summary>Mounts a file system, in a test with <see cref="MountFactAttribute"/>.</summary>
+    public static SmallDisk Mount(int bytes) => TryMount(bytes) ?? throw new InvalidOperationException("could not mount a file system");
+
+    internal static bool CanMount()
+    {
+        using var disk = TryMount(4096);
+        return disk is not null;
+    }
+
+    private static SmallDisk? TryMount(int bytes)
     {
         var folder = Directory.CreateTempSubdirectory("disk").FullName;
         if (Run("mount", "-t", "tmpfs", "-o", $"size={bytes}", "none", folder))

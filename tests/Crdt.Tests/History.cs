@@ -30,16 +30,7 @@ internal sealed class History
 
     public Dictionary<int, byte[]> Values { get; } = [];
 
-    public static string Folder
-    {
-        get
-        {
-            var golden = Environment.GetEnvironmentVariable("GOLDEN");
-            for (var folder = new DirectoryInfo(AppContext.BaseDirectory); golden is null && folder is not null; folder = folder.Parent)
-                if (File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln"))) golden = Path.Combine(folder.FullName, "tests", "golden");
-            return Path.Combine(golden ?? throw new InvalidOperationException("No golden folder."), "bytes", "crdt-histories");
-        }
-    }
+    public static string Folder => GoldenFiles.GetPath("bytes", "crdt-histories");
 
     public static IEnumerable<string> Files => Directory.EnumerateFiles(Folder, "*.jsonl.gz").Select(file => Path.GetFileName(file)).Order();
 

@@ -47,7 +47,7 @@ public sealed class FuzzTests
 
     private static List<byte[]> Cars()
     {
-        var cars = Golden.Cases("kubo/cars.json", "cases").Where(c => c["base64"] is not null).Select(c => Convert.FromBase64String((string)c["base64"]!)).Where(car => car.Length < 4096).ToList();
+        var cars = GoldenFiles.Cases("kubo/cars.json", "cases").Where(c => c["base64"] is not null).Select(c => Convert.FromBase64String((string)c["base64"]!)).Where(car => car.Length < 4096).ToList();
         cars.Add(CarTests.Version2(cars.Count > 0 ? cars[0] : [], padding: 3));
         return cars;
     }

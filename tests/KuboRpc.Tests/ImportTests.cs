@@ -95,7 +95,7 @@ public sealed class ImportTests
             released.SetResult(request.Command);
             return Step.Answer(200, "{\"Pins\":[]}");
         });
-        var time = new FakeTimeProvider();
+        var time = new RecordingTimeProvider();
         await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port) }, null, time);
         var pause = new TaskCompletionSource();
         var import = client.ImportAsync(BlocksAsync(), () => Root);

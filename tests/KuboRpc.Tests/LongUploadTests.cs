@@ -7,7 +7,6 @@ using Xunit;
 namespace KuboRpc.Tests;
 
 /// <summary>Uploads that take several requests, beside a Kubo that collects garbage between them.</summary>
-[Trait("Category", "Kubo")]
 public sealed class LongUploadTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -18,7 +17,7 @@ public sealed class LongUploadTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _ipfs.DisposeAsync();
 
-    [Fact]
+    [KuboFact]
     public async Task Kubo_keeps_the_blocks_of_an_unfinished_upload_and_only_those_of_its_root_afterwards()
     {
         // More than one node can link.
@@ -28,7 +27,7 @@ public sealed class LongUploadTests : IAsyncLifetime
         var root = new KuboBlock(Cid.CreateV1(Multicodec.DagPb, Multihash.Create(MultihashCode.Sha2_256, SHA256.HashData(data))), data);
         var options = new KuboOptions { Address = KuboEndpoint.Parse(_ipfs.ApiMultiaddress) };
         await using var other = new KuboClient(options);
-        var time = new FakeTimeProvider();
+        var time = new RecordingTimeProvider();
         await using var client = new KuboClient(options, null, time);
 
         var pause = new TaskCompletionSource();

@@ -2,12 +2,10 @@ using System.Text.Json;
 
 namespace Libp2p.Testing;
 
-/// <summary>Locates the recordings: the folder in GOLDEN, else tests/golden of the repository.</summary>
+/// <summary>Reads and runs recorded cases.</summary>
 internal static class Golden
 {
-    public static string Folder { get; } = Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } given ? given : Find();
-
-    public static JsonElement Read(string path) => JsonDocument.Parse(File.ReadAllText(Path.Combine(Folder, path))).RootElement;
+    public static JsonElement Read(string path) => JsonDocument.Parse(GoldenFiles.Text(path)).RootElement;
 
     public static byte[] Hex(this JsonElement element, string name) => Convert.FromHexString(element.GetProperty(name).GetString()!);
 
@@ -38,14 +36,5 @@ internal static class Golden
         }
         if (failures.Count > 0) throw new Xunit.Sdk.XunitException($"{failures.Count} of {count} cases:\n" + string.Join("\n", failures));
         Xunit.Assert.NotEqual(0, count);
-    }
-
-    private static string Find()
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            if (File.Exists(Path.Combine(at.FullName, "Cluster.Micro.sln"))) return Path.Combine(at.FullName, "tests", "golden");
-        }
-        throw new DirectoryNotFoundException("The tests run outside of the repository: set GOLDEN to the folder of the recorded data.");
     }
 }

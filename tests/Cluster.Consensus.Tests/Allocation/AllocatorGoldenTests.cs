@@ -10,18 +10,12 @@ public class AllocatorGoldenTests
 {
     private const string File = "bytes/allocator.json";
 
-    private static readonly string? Named = Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } named ? named : null;
-
     private static readonly GoTime Now = GoTime.FromUnix(1_700_000_000);
 
     [Fact]
     public void Every_case_is_allocated_as_recorded()
     {
-        var path = Path.Combine(Folder(), File);
-        // A folder that GOLDEN names may lack it, this repository may not.
-        if (Named is not null && !System.IO.File.Exists(path))
-            return;
-        var golden = JsonNode.Parse(System.IO.File.ReadAllText(path))!;
+        var golden = GoldenFiles.Read(File);
         var peers = golden["peers"]!.AsObject().ToDictionary(p => int.Parse(p.Key), p => PeerId.Parse(p.Value!.GetValue<string>()));
         var failures = new List<string>();
         foreach (var item in golden["cases"]!.AsArray())
@@ -85,18 +79,5 @@ public class AllocatorGoldenTests
         List<PeerId> List(string key) => [.. (item[key]?.AsArray() ?? []).Select(p => peers[p!.GetValue<int>()])];
 
         static string Text(IEnumerable<int> numbers) => string.Join(',', numbers);
-    }
-
-    private static string Folder()
-    {
-        if (Named is not null)
-            return Named;
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (System.IO.File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-                return Path.Combine(folder.FullName, "tests", "golden");
-        }
-
-        throw new DirectoryNotFoundException("no Cluster.Micro.sln above the test assembly, and GOLDEN is not set");
     }
 }

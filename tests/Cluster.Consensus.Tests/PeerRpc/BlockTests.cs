@@ -84,7 +84,7 @@ public sealed class BlockTests : IAsyncLifetime
     [Fact]
     public async Task A_daemon_that_takes_nothing_more_has_failed()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new RecordingTimeProvider();
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2, clock: clock));
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster[1].Core.Daemon.BeforeEachBlock = token =>
@@ -160,7 +160,7 @@ public sealed class BlockTests : IAsyncLifetime
     [Fact]
     public async Task A_frozen_IPFS_daemon_holds_up_the_others_only_for_a_time()
     {
-        var (time, healthy, errors) = (new FakeTimeProvider(), new FakeIpfsConnector(), new List<string>());
+        var (time, healthy, errors) = (new RecordingTimeProvider(), new FakeIpfsConnector(), new List<string>());
         await using var fan = FanOutBesideFrozen(healthy, time);
         var reporting = ReportErrorsAsync(fan, errors);
         for (var i = 0; i < 20; i++)
@@ -180,7 +180,7 @@ public sealed class BlockTests : IAsyncLifetime
     [Fact]
     public async Task An_IPFS_daemon_that_takes_all_blocks_and_never_answers_is_given_up_soon_after_the_others_are_done()
     {
-        var (time, healthy, errors) = (new FakeTimeProvider(), new FakeIpfsConnector(), new List<string>());
+        var (time, healthy, errors) = (new RecordingTimeProvider(), new FakeIpfsConnector(), new List<string>());
         await using var fan = FanOutBesideFrozen(healthy, time);
         var reporting = ReportErrorsAsync(fan, errors);
         await fan.PutAsync(new SharedBlocks([BlockOf(1, 100)]), CancellationToken.None);
@@ -194,7 +194,7 @@ public sealed class BlockTests : IAsyncLifetime
     }
 
     /// <summary>Sends blocks to a daemon that accepts none, and to another one.</summary>
-    private BlockFanOut FanOutBesideFrozen(FakeIpfsConnector healthy, FakeTimeProvider time)
+    private BlockFanOut FanOutBesideFrozen(FakeIpfsConnector healthy, RecordingTimeProvider time)
     {
         var frozen = new FakeIpfsConnector { BeforeEachBlock = static token => Task.Delay(Timeout.Infinite, token) };
         return new BlockFanOut([(_cluster[0].Id, frozen), (_cluster[1].Id, healthy)], time, NullLogger.Instance, CancellationToken.None);

@@ -65,7 +65,7 @@ public sealed class CallLifeTests
     [Fact]
     public async Task A_peer_that_does_not_answer_in_time_is_an_error()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new RecordingTimeProvider();
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2, clock: clock));
         await cluster[0].Core.ForceAsync(TestPeer.Request(1, TestPeer.Factors(-1, -1)));
         var (asked, ended) = Hold(cluster[1]);
@@ -156,7 +156,7 @@ public sealed class CallLifeTests
     [Fact]
     public async Task A_request_that_does_not_come_is_not_waited_for()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new RecordingTimeProvider();
         var times = new RpcServerOptions { Time = clock };
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2, served: new PeerRpcServerOptions { Times = times }));
         foreach (var begun in new[] { 0, 10, 40 })
@@ -176,7 +176,7 @@ public sealed class CallLifeTests
     [Fact]
     public async Task A_caller_that_reads_nothing_is_given_up()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new RecordingTimeProvider();
         var times = new RpcServerOptions { Time = clock };
         var tracker = new GeneratedPinTracker(50_000);
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2, served: new PeerRpcServerOptions { Times = times }, tracker: _ => tracker));

@@ -111,7 +111,7 @@ public sealed class ListingTests
     [Fact]
     public async Task A_peer_of_the_original_may_collect_its_list_for_minutes()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new RecordingTimeProvider();
         var collected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(1, new PeerRpcClientOptions(), clock: clock));
         await using var original = await GoPeer.StartAsync([TestPeer.Cid(1)], collected.Task);
@@ -196,7 +196,7 @@ public sealed class ListingTests
     [Fact]
     public async Task A_member_that_falls_silent_counts_as_failed()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new RecordingTimeProvider();
         var silent = new SilentTracker();
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(
             2, tracker: n => n == 0 ? new GeneratedPinTracker(100, everywhere: true) : silent, clock: clock));

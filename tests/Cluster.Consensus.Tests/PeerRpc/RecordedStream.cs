@@ -72,14 +72,5 @@ internal sealed class RecordedStream(JsonNode flow)
     private bool Has(string side, string what) =>
         flow["frames"]!.AsArray().Any(f => f!["dir"]!.GetValue<string>() == side && f["event"]?.GetValue<string>() == what);
 
-    private static JsonNode Load()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (System.IO.File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-                return JsonNode.Parse(System.IO.File.ReadAllText(Path.Combine(folder.FullName, "tests", "golden", "bytes", "gorpc.json")))!;
-        }
-
-        throw new FileNotFoundException("tests/golden/bytes/gorpc.json");
-    }
+    private static JsonNode Load() => JsonNode.Parse(System.IO.File.ReadAllText(GoldenFiles.GetCommittedPath("bytes", "gorpc.json")))!;
 }

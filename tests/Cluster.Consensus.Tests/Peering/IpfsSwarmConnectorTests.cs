@@ -15,7 +15,7 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromSeconds(120));
-    private readonly FakeTimeProvider _clock = new();
+    private readonly RecordingTimeProvider _clock = new();
     private readonly ScriptedConnector _connector = new();
     private GrpcTestServer _server = null!;
     private IpfsSwarmConnector _swarm = null!;

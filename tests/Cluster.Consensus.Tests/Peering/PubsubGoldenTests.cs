@@ -110,13 +110,7 @@ public sealed class PubsubGoldenTests
 
     private static byte[] Hex(JsonNode node, string key) => Convert.FromHexString(Text(node, key));
 
-    private static JsonNode Read()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-            folder = folder.Parent!;
-        return JsonNode.Parse(File.ReadAllText(Path.Combine(folder.FullName, "tests", "golden", "bytes", "pubsub.json")))!;
-    }
+    private static JsonNode Read() => JsonNode.Parse(File.ReadAllText(GoldenFiles.GetCommittedPath("bytes", "pubsub.json")))!;
 
     /// <summary>Runs on from a given moment.</summary>
     private sealed class OffsetTimeProvider(DateTimeOffset start) : TimeProvider

@@ -59,7 +59,7 @@ public sealed class ListenerTests
     [Fact]
     public async Task A_write_timeout_cuts_answers_that_take_longer()
     {
-        var time = new Cluster.Testing.FakeTimeProvider();
+        var time = new FakeTimeProvider();
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var forever = new Route("GET", "/forever", async x =>
         {
@@ -80,7 +80,7 @@ public sealed class ListenerTests
     [Fact]
     public async Task A_read_timeout_limits_the_request_and_not_the_answer()
     {
-        var time = new Cluster.Testing.FakeTimeProvider();
+        var time = new FakeTimeProvider();
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var ending = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var slow = new Route("GET", "/slow", async x =>

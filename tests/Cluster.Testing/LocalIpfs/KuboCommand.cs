@@ -6,7 +6,7 @@ namespace Cluster.Testing.LocalIpfs;
 public static class KuboCommand
 {
     private static readonly string? executable = Environment.GetEnvironmentVariable("PATH")!.Split(':')
-        .Append(Path.Combine(NpmInstaller.RepositoryRoot, ".programs", "bin"))
+        .Append(Path.Combine(RepositoryPaths.Root, ".programs", "bin"))
         .Select(folder => Path.Combine(folder, "ipfs"))
         .FirstOrDefault(File.Exists);
 

@@ -10,11 +10,8 @@ public static class NpmInstaller
     private static readonly TimeSpan LockPoll = TimeSpan.FromMilliseconds(250);
     private static readonly SemaphoreSlim InProcess = new(1, 1);
 
-    /// <summary>The folder that holds <c>Cluster.Micro.sln</c>.</summary>
-    public static string RepositoryRoot { get; } = FindRoot();
-
     /// <summary>The kit's folder.</summary>
-    public static string Folder { get; } = Path.Combine(RepositoryRoot, "tests", "local-ipfs");
+    public static string Folder { get; } = Path.Combine(RepositoryPaths.Root, "tests", "local-ipfs");
 
     /// <summary>Installs the packages of the lock file if necessary. Of several concurrent processes one installs and the others wait. Throws if npm fails.</summary>
     public static async Task EnsureAsync(CancellationToken cancellationToken = default)
@@ -90,15 +87,5 @@ public static class NpmInstaller
         }
         if (npm.ExitCode != 0)
             throw new InvalidOperationException($"npm ci in {Folder} ended with {npm.ExitCode}: {await output}{await errors}");
-    }
-
-    private static string FindRoot()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder != null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln")))
-                return folder.FullName;
-        }
-        throw new InvalidOperationException($"no folder above {AppContext.BaseDirectory} holds Cluster.Micro.sln");
     }
 }

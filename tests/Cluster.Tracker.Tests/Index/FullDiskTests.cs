@@ -9,22 +9,15 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Xunit.Abstractions;
 
 namespace Cluster.Tracker.Tests.Index;
 
-public class FullDiskTests(ITestOutputHelper output)
+public class FullDiskTests
 {
-    [Fact]
+    [MountFact]
     public async Task A_tracker_with_a_full_disk_continues_as_soon_as_there_is_room()
     {
-        using var disk = SmallDisk.TryMount(16 << 20);
-        if (disk is null)
-        {
-            output.WriteLine("not run: this user may not mount a file system");
-            return;
-        }
-
+        using var disk = SmallDisk.Mount(16 << 20);
         using var tracker = new PinTracker(
             PinIndex.Open(Path.Combine(disk.Folder, "tracker")), new TrackerOptions(), TimeProvider.System, NullLogger.Instance);
         disk.Fill(12 << 20);
@@ -56,16 +49,10 @@ public class FullDiskTests(ITestOutputHelper output)
             Assert.NotNull(tracker.View(OperationTrackerFixture.CidOf(i)).Pin);
     }
 
-    [Fact]
+    [MountFact]
     public async Task The_pinset_is_not_watched_while_the_disk_is_full()
     {
-        using var disk = SmallDisk.TryMount(16 << 20);
-        if (disk is null)
-        {
-            output.WriteLine("not run: this user may not mount a file system");
-            return;
-        }
-
+        using var disk = SmallDisk.Mount(16 << 20);
         var state = new FakeState();
         var socket = Path.Combine(disk.Folder, "state");
         await using var server = new GrpcTestServer(socket, services => services.AddSingleton(state), static application => application.MapGrpcService<FakeState>());

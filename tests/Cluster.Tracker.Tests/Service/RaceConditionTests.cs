@@ -15,7 +15,7 @@ public class RaceConditionTests
     [Fact]
     public async Task A_status_call_that_joins_a_timed_out_check_returns_the_indexed_status()
     {
-        var time = new Cluster.Testing.FakeTimeProvider();
+        var time = new RecordingTimeProvider();
         await using var house = new TrackerFixture { Time = time };
         await house.StartAsync();
         house.State.Put(FakeState.PinOf(C(1)));

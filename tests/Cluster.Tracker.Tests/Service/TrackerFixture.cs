@@ -65,7 +65,7 @@ internal sealed class TrackerFixture : IAsyncDisposable
     /// <summary>Creates a tracker with a stopped clock, so that no timeout expires.</summary>
     public static async Task<TrackerFixture> OpenInStillTimeAsync(TrackerOptions? settings = null)
     {
-        var house = new TrackerFixture(settings) { Time = new Cluster.Testing.FakeTimeProvider() };
+        var house = new TrackerFixture(settings) { Time = new FakeTimeProvider() };
         await house.StartAsync();
         return house;
     }

@@ -85,7 +85,7 @@ public class TrackerServiceTests
     [Fact]
     public async Task For_a_busy_daemon_the_index_answers_once_statuses_have_waited_enough()
     {
-        var time = new Cluster.Testing.FakeTimeProvider();
+        var time = new FakeTimeProvider();
         await using var house = new TrackerFixture { Time = time };
         await house.StartAsync();
         var cids = Enumerable.Range(1, 11).Select(C).ToList();

@@ -9,7 +9,7 @@ public sealed class CarGoldenTests
     public async Task Every_recorded_car_gives_the_recorded_objects_or_error()
     {
         var failures = new List<string>();
-        foreach (var c in Golden.Cases("kubo/cars.json", "cases"))
+        foreach (var c in GoldenFiles.Cases("kubo/cars.json", "cases"))
         {
             if (Content(c) is not { } car)
             {
@@ -41,7 +41,7 @@ public sealed class CarGoldenTests
     [Fact]
     public async Task A_car_that_was_read_is_written_again_byte_by_byte()
     {
-        foreach (var c in Golden.Cases("kubo/cars.json", "cases"))
+        foreach (var c in GoldenFiles.Cases("kubo/cars.json", "cases"))
         {
             if (Content(c) is not { } car || c["cluster_add"]?["x_stream_error"] is not null || c["cluster_add"]?["status"] is null)
             {

@@ -11,13 +11,8 @@ public sealed class CtlAddGoldenTests
     public async Task Every_recorded_add_of_the_command_gives_the_recorded_cids()
     {
         var failures = new List<string>();
-        if (!Golden.Has("kubo/unixfs-ctl.json"))
-        {
-            return;
-        }
-
-        var files = Golden.Read("kubo/unixfs-ctl.json")["files"]!.AsObject();
-        foreach (var c in Golden.Cases("kubo/unixfs-ctl.json", "cases"))
+        var files = GoldenFiles.Read("kubo/unixfs-ctl.json")["files"]!.AsObject();
+        foreach (var c in GoldenFiles.Cases("kubo/unixfs-ctl.json", "cases"))
         {
             // Exit 1 is the command's own refusal: nothing was sent.
             if ((int)c["exit"]! == 1 || Command.Parse(c["argv"]!.AsArray().Skip(2).Select(a => (string)a!).ToList()) is not { } command)

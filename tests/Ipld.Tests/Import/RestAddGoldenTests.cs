@@ -17,9 +17,9 @@ public sealed partial class RestAddGoldenTests
     {
         var failures = new List<string>();
         var folder = Path.Combine("http", "rest");
-        foreach (var file in Golden.Files(folder, "add-*.json"))
+        foreach (var file in GoldenFiles.Files(folder, "add-*.json"))
         {
-            foreach (var step in Golden.Cases(Path.Combine("http", "rest", Path.GetFileName(file)), "steps"))
+            foreach (var step in GoldenFiles.Cases(Path.Combine("http", "rest", Path.GetFileName(file)), "steps"))
             {
                 if (Expectation(step) is not { } expected)
                 {

@@ -15,7 +15,7 @@ public sealed class UnixFsGoldenTests
     public async Task Every_recorded_import_gives_the_recorded_root_blocks_and_objects()
     {
         var failures = new List<string>();
-        foreach (var vector in Golden.Cases("kubo/unixfs.json", "vectors"))
+        foreach (var vector in GoldenFiles.Cases("kubo/unixfs.json", "vectors"))
         {
             // A refused request never reaches the importer.
             if (vector["error"]?["status"] is { } status && (int)status != 200)

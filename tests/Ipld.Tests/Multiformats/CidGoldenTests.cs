@@ -9,7 +9,7 @@ public sealed class CidGoldenTests
     public void Every_recorded_CID_is_parsed_as_by_v1_1_6()
     {
         var failures = new List<string>();
-        foreach (var c in Golden.Cases("kubo/cids.json", "cases"))
+        foreach (var c in GoldenFiles.Cases("kubo/cids.json", "cases"))
         {
             var input = (string)c["input"]!;
             void Expect(string what, string? expected, string? actual)
@@ -52,7 +52,7 @@ public sealed class CidGoldenTests
     public void Every_recorded_cid_of_a_pin_has_the_recorded_bytes_and_datastore_key()
     {
         var failures = new List<string>();
-        foreach (var c in Golden.Cases("bytes/pin.json", "cids"))
+        foreach (var c in GoldenFiles.Cases("bytes/pin.json", "cids"))
         {
             var input = (string)c["in"]!;
             Cid.TryParse(input, out var cid, out var error);

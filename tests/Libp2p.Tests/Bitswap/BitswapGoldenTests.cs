@@ -11,7 +11,7 @@ namespace Libp2p.Tests.Bitswap;
 [Trait("Category", "Golden")]
 public sealed class BitswapGoldenTests
 {
-    private static readonly JsonNode File = JsonNode.Parse(System.IO.File.ReadAllText(Path.Combine(Libp2p.Testing.Golden.Folder, "libp2p", "bitswap.json")))!;
+    private static readonly JsonNode File = JsonNode.Parse(System.IO.File.ReadAllText(GoldenFiles.GetPath("libp2p", "bitswap.json")))!;
 
     private static IEnumerable<JsonNode> Messages => File["steps"]!.AsArray().SelectMany(step => step!["messages"]!.AsArray())
         .Where(message => message!["message_hex"] is not null)!;

@@ -10,7 +10,7 @@ namespace Libp2p.Tests.Kademlia;
 [Trait("Category", "Golden")]
 public sealed class KademliaGoldenTests
 {
-    private static readonly JsonNode File = JsonNode.Parse(System.IO.File.ReadAllText(Path.Combine(Golden.Folder, "libp2p", "kad.json")))!;
+    private static readonly JsonNode File = JsonNode.Parse(System.IO.File.ReadAllText(GoldenFiles.GetPath("libp2p", "kad.json")))!;
 
     // Steps whose recorded response depends on data outside of the file, by the start of their text.
     private static readonly Dictionary<string, string> Elsewhere = new()

@@ -10,7 +10,7 @@ namespace Libp2p.Tests.Mdns;
 [Trait("Category", "Golden")]
 public sealed class MdnsGoldenTests
 {
-    private static readonly JsonNode File = JsonNode.Parse(System.IO.File.ReadAllText(Path.Combine(Golden.Folder, "libp2p", "mdns.json")))!;
+    private static readonly JsonNode File = JsonNode.Parse(System.IO.File.ReadAllText(GoldenFiles.GetPath("libp2p", "mdns.json")))!;
 
     private static IEnumerable<(JsonNode Recorded, byte[] Bytes)> Packets =>
         File["packets"]!.AsArray().Select(p => (p!, Convert.FromHexString(p!["packet_hex"]!.GetValue<string>())));

@@ -14,11 +14,5 @@ internal static class GossipsubVectors
         .SelectMany(session => session!["steps"]!.AsArray()).SelectMany(step => step!["rpcs"]!.AsArray())
         .Where(rpc => rpc!["rpc_hex"] is not null).Select(rpc => rpc!);
 
-    private static JsonNode Read(string name)
-    {
-        var golden = Environment.GetEnvironmentVariable("GOLDEN");
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); golden is null && folder is not null; folder = folder.Parent)
-            if (System.IO.File.Exists(Path.Combine(folder.FullName, "Cluster.Micro.sln"))) golden = Path.Combine(folder.FullName, "tests", "golden");
-        return JsonNode.Parse(System.IO.File.ReadAllText(Path.Combine(golden!, "libp2p", name)))!;
-    }
+    private static JsonNode Read(string name) => GoldenFiles.Read($"libp2p/{name}");
 }

@@ -40,7 +40,7 @@ public sealed class HostileGossipTests
     [Trait("Category", "Golden")]
     public async Task Messages_that_crash_v1_1_6_are_rejected()
     {
-        var faults = JsonNode.Parse(File.ReadAllText(Path.Combine(Golden.Folder, "libp2p", "behaviour.json")))!["faults"]!.AsArray()
+        var faults = JsonNode.Parse(File.ReadAllText(GoldenFiles.GetPath("libp2p", "behaviour.json")))!["faults"]!.AsArray()
             .Select(fault => fault!["rpc_hex"]?.GetValue<string>()).Where(hex => hex is not null).ToArray();
         Assert.NotEmpty(faults);
         await WithAttackAsync(async (_, stream, log) =>

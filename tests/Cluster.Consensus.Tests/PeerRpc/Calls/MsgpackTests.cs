@@ -17,7 +17,7 @@ namespace Cluster.Consensus.Tests.PeerRpc.Calls;
 [Trait("Category", "Golden")]
 public sealed class MsgpackTests
 {
-    private static readonly JsonNode File = GoldenFiles.File("msgpack.json");
+    private static readonly JsonNode File = GoldenFiles.Read("bytes/msgpack.json");
 
     // Values that no method of ours carries as such: raft's log entries and the REST API's own types stay with their owners.
     private static readonly string[] Elsewhere = ["LogOp", "AddedOutput", "Error", "any"];

@@ -11,7 +11,7 @@ namespace Cluster.Consensus.Tests.PeerRpc.Calls;
 [Trait("Category", "Golden")]
 public sealed class StreamTests
 {
-    private static readonly JsonNode File = GoldenFiles.File("gorpc.json");
+    private static readonly JsonNode File = GoldenFiles.Read("bytes/gorpc.json");
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     // Responses that differ on purpose, by name.

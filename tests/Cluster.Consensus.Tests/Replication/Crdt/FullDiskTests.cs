@@ -1,23 +1,16 @@
 using System.Diagnostics;
 using Cluster.Testing;
-using Xunit.Abstractions;
 
 namespace Cluster.Consensus.Tests.CrdtReplication;
 
-public sealed class FullDiskTests(ITestOutputHelper output)
+public sealed class FullDiskTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
-    [Fact]
+    [MountFact]
     public async Task A_full_disk_rejects_pins_with_the_reason_until_there_is_room()
     {
-        using var disk = SmallDisk.TryMount(48 << 20);
-        if (disk is null)
-        {
-            output.WriteLine("not run: this user may not mount a file system");
-            return;
-        }
-
+        using var disk = SmallDisk.Mount(48 << 20);
         await using var peer = new CrdtTestPeer(1, new InMemoryCrdtNetwork(), disk: disk.Folder);
         disk.Fill(34 << 20);
         var pins = 0;

@@ -13,20 +13,7 @@ namespace Cluster.Consensus.Tests.CrdtReplication;
 public sealed class RecordedHistoryTests
 {
     public static TheoryData<string> Files =>
-        [.. Directory.EnumerateFiles(Path.Combine(Folder, "crdt-histories"), "*.jsonl.gz").Select(file => Path.GetFileName(file)).Order()];
-
-    private static string Folder
-    {
-        get
-        {
-            if (Environment.GetEnvironmentVariable("GOLDEN") is { Length: > 0 } golden)
-                return Path.Combine(golden, "bytes");
-            var at = new DirectoryInfo(AppContext.BaseDirectory);
-            while (at is not null && !File.Exists(Path.Combine(at.FullName, "Cluster.Micro.sln")))
-                at = at.Parent;
-            return Path.Combine(at?.FullName ?? throw new DirectoryNotFoundException("no Cluster.Micro.sln above the tests"), "tests", "golden", "bytes");
-        }
-    }
+        [.. Directory.EnumerateFiles(GoldenFiles.GetPath("bytes", "crdt-histories"), "*.jsonl.gz").Select(file => Path.GetFileName(file)).Order()];
 
     [Theory, MemberData(nameof(Files))]
     public async Task A_peer_that_fetches_a_history_ends_in_its_pinset(string file)
@@ -61,7 +48,7 @@ public sealed class RecordedHistoryTests
     [Fact]
     public async Task A_replica_of_a_recorded_v1_1_6_store_exports_the_same_pins()
     {
-        var store = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(Folder, "crdt-store.json")))!;
+        var store = JsonNode.Parse(await File.ReadAllTextAsync(GoldenFiles.GetPath("bytes", "crdt-store.json")))!;
         var network = new InMemoryCrdtNetwork();
         var foreign = new BlockOnlyReplica();
         network.Join(TestPeer.Id(9), foreign);
@@ -100,7 +87,7 @@ public sealed class RecordedHistoryTests
 
     private static JsonNode[] Read(string file)
     {
-        using var gzip = new GZipStream(File.OpenRead(Path.Combine(Folder, "crdt-histories", file)), CompressionMode.Decompress);
+        using var gzip = new GZipStream(File.OpenRead(GoldenFiles.GetPath("bytes", "crdt-histories", file)), CompressionMode.Decompress);
         using var text = new StreamReader(gzip, Encoding.UTF8);
         return [.. text.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
     }
