@@ -138,7 +138,7 @@ public sealed class InformerTests
         var daemon = new IpfsIdentity(
             "12D3KooWRawPbxPtP1eZaJpumGnyWX2DcUyd3RQnydr3eAto4Az7",
             [.. unreachable, "/ip4/192.168.1.7/tcp/4001", "/ip4/10.0.0.7/tcp/4001", "/ip6/fd00::7/tcp/4001", "/ip4/8.8.8.8/tcp/4001", "/dns4/ipfs.example.org/tcp/4001"]);
-        var informer = new PingInformer("peer1", TimeSpan.FromSeconds(15), () => daemon);
+        var informer = new PingInformer("peer1", TimeSpan.FromSeconds(15), () => daemon, () => true);
         Assert.Equal(
             "{\"peer_name\":\"peer1\",\"ipfs_id\":\"12D3KooWRawPbxPtP1eZaJpumGnyWX2DcUyd3RQnydr3eAto4Az7\","
             + "\"ipfs_addresses\":[\"/ip4/192.168.1.7/tcp/4001\",\"/ip4/10.0.0.7/tcp/4001\",\"/ip6/fd00::7/tcp/4001\",\"/ip4/8.8.8.8/tcp/4001\",\"/dns4/ipfs.example.org/tcp/4001\"]}",
@@ -148,7 +148,12 @@ public sealed class InformerTests
 
     [Fact]
     public async Task A_ping_without_a_daemon_names_the_peer() =>
-        Assert.Equal("{\"peer_name\":\"peer1\"}", (await new PingInformer("peer1", Ttl, () => null).FindAsync(default))[0].Value);
+        Assert.Equal("{\"peer_name\":\"peer1\"}", (await new PingInformer("peer1", Ttl, () => null, () => false).FindAsync(default))[0].Value);
+
+    [Fact]
+    public async Task A_ping_says_that_a_known_daemon_is_down() => Assert.Equal(
+        """{"peer_name":"peer1","ipfs_id":"id","ipfs_down":true}""",
+        (await new PingInformer("peer1", Ttl, () => new IpfsIdentity("id", []), () => false).FindAsync(default))[0].Value);
 
     private static Task<IReadOnlyList<InformerMetric>> Disk(DiskMetric metric, (ulong, ulong)? size) =>
         new DiskInformer(metric, Ttl, _ => Task.FromResult(size)).FindAsync(default);

@@ -10,6 +10,9 @@ public sealed record AllocationRequest(ReplicationFactors Replication)
     /// <summary>The stored allocations of the CID; empty for a new pin and for one that was everywhere.</summary>
     public IReadOnlyList<PeerId> Current { get; init; } = [];
 
+    /// <summary>Names the current peers that count even without the metrics to allocate by, such as full ones; null for none.</summary>
+    public Func<PeerId, bool>? IsServing { get; init; }
+
     /// <summary>Preferred peers: the user allocations. Peers without metrics are passed over.</summary>
     public IReadOnlyList<PeerId> Priority { get; init; } = [];
 

@@ -25,16 +25,16 @@ public static class Allocator
         if (request is { Current.Count: 0, Priority.Count: 0, Excluded.Count: 0, Eligible: null } && metrics.FixedOrder() is { } order)
             return order.Length < minimum ? throw NotEnoughPeers(minimum, maximum, order.Length) : order[..Math.Min(maximum, order.Length)];
 
-        List<PeerId> current = [], priority = [], candidates = [];
+        List<PeerId> priority = [], candidates = [];
         foreach (var peer in metrics.Peers)
         {
-            if (request.Excluded.Contains(peer) || request.Eligible?.Invoke(peer) == false)
-                continue;
-            (request.Current.Contains(peer) ? current : request.Priority.Contains(peer) ? priority : candidates).Add(peer);
+            if (IsAllowed(request, peer) && !request.Current.Contains(peer))
+                (request.Priority.Contains(peer) ? priority : candidates).Add(peer);
         }
 
-        // In the order in which they are stored.
-        PeerId[] valid = [.. request.Current.Where(current.Contains)];
+        // In the order in which they are stored. A peer needs room for a new copy, not for one that it has.
+        PeerId[] valid =
+            [.. request.Current.Where(peer => IsAllowed(request, peer) && (metrics.Has(peer) || request.IsServing?.Invoke(peer) == true))];
         if (valid.Length > maximum)
             return valid[..maximum];
         if (valid.Length >= minimum)
@@ -46,6 +46,9 @@ public static class Allocator
             throw NotEnoughPeers(needed, wanted, available);
         return [.. valid, .. metrics.Order(priority, random).Concat(metrics.Order(candidates, random)).Take(wanted)];
     }
+
+    private static bool IsAllowed(AllocationRequest request, PeerId peer) =>
+        !request.Excluded.Contains(peer) && request.Eligible?.Invoke(peer) != false;
 
     private static AllocationException NotEnoughPeers(int needed, int wanted, int available) => new(
         $"not enough peers to allocate CID. Needed at least: {needed}. Wanted at most: {wanted}. Available candidates: {available}. See logs for more info.");

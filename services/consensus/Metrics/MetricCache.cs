@@ -16,6 +16,9 @@ public sealed record PingValue(string PeerName, string IpfsId, IReadOnlyList<str
     /// <summary>Whether the peer says that its IPFS daemon has never answered: nothing can be stored there. After an outage the last known ID stays.</summary>
     public bool HasNoDaemon => IpfsId.Length == 0 && !ReferenceEquals(this, Unknown);
 
+    /// <summary>Whether the peer says that its IPFS daemon has stopped answering. Peers of older versions never say so.</summary>
+    public bool IsDaemonDown { get; init; }
+
     /// <summary>Reads the value; what cannot be read is unknown.</summary>
     public static PingValue Parse(string value)
     {
@@ -28,7 +31,10 @@ public sealed record PingValue(string PeerName, string IpfsId, IReadOnlyList<str
             var addresses = root.TryGetProperty("ipfs_addresses", out var list) && list.ValueKind == JsonValueKind.Array
                 ? list.EnumerateArray().Where(a => a.ValueKind == JsonValueKind.String).Select(a => a.GetString()!).ToArray()
                 : [];
-            return new PingValue(Text(root, "peer_name") is { Length: > 0 } name ? name : Text(root, "peername"), Text(root, "ipfs_id"), addresses);
+            return new PingValue(Text(root, "peer_name") is { Length: > 0 } name ? name : Text(root, "peername"), Text(root, "ipfs_id"), addresses)
+            {
+                IsDaemonDown = root.TryGetProperty("ipfs_down", out var down) && down.ValueKind == JsonValueKind.True,
+            };
         }
         catch (JsonException)
         {
@@ -142,6 +148,16 @@ public sealed class MetricCache(TimeProvider clock)
     {
         lock (_lock)
             return _daemonsAnswered.TryGetValue(peer, out var expire) && expire < GoTime.Now(clock).UnixNanoseconds;
+    }
+
+    /// <summary>Whether a peer can serve its copies: its ping is valid and reports no absent IPFS daemon. It may be full.</summary>
+    public bool IsServing(PeerId peer)
+    {
+        lock (_lock)
+        {
+            return _latest.TryGetValue(("ping", peer), out var ping) && !ping.IsDiscarded(GoTime.Now(clock))
+                && _pings.GetValueOrDefault(peer, PingValue.Unknown) is { HasNoDaemon: false, IsDaemonDown: false };
+        }
     }
 
     private void Store(Metric metric)

@@ -24,6 +24,7 @@ public sealed class MetricAllocator(
         var request = new AllocationRequest(pin.Options.Replication)
         {
             Current = existing?.Allocations ?? [],
+            IsServing = existing is null ? null : metrics.IsServing,
             Priority = pin.Options.UserAllocations ?? [],
             Excluded = [.. excluded],
             Eligible = Eligible(),

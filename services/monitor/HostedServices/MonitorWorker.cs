@@ -37,7 +37,7 @@ public sealed class MonitorWorker : BackgroundService
         _daemon = daemon;
         _time = time;
         _logger = logger;
-        _ping = Loop(new PingInformer(settings.PeerName, settings.PingInterval, () => _daemon.Identity));
+        _ping = Loop(new PingInformer(settings.PeerName, settings.PingInterval, () => _daemon.Identity, () => _daemon.IsUp));
         _informers = [.. Configured(settings, questions, meter).Select(Loop)];
         daemon.IpfsAvailable += () =>
         {

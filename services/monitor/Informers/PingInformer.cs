@@ -17,7 +17,8 @@ public sealed record IpfsIdentity(string Id, IReadOnlyList<string> Addresses);
 /// <param name="peerName">The peer's name.</param>
 /// <param name="interval">Interval of the pings; their TTL is twice as long.</param>
 /// <param name="daemon">Returns the last known identity of the IPFS daemon.</param>
-public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsIdentity?> daemon) : IInformer
+/// <param name="isDaemonUp">Returns whether the IPFS daemon responds.</param>
+public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsIdentity?> daemon, Func<bool> isDaemonUp) : IInformer
 {
     /// <inheritdoc/>
     public string Name => "ping";
@@ -48,6 +49,9 @@ public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsId
                     json.WriteStringValue(address);
                 json.WriteEndArray();
             }
+            // A full and a stopped IPFS daemon both lack `freespace`, but only the full one still serves its copies.
+            if (identity is not null && !isDaemonUp())
+                json.WriteBoolean("ipfs_down", true);
             json.WriteEndObject();
         }
         return System.Text.Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);

@@ -1,0 +1,68 @@
+using Cluster.Model;
+using static Cluster.Consensus.Tests.TestPeer;
+
+namespace Cluster.Consensus.Tests.Allocation;
+
+/// <summary>Peers 1 and 2 hold a pin. Peer 1 no longer publishes its free space.</summary>
+public sealed class FullHolderTests : IAsyncLifetime
+{
+    private const string Full = """{"ipfs_id":"ipfs1"}""";
+
+    private readonly TestPeer _peer = new();
+
+    public async Task InitializeAsync()
+    {
+        _peer.HaveFreeSpace(1, 2, 3, 4);
+        await _peer.PinAsync(Request(1, Factors(2, 2)));
+        _peer.Clock.Advance(TimeSpan.FromHours(2));
+        _peer.HaveFreeSpace(2, 3, 4);
+    }
+
+    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(4)]
+    public async Task A_full_holder_stays_when_the_CID_is_pinned_again(int factor)
+    {
+        Ping(Full);
+        var pin = await _peer.PinAsync(Request(1, Factors(factor, factor)));
+        Assert.Equal(Enumerable.Range(1, factor).Select(Id), pin.Allocations!);
+    }
+
+    [Fact]
+    public void A_full_holder_stays_when_another_holder_fails()
+    {
+        Ping(Full);
+        Assert.Equal([Id(1), Id(3)], _peer.Planner.PlanRepin(_peer.State.Find(Cid(1))!, [Id(2)], permanently: false)!.Allocations!);
+    }
+
+    [Fact]
+    public void A_full_holder_is_replaced_when_it_is_removed()
+    {
+        Ping(Full);
+        Assert.Equal([Id(2), Id(3)], _peer.Planner.PlanRepin(_peer.State.Find(Cid(1))!, [Id(1)], permanently: true)!.Allocations!);
+    }
+
+    [Fact]
+    public async Task A_full_peer_gets_no_new_pin()
+    {
+        Ping(Full);
+        Assert.Equal([Id(2), Id(3)], (await _peer.PinAsync(Request(2, Factors(2, 2) with { UserAllocations = [Id(1)] }))).Allocations!);
+    }
+
+    [Theory]
+    [InlineData("""{"ipfs_id":"ipfs1","ipfs_down":true}""")]
+    [InlineData("""{"peer_name":"never had an IPFS daemon"}""")]
+    [InlineData(null)]
+    public async Task A_holder_is_replaced_when_it_or_its_IPFS_daemon_is_down(string? ping)
+    {
+        if (ping is not null)
+            Ping(ping);
+        Assert.Equal([Id(2), Id(3)], (await _peer.PinAsync(Request(1, Factors(2, 2)))).Allocations!);
+    }
+
+    private void Ping(string value) =>
+        _peer.Metrics.Update([new Metric { Name = "ping", Peer = Id(1), Value = value, Valid = true, Expire = long.MaxValue }], []);
+}
