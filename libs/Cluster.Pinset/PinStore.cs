@@ -11,8 +11,8 @@ namespace Cluster.Pinset;
 
 /// <summary>
 /// The pinset on disk: pins by CID, indexes, totals and a change log that are written in one batch. One writer at a time
-/// (<see cref="Begin"/>), any number of readers. The change log is compacted as it grows: only the last change of a CID is kept, and
-/// of removals at most <see cref="PinStoreOptions.MaxRemovals"/>, so it never outgrows the pinset.
+/// (<see cref="Begin"/>), any number of readers. The change log is compacted as it grows: only the last change of a CID is kept
+/// (and the first of an update), and of removals at most <see cref="PinStoreOptions.MaxRemovals"/>, so it never outgrows the pinset.
 /// </summary>
 public sealed partial class PinStore
 {

@@ -23,6 +23,7 @@ public sealed partial class PinTransaction : IDisposable
     private readonly KeyBuilder _key = new();
     private readonly Dictionary<Cid, StagedChange> _staged = [];
     private readonly List<StateChange> _changes = [];
+    private UpdateLogWriter? _updates;
     private byte[] _value = new byte[512];
     private ulong _sequence;
     private long _removals;
@@ -70,7 +71,7 @@ public sealed partial class PinTransaction : IDisposable
         }
 
         var record = PinRecord.ToBytes(pin);
-        var wasData = RemoveOld(pin.Cid, out var old) && new PinRecordView(old).Type == PinType.Data;
+        var wasData = RemoveOld(pin.Cid, staysUpdate: pin.Options.PinUpdate.IsDefined, out var old) && new PinRecordView(old).Type == PinType.Data;
         var number = ++_sequence;
         var generation = _before.Generation;
         var value = Value(number, record);
@@ -87,7 +88,7 @@ public sealed partial class PinTransaction : IDisposable
     /// <summary>Removes a pin; returns false if the CID is not in the pinset.</summary>
     public bool Remove(Cid cid)
     {
-        if (!RemoveOld(cid, out var record))
+        if (!RemoveOld(cid, staysUpdate: false, out var record))
             return RemoveRequest(cid);
         var number = ++_sequence;
         var generation = _before.Generation;
@@ -129,7 +130,7 @@ public sealed partial class PinTransaction : IDisposable
         _store.WriteLock.Exit();
     }
 
-    private bool RemoveOld(Cid cid, out byte[] record)
+    private bool RemoveOld(Cid cid, bool staysUpdate, out byte[] record)
     {
         ulong number;
         if (_staged.TryGetValue(cid, out var staged))
@@ -154,7 +155,10 @@ public sealed partial class PinTransaction : IDisposable
 
         var view = new PinRecordView(record);
         _indexes.Remove(_before.Generation, view);
-        Batch.Delete(_key.Begin(_before.Generation, StateKeys.Puts).AddNumber(number).Span);
+        if (view.IsUpdate)
+            (_updates ??= new UpdateLogWriter(_store.Database, Batch, _before.Generation)).Supersede(cid, number, staysUpdate);
+        else
+            Batch.Delete(_key.Begin(_before.Generation, StateKeys.Puts).AddNumber(number).Span);
         _counts[view.Type.ToStoredIndex()]--;
         return true;
     }

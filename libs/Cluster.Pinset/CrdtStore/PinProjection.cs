@@ -37,6 +37,7 @@ public sealed class PinProjection
     /// <param name="applied">Receives the applied changes in order: a CID and whether it is pinned now; or null.</param>
     public void ApplyTo(PinTransaction transaction, UnreadableEntryHandler unreadable, ICollection<(Cid Cid, bool Pinned)>? applied = null)
     {
+        List<Cid>? removed = null;
         foreach (var (key, outcome) in _outcomes)
         {
             Cid cid;
@@ -61,6 +62,12 @@ public sealed class PinProjection
                 continue;
             }
 
+            (removed ??= []).Add(cid);
+        }
+
+        // A node has its removals first, but trackers must learn of a new version before the old one goes.
+        foreach (var cid in CollectionsMarshal.AsSpan(removed))
+        {
             if (transaction.Remove(cid))
                 applied?.Add((cid, false));
         }

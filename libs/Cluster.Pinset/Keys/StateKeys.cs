@@ -17,8 +17,14 @@ internal static class StateKeys
     /// <summary>cid → sequence (8 bytes, little-endian), record.</summary>
     internal const byte Pins = (byte)'p';
 
-    /// <summary>sequence → cid of the pin that was put then and has not changed since.</summary>
+    /// <summary>sequence → cid of the pin that was put then and has not changed since, or see <see cref="FirstPuts"/>.</summary>
     internal const byte Puts = (byte)'u';
+
+    /// <summary>cid → sequence (8 bytes, big-endian) of an earlier entry in <see cref="Puts"/> that was kept for an update.</summary>
+    internal const byte FirstPuts = (byte)'U';
+
+    /// <summary>number → cid of a pin whose removal from the replicated set waits for older nodes.</summary>
+    internal const byte DeferredRemovals = (byte)'D';
 
     /// <summary>sequence → record of the pin that was removed then.</summary>
     internal const byte Removals = (byte)'r';

@@ -41,6 +41,7 @@ public readonly ref struct PinRecordView
                     HasExpiry = true;
                     ExpireAt = PinRecord.ReadTime(reader.Content).UnixSeconds;
                     break;
+                case 9: IsUpdate = !reader.Content.IsEmpty; break;
             }
         }
 
@@ -70,6 +71,9 @@ public readonly ref struct PinRecordView
 
     /// <summary>Unix seconds of the expiry.</summary>
     public long ExpireAt { get; }
+
+    /// <summary>Whether the pin names an older version of its content.</summary>
+    public bool IsUpdate { get; }
 
     /// <summary>Whether any peer is named.</summary>
     public bool HasAllocations { get; }

@@ -57,6 +57,9 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         if (PinValidation.Check(pin, existing, now) is { } wrong)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
         pin = pin with { Timestamp = now };
+        // Trackers keep the old version while a pin that names it is unfinished, which this one may still be.
+        if (existing is { Options.PinUpdate.IsDefined: true } && !pin.Options.PinUpdate.IsDefined)
+            pin = pin with { Options = pin.Options with { PinUpdate = existing.Options.PinUpdate } };
         if (pin.Type != PinType.Meta && pin.Allocations is null or { Count: 0 })
             pin = pin with { Allocations = allocator.Allocate(pin, existing, excluded) };
         return pin;
@@ -88,7 +91,9 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     private Pin PlanUpdate(Pin requested)
     {
         var options = requested.Options;
-        var source = state.Find(options.PinUpdate)
+        var target = state.Find(requested.Cid);
+        // An update that was made already can be repeated after its source has left the pinset.
+        var source = state.Find(options.PinUpdate) ?? (target?.Options.PinUpdate == options.PinUpdate ? target : null)
             ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
         if (source.Type != PinType.Data)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this pin type cannot be updated");
@@ -106,7 +111,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
                 ExpireAt = options.HasExpiry && options.ExpireAt > now ? options.ExpireAt : source.Options.ExpireAt,
             },
         };
-        if (state.Find(requested.Cid) is { } target && target.Type != pin.Type)
+        if (target is not null && target.Type != pin.Type)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, PinValidation.Check(pin, target, now) ?? "this pin type cannot be updated");
         LogPinning(pin);
         return pin;

@@ -38,7 +38,7 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
         if (old.Cid == request.Cid)
             content = old.Pin is { } own ? RequestedContent.Mark(own) : PlanContent(request);
         else
-            content = consensus.State.Find(request.Cid) is null && consensus.State.Find(old.Cid) is { Type: PinType.Data } ? PlanUpdate(request, old.Cid) : PlanContent(request);
+            content = consensus.State.Find(old.Cid) is { Type: PinType.Data } source ? PlanUpdate(request, source) : PlanContent(request);
         List<StateOperation> operations = [StateOperation.Put(content), StateOperation.Put(request.ToPin())];
         if (old.Request is not null)
             operations.AddRange([StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))]);
@@ -107,15 +107,32 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     }
 
     /// <summary>The pin of a content that replaces another: it goes where that is, and the IPFS daemons fetch the difference only.</summary>
-    private Pin PlanUpdate(PinningRequest request, Cid old)
+    private Pin PlanUpdate(PinningRequest request, Pin old)
     {
+        if (consensus.State.Contains(request.Cid))
+            return LinkToOldVersion(PlanContent(request), old);
         var options = OptionsOf(request);
-        var pin = planner.PlanPin(Pin.WithOptions(request.Cid, options with { PinUpdate = old }));
+        var pin = planner.PlanPin(Pin.WithOptions(request.Cid, options with { PinUpdate = old.Cid }));
+
+        // A request is for the whole DAG, also in place of a direct pin.
         return RequestedContent.Mark(pin with
         {
-            Options = pin.Options with { Name = options.Name, Metadata = options.Metadata, Origins = options.Origins, ExpireAt = GoTime.Zero },
+            MaxDepth = PinDepth.Recursive,
+            Options = options with { Replication = pin.Options.Replication, ShardSize = pin.Options.ShardSize, PinUpdate = old.Cid },
         });
     }
+
+    /// <summary>
+    /// Makes a pin that exists already, but may be unfinished, the new version of another. Others rely on its holders, so it keeps them. If
+    /// none of them has the old version, the holders of that are added: only a peer that waits for the new version keeps the old one.
+    /// </summary>
+    private static Pin LinkToOldVersion(Pin pin, Pin old) => pin with
+    {
+        Options = pin.Options with { PinUpdate = old.Cid },
+        Allocations = pin.Allocations is { Count: > 0 } holders && holders.All(old.IsRemoteFor)
+            ? [.. holders, .. old.Allocations ?? []]
+            : pin.Allocations,
+    };
 
     private static PinOptions OptionsOf(PinningRequest request) => new()
     {

@@ -178,7 +178,7 @@ internal sealed class PinEndpoints(ServiceClients peer)
     {
         PooledBufferWriter buffer = exchange.Scratch;
         // An update copies everything from the existing pin, so the response is that of a stored pin.
-        if (!pin.Options.PinUpdate.IsEmpty && pin.Options.PinUpdate != pin.Cid) PinJson.WriteStored(buffer, pin);
+        if (options.PinUpdate.IsDefined && !pin.Options.PinUpdate.IsEmpty && pin.Options.PinUpdate != pin.Cid) PinJson.WriteStored(buffer, pin);
         else PinJson.WriteSubmitted(buffer, pin, options);
         return exchange.AnswerJsonAsync(200, buffer);
     }

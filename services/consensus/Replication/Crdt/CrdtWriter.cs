@@ -26,6 +26,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     private readonly ILogger _logger;
     private readonly CrdtStoreReader _reader;
     private readonly PinProjection _projection = new();
+    private readonly DeferredRemovals _removals;
     private readonly Queue<CrdtInput> _retryInputs = new(); // of a write that failed: each goes alone now
     private readonly List<(Cid Cid, bool Pinned)> _applied = [];
     private readonly List<BlockId> _announce = [];
@@ -44,6 +45,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         _reader = new CrdtStoreReader(store);
         _core = MerkleCrdt.Open(_reader);
         MigratePins();
+        _removals = new DeferredRemovals(store);
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
     }
 
@@ -187,6 +189,8 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var set = new CrdtTransaction(_store.Database, transaction.Batch, transaction.DagKeyPrefix);
         foreach (var input in inputs)
             Apply(input, set, output);
+        if (_removals.Reorder(_core, set, transaction.Batch, output.Changes))
+            _inbox.SignalWriter();
         var nodes = new DagNodeWriter(_core, set, output);
         List<StateOperation>? settling = null;
         foreach (var request in requests)
@@ -199,7 +203,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                 else if (request.Operations[i].Kind == StateOperationKind.Pin)
                     nodes.Put(key, request.Values![i]);
                 else
-                    nodes.Remove(key);
+                    Remove(key, nodes, output);
             }
         }
 
@@ -212,10 +216,16 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         // The tracker acts on these changes and remembers its position: they must be durable.
         var sequence = transaction.Batch.Count == 0
             ? transaction.Sequence
-            : transaction.Commit(output.Merged.Count > 0 ? Durability.Synced : Durability.Buffered);
+            : transaction.Commit(output.Merged.Count > 0 || output.Changes.Count > 0 ? Durability.Synced : Durability.Buffered);
         if (wasDirty && !_core.IsDirty)
             ConsensusLog.MarkedClean(_logger);
         return sequence;
+    }
+
+    private void Remove(string key, DagNodeWriter nodes, CrdtOutput output)
+    {
+        nodes.Remove(key);
+        _removals.ApplyLocalRemoval(key, output.Changes);
     }
 
     /// <summary>Decides when everything else of the transaction is in the pinset, which then gets what follows as well.</summary>

@@ -1,0 +1,95 @@
+using Cluster.Consensus.PinningService;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using static Cluster.Consensus.Tests.TestPeer;
+
+namespace Cluster.Consensus.Tests.Pinning;
+
+/// <summary>The record of a new version, CID 2, names the old one, CID 1, which peer 3 holds.</summary>
+public sealed class UpdateRecordTests : IAsyncLifetime
+{
+    private readonly TestPeer _peer = new(new ClusterOptions { AllocateBy = ["freespace"], DefaultReplication = new(1, 1) });
+    private readonly PinningRequestIds _ids = new(TimeProvider.System);
+
+    private PinningRequestOperations Requests => new(_peer.Consensus, _peer.Operations, _peer.Planner, _peer.Clock);
+
+    private Pin NewVersion => _peer.State.Find(Cid(2))!;
+
+    public Task InitializeAsync()
+    {
+        _peer.HaveFreeSpace(3);
+        return Task.CompletedTask;
+    }
+
+    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+
+    [Theory]
+    [InlineData("request ID")]
+    [InlineData("CID of a request")]
+    [InlineData("CID of a pin")]
+    [InlineData("CID of a direct pin")]
+    public async Task A_replace_names_the_old_version_and_goes_to_its_holders(string by)
+    {
+        var old = CreateRequest(1);
+        if (by is "request ID" or "CID of a request")
+            await Requests.AddAsync(old, default);
+        else
+            await _peer.PinAsync(Request(1, new PinOptions { Mode = by == "CID of a pin" ? PinMode.Recursive : PinMode.Direct }));
+        _peer.HaveFreeSpace(1, 2, 3);
+
+        await Requests.ReplaceAsync(by == "request ID" ? old.Id.ToString() : old.Cid.ToString(), CreateRequest(2), default);
+
+        Assert.Equal((Cid(1), PinDepth.Recursive), (NewVersion.Options.PinUpdate, NewVersion.MaxDepth));
+        Assert.Equal([Id(3)], NewVersion.Allocations!);
+        Assert.False(_peer.State.Contains(Cid(1)));
+    }
+
+    [Theory]
+    [InlineData(true, 1, new[] { 1, 3 })]
+    [InlineData(false, 1, new[] { 1, 3 })]
+    [InlineData(false, 3, new[] { 3 })]
+    public async Task A_replace_by_a_pinned_CID_names_the_old_version_and_shares_a_holder(bool requested, int holder, int[] expected)
+    {
+        await Requests.AddAsync(CreateRequest(1), default);
+        _peer.HaveFreeSpace(holder);
+        if (requested)
+            await Requests.AddAsync(CreateRequest(2), default);
+        else
+            await _peer.PinAsync(Request(2));
+
+        await Requests.ReplaceAsync(Cid(1).ToString(), CreateRequest(2), default);
+
+        Assert.Equal(Cid(1), NewVersion.Options.PinUpdate);
+        Assert.Equal(expected.Select(Id), NewVersion.Allocations!);
+        Assert.Equal(requested, RequestedContent.IsOwned(NewVersion));
+    }
+
+    [Fact]
+    public async Task Later_writes_succeed_and_name_the_old_version_after_it_left_the_pinset()
+    {
+        await Requests.AddAsync(CreateRequest(1), default);
+        await Requests.ReplaceAsync(Cid(1).ToString(), CreateRequest(2), default);
+        _peer.HaveFreeSpace(1, 2, 3);
+        Func<Task>[] writes =
+        [
+            async () => await Requests.AddAsync(CreateRequest(2), default),
+            async () => await Requests.ReplaceAsync(Cid(2).ToString(), CreateRequest(2), default),
+            async () => await _peer.ForceAsync(_peer.Planner.PlanRepin(NewVersion, [Id(3)], permanently: false)!),
+            () => _peer.PinAsync(Request(2, Factors(2, 2) with { Name = "renamed" })),
+            () => _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(2) })),
+            () => _peer.PinAsync(NewVersion),
+        ];
+        foreach (var write in writes)
+        {
+            var before = _peer.State.LastChangeOf(Cid(2));
+            await write();
+            Assert.NotEqual(before, _peer.State.LastChangeOf(Cid(2)));
+            Assert.Equal(Cid(1), NewVersion.Options.PinUpdate);
+        }
+
+        Assert.Equal("renamed", NewVersion.Options.Name);
+        Assert.Equal([Id(1), Id(2)], NewVersion.Allocations!);
+    }
+
+    private PinningRequest CreateRequest(int number) => new() { Id = _ids.Next(), Cid = Cid(number) };
+}
