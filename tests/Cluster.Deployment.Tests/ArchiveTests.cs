@@ -35,7 +35,7 @@ public sealed class ArchiveTests(Containers containers) : IAsyncLifetime
     {
         await RunAsync("--rm", "init");
         await RunAsync("-d", "daemon");
-        await containers.UntilAsync(Containers.Cid, "exec", name, "/opt/ipfs-cluster-ctl", "pin", "add", Containers.Cid);
+        await containers.UntilAsync(Containers.Cid, "exec", name, "/opt/ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
         await containers.UntilAsync(": PINNED", "exec", name, "/opt/ipfs-cluster-ctl", "status", Containers.Cid);
     }
 

@@ -20,7 +20,8 @@ public sealed class ContainerTests(Containers containers)
     {
         await using var cluster = await containers.ComposeAsync("deploy/compose.yaml", NewCluster());
         await containers.UntilAsync("cluster0 | Sees 2 other peers", "exec", cluster["cluster0"], "ipfs-cluster-ctl", "peers", "ls");
-        await containers.PodmanAsync("exec", cluster["cluster0"], "ipfs-cluster-ctl", "pin", "add", Containers.Cid);
+        // Accepted once the metrics of all three have arrived.
+        await containers.UntilAsync(Containers.Cid, "exec", cluster["cluster0"], "ipfs-cluster-ctl", "pin", "add", "--replication", "3", Containers.Cid);
         var status = await containers.UntilAsync("cluster2             : PINNED", "exec", cluster["cluster2"], "ipfs-cluster-ctl", "status", Containers.Cid);
         Assert.Contains(Containers.Cid, status, StringComparison.Ordinal);
     }
@@ -37,7 +38,8 @@ public sealed class ContainerTests(Containers containers)
             await containers.UntilAsync("| Sees 0 other peers", "exec", peer["gateway"], "ipfs-cluster-ctl", "id");
             foreach (var service in new[] { "tracker", "consensus", "connector", "monitor", "gateway" })
                 await containers.PodmanAsync("restart", "-t", "10", peer[service]);
-            await containers.UntilAsync(Containers.Cid, "exec", peer["gateway"], "ipfs-cluster-ctl", "pin", "add", Containers.Cid);
+            // Only a pin with a replication factor needs the metrics of the monitor.
+            await containers.UntilAsync(Containers.Cid, "exec", peer["gateway"], "ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
             await containers.UntilAsync(": PINNED", "exec", peer["gateway"], "ipfs-cluster-ctl", "status", Containers.Cid);
         }
 

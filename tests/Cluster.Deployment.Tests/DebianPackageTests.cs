@@ -37,7 +37,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         var package = "/packages/" + Path.GetFileName(Assert.Single(Directory.GetFiles(packages, "*.deb")));
         await RunAsync($"apt-get install -q -y {package}");
         await RunAsync("systemctl start ipfs-cluster");
-        await RunAsync($"ipfs-cluster-ctl pin add {Containers.Cid}");
+        await containers.UntilAsync(Containers.Cid, "exec", machine, "ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
         await containers.UntilAsync(": PINNED", "exec", machine, "ipfs-cluster-ctl", "status", Containers.Cid);
         Assert.Equal("ipfs-cluster", (await RunAsync("ps -o user:20= -C ipfs-cluster-service || ps -o user:20= $(systemctl show -P MainPID ipfs-cluster)")).Trim());
 
@@ -52,7 +52,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         // Another user of the machine runs a peer without the unit.
         await RunAsync("systemctl stop ipfs-cluster && useradd --create-home user && su - user -c 'ipfs-cluster-service init'");
         await containers.PodmanAsync("exec", "-d", "--user", "user", "--env", "HOME=/home/user", machine, "ipfs-cluster-service", "daemon");
-        await containers.UntilAsync(Containers.Cid, "exec", machine, "ipfs-cluster-ctl", "pin", "add", Containers.Cid);
+        await containers.UntilAsync(Containers.Cid, "exec", machine, "ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
         await containers.UntilAsync(": PINNED", "exec", machine, "ipfs-cluster-ctl", "status", Containers.Cid);
 
         foreach (var program in new[] { "ipfs-cluster-service", "ipfs-cluster-ctl", "ipfs-cluster-follow" })

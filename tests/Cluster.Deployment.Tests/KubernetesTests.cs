@@ -35,8 +35,12 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     public async Task A_file_added_through_the_service_is_on_all_peers_and_survives_their_pods()
     {
         await kubernetes.UntilReadyAsync();
+        // The service may choose any peer, which needs the metrics of all three to allocate.
+        foreach (var pod in KubernetesCluster.Pods)
+            await UntilAsync(pod, static metrics => metrics.Split("| freespace: ", StringSplitOptions.None).Length == 4, "health", "metrics", "freespace");
         var (code, added, error) = await kubernetes.RunAsync(
-            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), "--host", await ServiceAsync(), "add", "--wait", Path.Combine(RepositoryPaths.Root, "README.md"));
+            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), "--host", await ServiceAsync(), "add", "--wait", "--replication", "3",
+            Path.Combine(RepositoryPaths.Root, "README.md"));
         Assert.True(code == 0, added + error);
         var cid = added.Split(' ')[1];
         var peer = await IdAsync();
@@ -113,12 +117,14 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     private async Task<string> ServiceAsync() => $"/ip4/{await kubernetes.KubectlAsync("get", "service", "ipfs-cluster", "-o", "jsonpath={.spec.clusterIP}")}/tcp/9094";
 
     /// <summary>Runs <c>ipfs-cluster-ctl</c> in a pod until it prints what is expected.</summary>
-    private async Task UntilAsync(Predicate<string> expected, params string[] arguments)
+    private Task UntilAsync(Predicate<string> expected, params string[] arguments) => UntilAsync("ipfs-cluster-0", expected, arguments);
+
+    private async Task UntilAsync(string pod, Predicate<string> expected, params string[] arguments)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         while (true)
         {
-            var output = await kubernetes.KubectlAsync(["exec", "ipfs-cluster-0", "-c", "cluster", "--", "ipfs-cluster-ctl", .. arguments]);
+            var output = await kubernetes.KubectlAsync(["exec", pod, "-c", "cluster", "--", "ipfs-cluster-ctl", .. arguments]);
             if (expected(output))
                 return;
             Assert.False(limit.IsCancellationRequested, output);

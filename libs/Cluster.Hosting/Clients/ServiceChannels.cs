@@ -106,26 +106,14 @@ public sealed class ServiceChannels : IDisposable
         var channel = GrpcChannel.ForAddress(address, options);
         var invoker = channel.Intercept(new DeadlineInterceptor(clock), new EndedStreamInterceptor());
         if (endpoint is ServiceEndpoint.Tcp && token is { } bearer)
-        {
-            invoker = invoker.Intercept(headers =>
-            {
-                headers.Add("authorization", "Bearer " + bearer.Value);
-                return headers;
-            });
-        }
-
+            invoker = invoker.Intercept(headers => CopyWith(headers, "authorization", "Bearer " + bearer.Value));
         if (Tracing.IsEnabled)
-        {
-            invoker = invoker.Intercept(static headers =>
-            {
-                if (Tracing.CurrentContext is { Length: > 0 } context)
-                    headers.Add(Tracing.Header, context);
-                return headers;
-            });
-        }
-
+            invoker = invoker.Intercept(static headers => Tracing.CurrentContext is { Length: > 0 } context ? CopyWith(headers, Tracing.Header, context) : headers);
         return new Entry(channel, invoker);
     }
+
+    /// <summary>Adds a header to a copy: callers use their headers again, for retries and for concurrent calls.</summary>
+    private static Metadata CopyWith(Metadata headers, string key, string value) => [.. headers, new Metadata.Entry(key, value)];
 
     private sealed record Entry(GrpcChannel Channel, CallInvoker Invoker);
 }
