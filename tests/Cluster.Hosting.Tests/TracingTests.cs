@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Text;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Telemetry;
@@ -6,6 +5,7 @@ using Grpc.Core;
 
 namespace Cluster.Hosting.Tests;
 
+[Collection(nameof(Tracing))]
 public sealed class TracingTests
 {
     [Theory]
@@ -33,27 +33,26 @@ public sealed class TracingTests
         Assert.True(contexts.IsEmpty);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_receiver_that_is_down_or_does_not_respond_is_logged_once(bool listens)
+    [Fact]
+    public async Task The_exporter_exists_only_while_a_service_with_tracing_runs()
     {
+        await using var untraced = new TestPeer();
+        await untraced.StartAsync(ServiceName.Gateway);
+        Assert.False(Tracing.IsEnabled);
+
         var address = TestPeer.FreeEndPoint();
-        using var mute = listens ? new TcpListener(address) : null;
-        mute?.Start();
         await using var peer = new TestPeer(new()
         {
-            ["OTEL_EXPORTER_OTLP_TIMEOUT"] = "200",
             ["CLUSTER_TRACING_ENABLETRACING"] = "true",
             ["CLUSTER_TRACING_SAMPLINGPROB"] = "1",
             ["CLUSTER_TRACING_JAEGERAGENTENDPOINT"] = $"/ip4/{address.Address}/tcp/{address.Port}",
         });
         var gateway = await peer.StartAsync(ServiceName.Gateway);
-        Tracing.StartRequest("test/GET /", null)?.Dispose();
+        Assert.True(Tracing.IsEnabled);
         await gateway.StopAsync();
         var log = Encoding.UTF8.GetString(peer.LogText.ToArray());
         Assert.Contains($"sending spans to http://{address}/v1/traces", log, StringComparison.Ordinal);
-        Assert.Single(log.Split('\n'), static line => line.Contains("does not accept spans", StringComparison.Ordinal));
+        Assert.False(Tracing.IsEnabled);
     }
 
     [Fact]

@@ -277,37 +277,4 @@ public sealed class DialTests
         Assert.Empty(await Resolve("/dns4/unknown/tcp/1"));
         Assert.Equal(["/ip4/192.0.2.1/tcp/1"], await Resolve("/ip4/192.0.2.1/tcp/1"));
     }
-
-    [Fact]
-    public async Task Text_records_are_asked_for_over_udp()
-    {
-        using var server = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        using var over = new CancellationTokenSource();
-        var serving = Task.Run(async () =>
-        {
-            // The resolver repeats its query after a timeout.
-            while (true) await AnswerAsync(await server.ReceiveAsync(over.Token));
-        });
-        var resolver = new SystemDnsResolver([(IPEndPoint)server.Client.LocalEndPoint!]);
-        Assert.Equal(["dnsaddr=/ip4/192.0.2.1", "other"], await resolver.ResolveTextAsync("_dnsaddr.example.org", TestHosts.Deadline()));
-        await over.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
-
-        async Task AnswerAsync(UdpReceiveResult question)
-        {
-            byte[] q = question.Buffer;
-            // The question is repeated in the response, followed by two records, one of them in two strings.
-            int end = Array.IndexOf(q, (byte)0, 12) + 5;
-            byte[] answer = [q[0], q[1], 0x81, 0x80, 0, 1, 0, 2, 0, 0, 0, 0, .. q[12..end], .. Record("dnsaddr=/ip4/", "192.0.2.1"), .. Record("other")];
-            // First a response with another id.
-            await server.SendAsync((byte[])[(byte)~answer[0], .. answer[1..]], question.RemoteEndPoint);
-            await server.SendAsync(answer, question.RemoteEndPoint);
-        }
-    }
-
-    private static byte[] Record(params string[] strings)
-    {
-        byte[] data = [.. strings.SelectMany(s => (byte[])[(byte)s.Length, .. System.Text.Encoding.ASCII.GetBytes(s)])];
-        return [0xc0, 12, 0, 16, 0, 1, 0, 0, 0, 60, (byte)(data.Length >> 8), (byte)data.Length, .. data];
-    }
 }

@@ -22,7 +22,7 @@ internal sealed record TraceExporterOptions
     /// <summary>Headers of every request, for authentication.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Headers { get; init; } = [];
 
-    /// <summary>Timeout of a request.</summary>
+    /// <summary>Timeout of a request, and the time within which it is retried.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Share of the traces that are exported, 0 to 1.</summary>

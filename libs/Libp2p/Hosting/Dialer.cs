@@ -127,9 +127,10 @@ internal sealed class Dialer(
     {
         if (addresses.Count == 0) throw new DialException(peer, DialFailure.NoAddresses, "no address of it is known.");
         var resolved = new List<Multiaddr>();
+        var errors = new List<IOException>();
         foreach (var address in addresses)
         {
-            foreach (var found in await _resolver.ResolveAsync(address, cancellationToken))
+            foreach (var found in await _resolver.ResolveAsync(address, errors, cancellationToken))
             {
                 // A record may name another peer than the one that is wanted.
                 if (found.PeerId is { } named && named != peer) continue;
@@ -137,7 +138,7 @@ internal sealed class Dialer(
             }
         }
         if (resolved.Count == 0)
-            throw new DialException(peer, DialFailure.Unresolved, $"no address was found for {string.Join(", ", addresses)}.");
+            throw new DialException(peer, DialFailure.Unresolved, $"no address was found for {string.Join(", ", addresses)}{(errors.Count > 0 ? $" ({errors[0].Message})" : "")}.");
         var dialable = resolved.Where(a => transports.Any(t => t.CanDial(a))).Take(MaxAddresses).ToList();
         if (dialable.Count == 0)
             throw new DialException(peer, DialFailure.NoDialableAddresses, $"none of its addresses can be dialled: {string.Join(", ", resolved)}.");

@@ -295,6 +295,7 @@ public sealed class Libp2pHost : IAsyncDisposable
         _simultaneous.DialAsync(peer, addresses, client, dial, cancellationToken);
 
     /// <summary>Resolves the DNS names of an address, <c>/dnsaddr</c> records included; returns an address without names unchanged.</summary>
+    /// <exception cref="IOException">A lookup failed, and no other one found an address.</exception>
     public Task<IReadOnlyList<Multiaddr>> ResolveAsync(Multiaddr address, CancellationToken cancellationToken = default) =>
         _dialer.ResolveAsync(address, cancellationToken);
 

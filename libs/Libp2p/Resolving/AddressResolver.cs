@@ -11,14 +11,36 @@ internal sealed class AddressResolver(IDnsResolver dns)
     private const string DnsAddrPrefix = "dnsaddr=";
 
     /// <summary>The addresses behind an address; itself if it has no name in it.</summary>
+    /// <exception cref="IOException">A lookup failed, and no other one found an address.</exception>
     public async Task<IReadOnlyList<Multiaddr>> ResolveAsync(Multiaddr address, CancellationToken cancellationToken)
     {
+        var errors = new List<IOException>();
+        var results = await ResolveAsync(address, errors, cancellationToken);
+        return results.Count == 0 && errors.Count > 0 ? throw errors[0] : results;
+    }
+
+    /// <summary>Returns the addresses that can be found, and adds the lookups that fail to a list: one name must not hide the others.</summary>
+    public async Task<IReadOnlyList<Multiaddr>> ResolveAsync(Multiaddr address, List<IOException> errors, CancellationToken cancellationToken)
+    {
         var results = new List<Multiaddr>();
-        await ResolveAsync(address, 0, results, cancellationToken);
+        await ResolveAsync(address, 0, results, errors, cancellationToken);
         return results;
     }
 
-    private async Task ResolveAsync(Multiaddr address, int depth, List<Multiaddr> results, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<T>> LookUpAsync<T>(Func<Task<IReadOnlyList<T>>> lookup, List<IOException> errors)
+    {
+        try
+        {
+            return await lookup();
+        }
+        catch (IOException e)
+        {
+            errors.Add(e);
+            return [];
+        }
+    }
+
+    private async Task ResolveAsync(Multiaddr address, int depth, List<Multiaddr> results, List<IOException> errors, CancellationToken cancellationToken)
     {
         if (results.Count >= MaxResults) return;
         int at = 0;
@@ -35,20 +57,20 @@ internal sealed class AddressResolver(IDnsResolver dns)
             // What follows the name selects among the records.
             var suffix = Multiaddr.Join(address.Components.Skip(at + 1));
             var prefix = Multiaddr.Join(address.Components.Take(at));
-            foreach (string text in await dns.ResolveTextAsync("_dnsaddr." + name.Value, cancellationToken))
+            foreach (string text in await LookUpAsync(() => dns.ResolveTextAsync("_dnsaddr." + name.Value, cancellationToken), errors))
             {
                 if (!text.StartsWith(DnsAddrPrefix, StringComparison.Ordinal) || !Multiaddr.TryParse(text[DnsAddrPrefix.Length..], out var record, out _)) continue;
                 if (!record.EndsWith(suffix)) continue;
-                await ResolveAsync(prefix.Encapsulate(record), depth + 1, results, cancellationToken);
+                await ResolveAsync(prefix.Encapsulate(record), depth + 1, results, errors, cancellationToken);
             }
             return;
         }
-        foreach (var ip in await dns.ResolveAddressesAsync(name.Value, cancellationToken))
+        foreach (var ip in await LookUpAsync(() => dns.ResolveAddressesAsync(name.Value, cancellationToken), errors))
         {
             bool v4 = ip.AddressFamily == AddressFamily.InterNetwork;
             if (name.Protocol == AddressProtocol.Dns4 && !v4 || name.Protocol == AddressProtocol.Dns6 && v4) continue;
             var resolved = Multiaddr.Join([.. address.Components.Take(at), .. Multiaddr.FromIp(ip).Components, .. address.Components.Skip(at + 1)]);
-            await ResolveAsync(resolved, depth + 1, results, cancellationToken);
+            await ResolveAsync(resolved, depth + 1, results, errors, cancellationToken);
         }
     }
 

@@ -1,15 +1,13 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using System.Security.Cryptography;
+using DnsClient;
 
 namespace Libp2p.Resolving;
 
-/// <summary>Resolves addresses by the operating system, and TXT records by queries to the system's name servers over UDP.</summary>
+/// <summary>Resolves addresses by the operating system, and TXT records by queries to the system's name servers.</summary>
 public sealed class SystemDnsResolver : IDnsResolver
 {
-    private const int Attempts = 2;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private readonly IReadOnlyList<IPEndPoint>? _servers;
@@ -29,50 +27,52 @@ public sealed class SystemDnsResolver : IDnsResolver
         {
             return await Dns.GetHostAddressesAsync(name, cancellationToken);
         }
-        catch (SocketException)
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData)
         {
             return [];
+        }
+        catch (SocketException e)
+        {
+            throw new IOException($"the system could not resolve {name}: {e.Message}", e);
         }
     }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> ResolveTextAsync(string name, CancellationToken cancellationToken)
     {
+        var question = CreateQuestion(name);
+        var reasons = new List<string>();
+        // One server at a time: given several, the library goes on after "no such name" too, and reports the last response only.
         foreach (var server in _servers ?? SystemServers())
         {
-            for (int i = 0; i < Attempts; i++)
+            var client = new LookupClient(new LookupClientOptions(server) { AutoResolveNameServers = false, UseCache = false, Retries = 1, Timeout = Timeout });
+            try
             {
-                if (await AskAsync(server, name, cancellationToken) is { } texts) return texts;
+                var response = await client.QueryAsync(question, cancellationToken);
+                // A record's strings belong together: longer texts are cut into pieces of 255 bytes.
+                if (response.Header.ResponseCode is DnsHeaderResponseCode.NoError or DnsHeaderResponseCode.NotExistentDomain)
+                    return [.. response.Answers.TxtRecords().Select(record => string.Concat(record.Text))];
+                reasons.Add($"{server}: {response.ErrorMessage}");
+            }
+            catch (Exception e) when (e is DnsResponseException or DnsResponseParseException or DnsXidMismatchException or ArgumentException or InvalidOperationException)
+            {
+                // The library reports a cancellation as a timeout, and some malformed records by the last two types.
+                cancellationToken.ThrowIfCancellationRequested();
+                reasons.Add($"{server}: {e.Message}");
             }
         }
-        return [];
+        throw new IOException($"no name server could resolve {name}: {(reasons.Count == 0 ? "none is configured" : string.Join("; ", reasons))}");
     }
 
-    private static async Task<IReadOnlyList<string>?> AskAsync(IPEndPoint server, string name, CancellationToken cancellationToken)
+    private static DnsQuestion CreateQuestion(string name)
     {
-        ushort id = BinaryPrimitives.ReadUInt16BigEndian(RandomNumberGenerator.GetBytes(2));
-        byte[] query = DnsMessage.TextQuery(id, name), answer = new byte[DnsMessage.MaxUdp];
-        using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Timeout);
         try
         {
-            await socket.ConnectAsync(server, limit.Token);
-            await socket.SendAsync(query, limit.Token);
-            while (true)
-            {
-                int n = await socket.ReceiveAsync(answer, limit.Token);
-                // Ignore responses to other queries.
-                if (DnsMessage.TryReadTexts(answer.AsSpan(0, n), id, name, out var texts)) return texts;
-            }
+            return new DnsQuestion(name, QueryType.TXT);
         }
-        catch (SocketException)
+        catch (ArgumentException e)
         {
-            return null;
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return null;
+            throw new IOException($"\"{name}\" is no DNS name", e);
         }
     }
 

@@ -3,7 +3,6 @@ using Libp2p;
 using Libp2p.Identify;
 using Libp2p.Muxing;
 using Libp2p.Negotiation;
-using Libp2p.Resolving;
 using Libp2p.Security.Noise;
 using Libp2p.Security.Tls;
 
@@ -35,7 +34,7 @@ public static class NegotiationTarget
     }
 }
 
-/// <summary>Messages with data of the remote peer: Noise payload, identify, signed records, DNS responses.</summary>
+/// <summary>Messages with data of the remote peer: Noise payload, identify, signed records.</summary>
 public static class PeerMessageTarget
 {
     /// <summary>The target.</summary>
@@ -60,7 +59,6 @@ public static class PeerMessageTarget
         }
         if (SignedEnvelope.TryParse(input, out var envelope)) _ = envelope.ToBytes();
         _ = PeerRecord.TryOpen(input, out _);
-        _ = DnsMessage.TryReadTexts(input, input.Length > 1 ? (ushort)(input[0] << 8 | input[1]) : (ushort)0, "x", out _);
         try
         {
             using var certificate = System.Security.Cryptography.X509Certificates.X509CertificateLoader.LoadCertificate(input);
