@@ -6,7 +6,6 @@ using Cluster.Hosting;
 using Cluster.Hosting.Batching;
 using Cluster.IpfsUploads;
 using Microsoft.Extensions.Hosting;
-using Monitor = Cluster.Contracts.V1.Monitor;
 
 namespace Cluster.Gateway;
 
@@ -24,7 +23,7 @@ internal sealed class RestApiHostedService(ServiceContext context, ServiceClient
         Model.Configuration.RestApiSection section = context.Configuration.RestApi;
         try
         {
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, cancellationToken).ConfigureAwait(false);
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new RestErrors(), cancellationToken).ConfigureAwait(false);
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("restapilog"), time) : new AccessLog(context.Logger("restapilog"), time);
             var api = new RestApi(peer, context.Loggers);
             face = new ApiServer(options, new Router(api.Routes), log, context.Loggers, time);
@@ -58,11 +57,8 @@ internal sealed class BatchedClusterClient : IBatchedClusterClient, IAsyncDispos
 internal static class GatewayRegistration
 {
     public static ServiceClients Create(ServiceContext context, TimeProvider time, BatchedClusterClient calls) => new(
-        new Contracts.V1.Cluster.ClusterClient(context.Channels.For(ServiceName.Consensus)),
+        context.Channels,
         calls,
-        new Monitor.MonitorClient(context.Channels.For(ServiceName.Monitor)),
-        new Connector.ConnectorClient(context.Channels.For(ServiceName.Connector)),
-        new PeerNetwork.PeerNetworkClient(context.Channels.For(ServiceName.Consensus)),
         time,
         context.Logger("restapi"))
     {

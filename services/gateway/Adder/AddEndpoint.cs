@@ -15,7 +15,7 @@ namespace Cluster.Gateway.Adder;
 /// </summary>
 internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
 {
-    public IEnumerable<Route> Routes => [new("POST", "/add", HandleAsync)];
+    public IEnumerable<Route> Routes => [new("POST", "/add", Permission.WritePins, HandleAsync)];
 
     private async ValueTask HandleAsync(RequestContext exchange)
     {

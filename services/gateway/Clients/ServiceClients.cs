@@ -1,7 +1,10 @@
 using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Cluster.Hosting.Clients;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Logging;
 using Monitor = Cluster.Contracts.V1.Monitor;
 
@@ -9,6 +12,7 @@ namespace Cluster.Gateway.Clients;
 
 /// <summary>
 /// Clients of the other services. All calls have a deadline, and are retried while a service restarts, because they are idempotent.
+/// They carry the <see cref="CurrentCaller"/>.
 /// </summary>
 public sealed class ServiceClients
 {
@@ -30,19 +34,13 @@ public sealed class ServiceClients
     private ByteString? _localPeerId;
 
     /// <summary>Creates the clients.</summary>
-    public ServiceClients(
-        Contracts.V1.Cluster.ClusterClient cluster,
-        IBatchedClusterClient calls,
-        Monitor.MonitorClient monitor,
-        Connector.ConnectorClient connector,
-        PeerNetwork.PeerNetworkClient network,
-        TimeProvider timeProvider,
-        ILogger logger)
+    public ServiceClients(ServiceChannels channels, IBatchedClusterClient calls, TimeProvider timeProvider, ILogger logger)
     {
-        Cluster = cluster;
-        Monitor = monitor;
-        Connector = connector;
-        Network = network;
+        Cluster = new(WithCaller(channels, ServiceName.Consensus));
+        PinningService = new(WithCaller(channels, ServiceName.Consensus));
+        Monitor = new(WithCaller(channels, ServiceName.Monitor));
+        Connector = new(WithCaller(channels, ServiceName.Connector));
+        Network = new(WithCaller(channels, ServiceName.Consensus));
         _calls = calls;
         _timeProvider = timeProvider;
         _logger = logger;
@@ -50,6 +48,9 @@ public sealed class ServiceClients
 
     /// <summary>Client of the consensus service.</summary>
     public Contracts.V1.Cluster.ClusterClient Cluster { get; }
+
+    /// <summary>Client for the requests of the Pinning Service API, which consensus keeps.</summary>
+    public Contracts.V1.PinningService.PinningServiceClient PinningService { get; }
 
     /// <summary>Client of the monitor service.</summary>
     public Monitor.MonitorClient Monitor { get; }
@@ -77,6 +78,7 @@ public sealed class ServiceClients
     public async ValueTask<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(call);
+        call.Caller = CurrentCaller.Value;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(CallDeadline);
         long started = _timeProvider.GetTimestamp();
@@ -169,6 +171,9 @@ public sealed class ServiceClients
         return error.Status.DebugException is HttpRequestException or IOException or System.Net.Sockets.SocketException ||
                error.StatusCode == StatusCode.Unavailable && error.Status.DebugException is not null;
     }
+
+    private static CallInvoker WithCaller(ServiceChannels channels, ServiceName service) =>
+        channels.For(service).Intercept(static headers => CurrentCaller.Value is { } caller ? [.. headers, CallerHeader.Create(caller)] : headers);
 
     /// <summary>Whether the client ended the call. It has no text for that, in contrast to a service.</summary>
     private static bool IsOwnDeadline(RpcException error) => error.StatusCode == StatusCode.DeadlineExceeded && error.Status.Detail.Length == 0;

@@ -21,11 +21,10 @@ internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClie
         try
         {
             api = new IpfsProxyApi(peer, section, context.Loggers);
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, cancellationToken).ConfigureAwait(false) with
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new ProxyErrors(), cancellationToken).ConfigureAwait(false) with
             {
                 Fallback = api.ForwardAsync,
                 ForwardsTo = section.NodeAddress.ToString(),
-                WriteError = ProxyResponses.WriteError,
             };
             AccessLog log = section.LogPath.Length > 0 ? new AccessLog(section.LogPath, context.Logger("ipfsproxylog"), timeProvider) : new AccessLog(context.Logger("ipfsproxylog"), timeProvider);
             server = new ApiServer(options, new Router(section.BasicAuthCredentials is null ? api.Routes : [.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);

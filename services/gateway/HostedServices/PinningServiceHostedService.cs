@@ -18,10 +18,9 @@ internal sealed class PinningServiceHostedService(ServiceContext context, Servic
         PinSvcApiSection section = context.Configuration.PinSvcApi;
         try
         {
-            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, cancellationToken).ConfigureAwait(false);
-            options = options with { WriteError = PinningServiceJson.WriteError };
+            ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new PinningServiceErrors(), cancellationToken).ConfigureAwait(false);
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("pinsvcapilog"), timeProvider) : new AccessLog(context.Logger("pinsvcapilog"), timeProvider);
-            var api = new PinningServiceApi(peer, new Contracts.V1.PinningService.PinningServiceClient(context.Channels.For(ServiceName.Consensus)));
+            var api = new PinningServiceApi(peer);
             server = new ApiServer(options, new Router([.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);
             await server.StartAsync(cancellationToken).ConfigureAwait(false);
         }

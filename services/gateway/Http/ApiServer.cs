@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Cluster.Gateway.Clients;
 using Cluster.Hosting.Telemetry;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -22,7 +23,7 @@ using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestExceptio
 
 namespace Cluster.Gateway.Http;
 
-/// <summary>One HTTP API of the peer: listeners, limits, and the steps of each request: access log, authentication, CORS, redirects, routes.</summary>
+/// <summary>One HTTP API of the peer: listeners, limits, and the steps of each request: access log, authentication, CORS, redirects, routes, errors.</summary>
 public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposable
 {
     // v1.1.6 allows this much beyond max_header_bytes.
@@ -160,7 +161,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         return exchange;
     }
 
-    private RequestContext CreateRequestContext() => new() { ExtraHeaders = options.ExtraHeaders, WriteError = options.WriteError, Authentication = authentication };
+    private RequestContext CreateRequestContext() => new(options.Errors) { ExtraHeaders = options.ExtraHeaders, Authentication = authentication };
 
     /// <inheritdoc/>
     public void DisposeContext(RequestContext context, Exception? exception)
@@ -179,7 +180,14 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         long started = logs || countsRequests ? time.GetTimestamp() : 0;
         try
         {
-            await HandleRequestAsync(context).ConfigureAwait(false);
+            try
+            {
+                await HandleRequestAsync(context).ConfigureAwait(false);
+            }
+            catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && options.Errors.Map(error) is { } response)
+            {
+                await options.Errors.SendAsync(context, response.Status, response.Message).ConfigureAwait(false);
+            }
         }
         catch (Exception error) when (error is not BadHttpRequestException && context.Aborted.IsCancellationRequested)
         {
@@ -221,7 +229,10 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             return ValueTask.CompletedTask;
         }
 
-        if (authentication is not null && !Authentication.IsOpen(exchange.Method, exchange.Path))
+        Router.RouteMatch match = router.Find(exchange.Method, exchange.Path, out Route? route, out RouteParameters parameters);
+        // Browsers send no credentials with a preflight.
+        Permission permission = route?.Permission ?? (exchange.Method == "OPTIONS" ? Permission.Public : Permission.Admin);
+        if (authentication is not null && permission != Permission.Public)
         {
             Authentication.AuthenticationResult verdict = authentication.Authenticate(request);
             if (verdict.Refusal is not null)
@@ -231,6 +242,8 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             }
 
             exchange.User = verdict.User;
+            // Lasts until ProcessRequestAsync returns.
+            CurrentCaller.Value = new Contracts.V1.Caller { User = verdict.User };
         }
 
         if (cors is not null && CorsPolicy.IsPreflight(exchange.Method, request))
@@ -243,11 +256,11 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         cors?.Decorate(exchange.Method, request, exchange.ResponseHeaders);
         if (options.Fallback is null && PathRedirects.WithoutTrailingSlash(exchange.Target) is { } stripped) return RedirectAsync(exchange, 307, stripped);
         if (PathRedirects.ToCleanPath(exchange.Target) is { } clean) return RedirectAsync(exchange, 301, clean);
-        switch (router.Find(exchange.Method, exchange.Path, out RequestHandler? handler, out RouteParameters parameters))
+        switch (match)
         {
             case Router.RouteMatch.Found:
                 exchange.Parameters = parameters;
-                return handler!(exchange);
+                return route!.Handler(exchange);
             case var _ when options.Fallback is { } fallback:
                 return fallback(exchange);
             case Router.RouteMatch.MethodNotAllowed:

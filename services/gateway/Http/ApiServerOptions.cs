@@ -1,7 +1,5 @@
-using System.Buffers;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using Cluster.Model;
 
 namespace Cluster.Gateway.Http;
 
@@ -47,8 +45,8 @@ public sealed record ApiServerOptions
     /// <summary>Passwords by user; null if no credentials are needed.</summary>
     public IReadOnlyDictionary<string, string>? Credentials { get; init; }
 
-    /// <summary>Writes the JSON object of an error, also of those that come before routing (401, 404, 500).</summary>
-    public Action<IBufferWriter<byte>, int, string> WriteError { get; init; } = ApiJsonWriter.WriteError;
+    /// <summary>Statuses and format of the errors.</summary>
+    public required ApiErrors Errors { get; init; }
 
     /// <summary>Cross-origin rules; null leaves cross-origin requests to the handlers.</summary>
     public required CorsOptions? Cors { get; init; }

@@ -11,7 +11,7 @@ public static class ApiServerOptionsFactory
 {
     /// <summary>Creates the options of the REST API or the Pinning Service API. Resolves names and reads certificates.</summary>
     /// <exception cref="IOException">A name does not resolve or a certificate cannot be read.</exception>
-    public static async Task<ApiServerOptions> FromAsync(HttpApiSection section, CancellationToken cancellation)
+    public static async Task<ApiServerOptions> FromAsync(HttpApiSection section, ApiErrors errors, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(section);
         return new ApiServerOptions
@@ -27,6 +27,7 @@ public static class ApiServerOptionsFactory
             MaxHeaderBytes = section.MaxHeaderBytes,
             ExtraHeaders = [.. (section.Headers ?? new Dictionary<string, IReadOnlyList<string>>())
                 .SelectMany(header => header.Value.Select(value => KeyValuePair.Create(header.Key, value)))],
+            Errors = errors,
             Credentials = section.BasicAuthCredentials,
             Cors = new CorsOptions(
                 section.CorsAllowedOrigins ?? [],
@@ -40,7 +41,7 @@ public static class ApiServerOptionsFactory
 
     /// <summary>Creates the options of the IPFS proxy. The IPFS daemon decides about cross-origin requests.</summary>
     /// <exception cref="IOException">A name does not resolve or a certificate cannot be read.</exception>
-    public static async Task<ApiServerOptions> FromAsync(IpfsProxySection section, CancellationToken cancellation)
+    public static async Task<ApiServerOptions> FromAsync(IpfsProxySection section, ApiErrors errors, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(section);
         return new ApiServerOptions
@@ -53,6 +54,7 @@ public static class ApiServerOptionsFactory
             WriteTimeout = section.WriteTimeout.ToTimeSpan(),
             IdleTimeout = section.IdleTimeout.ToTimeSpan(),
             MaxHeaderBytes = section.MaxHeaderBytes,
+            Errors = errors,
             Credentials = section.BasicAuthCredentials,
             Cors = null,
         };

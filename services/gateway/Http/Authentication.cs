@@ -30,9 +30,6 @@ public sealed class Authentication
     /// <param name="Challenges">Values of <c>Www-Authenticate</c> for a rejected request.</param>
     public readonly record struct AuthenticationResult(string? User, string? Refusal, string[] Challenges);
 
-    /// <summary>Requests that need no credentials, whatever they carry.</summary>
-    public static bool IsOpen(string method, string path) => method == "OPTIONS" || (method == "GET" && path == "/health");
-
     /// <summary>Checks the first <c>Authorization</c> header.</summary>
     public AuthenticationResult Authenticate(IHeaderDictionary request)
     {

@@ -9,7 +9,7 @@ namespace Cluster.Gateway.Http;
 
 /// <summary>A request and its response. The object is reused for further requests of the same connection.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "the buffer is memory alone; it goes with the connection")]
-public sealed class RequestContext
+public sealed class RequestContext(ApiErrors errors)
 {
     // Larger buffers are not kept for the next request of the connection.
     private const int MaxRetainedBufferSize = 64 * 1024;
@@ -26,9 +26,6 @@ public sealed class RequestContext
 
     /// <summary>Headers that are added to every response of a handler (<c>headers</c> in <c>service.json</c>).</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> ExtraHeaders { get; set; } = [];
-
-    /// <summary>Writes the JSON object of an error.</summary>
-    internal Action<System.Buffers.IBufferWriter<byte>, int, string> WriteError { get; set; } = ApiJsonWriter.WriteError;
 
     /// <summary>The authentication of the server; null if no credentials are needed.</summary>
     internal Authentication? Authentication { get; set; }
@@ -178,7 +175,7 @@ public sealed class RequestContext
     {
         Error = message;
         PooledBufferWriter bytes = Scratch;
-        WriteError(bytes, status, message);
+        errors.Write(bytes, status, message);
         return AnswerJsonAsync(status, bytes);
     }
 

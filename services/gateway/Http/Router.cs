@@ -9,8 +9,9 @@ public delegate ValueTask RequestHandler(RequestContext exchange);
 /// <param name="Method">The method, in upper case.</param>
 /// <param name="Pattern">Segments are literal, <c>{name}</c> (one non-empty segment), <c>{name:a|b}</c> (one of these) or, last,
 /// <c>{name*}</c> (the remaining path).</param>
+/// <param name="Permission">The right that a caller needs.</param>
 /// <param name="Handler">The handler.</param>
-public sealed record Route(string Method, string Pattern, RequestHandler Handler);
+public sealed record Route(string Method, string Pattern, Permission Permission, RequestHandler Handler);
 
 /// <summary>Finds the handler of a decoded path. A path with a route for another method is "method not allowed"; v1.1.6 sometimes returns "not
 /// found".</summary>
@@ -36,19 +37,19 @@ public sealed class Router
         /// <summary>The path is known, under other methods.</summary>
         MethodNotAllowed,
 
-        /// <summary>Handler and parameters are set.</summary>
+        /// <summary>Route and parameters are set.</summary>
         Found,
     }
 
     /// <summary>Finds the route of a request.</summary>
     /// <param name="method">As sent; methods are case-sensitive.</param>
     /// <param name="path">Percent-decoded, starting with a slash.</param>
-    /// <param name="handler">The route's handler if found.</param>
-    /// <param name="parameters">Values of the pattern's parameters, in order.</param>
-    public RouteMatch Find(string method, string path, out RequestHandler? handler, out RouteParameters parameters)
+    /// <param name="found">The route if found.</param>
+    /// <param name="parameters">Values of the pattern's parameters.</param>
+    public RouteMatch Find(string method, string path, out Route? found, out RouteParameters parameters)
     {
         ArgumentNullException.ThrowIfNull(path);
-        handler = null;
+        found = null;
         parameters = default;
         if (path.Length < 2 || path[0] != '/') return RouteMatch.NotFound;
         ReadOnlySpan<char> first = path.AsSpan(1);
@@ -58,11 +59,11 @@ public sealed class Router
         bool known = false;
         foreach (CompiledRoute route in candidates)
         {
-            if (!route.Matches(path, out RouteParameters found)) continue;
-            if (route.Method == method)
+            if (!route.Matches(path)) continue;
+            if (route.Route.Method == method)
             {
-                handler = route.Handler;
-                parameters = found;
+                found = route.Route;
+                parameters = new RouteParameters(route.Segments, path);
                 return RouteMatch.Found;
             }
 
@@ -72,32 +73,36 @@ public sealed class Router
         return known ? RouteMatch.MethodNotAllowed : RouteMatch.NotFound;
     }
 
-    private sealed record Segment(string? Literal, string[]? Choices, bool Rest);
+    /// <summary>A segment of a pattern: a literal or a named parameter.</summary>
+    internal sealed record Segment(string? Literal, string? Name, string[]? Choices, bool Rest)
+    {
+        public int FindEnd(string path, int start) => !Rest && path.IndexOf('/', start) is >= 0 and int end ? end : path.Length;
+    }
 
-    private sealed record CompiledRoute(string Method, Segment[] Segments, RequestHandler Handler)
+    private sealed record CompiledRoute(Route Route, Segment[] Segments)
     {
         public static CompiledRoute From(Route route)
         {
+            var names = new HashSet<string>(StringComparer.Ordinal);
             Segment[] segments = route.Pattern.Split('/').Skip(1).Select(text =>
             {
-                if (text is not ['{', .., '}']) return new Segment(text, null, false);
-                string name = text[1..^1];
-                int colon = name.IndexOf(':', StringComparison.Ordinal);
-                return new Segment(null, colon < 0 ? null : name[(colon + 1)..].Split('|'), name.EndsWith('*'));
+                if (text is not ['{', .., '}']) return new Segment(text, null, null, false);
+                string[] parts = text[1..^1].Split(':', 2);
+                string name = parts[0].TrimEnd('*');
+                if (name.Length == 0 || !names.Add(name)) throw new ArgumentException($"each parameter of {route.Pattern} needs a name of its own");
+                return new Segment(null, name, parts is [_, var choices] ? choices.Split('|') : null, parts[0].EndsWith('*'));
             }).ToArray();
-            return new CompiledRoute(route.Method, segments, route.Handler);
+            return new CompiledRoute(route, segments);
         }
 
-        public bool Matches(string path, out RouteParameters parameters)
+        public bool Matches(string path)
         {
-            parameters = default;
             int at = 1;
             for (int i = 0; i < Segments.Length; i++)
             {
                 if (at > path.Length) return false;
                 Segment segment = Segments[i];
-                int end = segment.Rest ? path.Length : path.IndexOf('/', at);
-                if (end < 0) end = path.Length;
+                int end = segment.FindEnd(path, at);
                 ReadOnlySpan<char> text = path.AsSpan(at, end - at);
                 if (segment.Literal is { } literal)
                 {
@@ -107,7 +112,6 @@ public sealed class Router
                 {
                     if (text.IsEmpty) return false;
                     if (segment.Choices is { } choices && !Contains(choices, text)) return false;
-                    parameters = parameters.With(text.ToString());
                 }
 
                 at = end + 1;
@@ -123,10 +127,4 @@ public sealed class Router
             return false;
         }
     }
-}
-
-/// <summary>Values of a route's parameters, in the order of the pattern; two at most.</summary>
-public readonly record struct RouteParameters(string? First, string? Second)
-{
-    internal RouteParameters With(string value) => First is null ? new(value, null) : new(First, value);
 }

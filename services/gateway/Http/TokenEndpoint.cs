@@ -8,8 +8,8 @@ public static class TokenEndpoint
     /// <summary>Returns the routes.</summary>
     public static IEnumerable<Route> Routes =>
     [
-        new("POST", "/token", CreateAsync),
-        new("GET", "/token", RefuseGetAsync),
+        new("POST", "/token", Permission.Authenticated, CreateAsync),
+        new("GET", "/token", Permission.Authenticated, RefuseGetAsync),
     ];
 
     private static ValueTask CreateAsync(RequestContext exchange)

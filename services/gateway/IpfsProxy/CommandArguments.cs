@@ -18,7 +18,7 @@ internal static class CommandArguments
     /// <exception cref="ProxyException">The body cannot be read or has too many lines.</exception>
     public static async ValueTask<List<string>> ReadAsync(RequestContext exchange)
     {
-        List<string> arguments = exchange.Parameters.First is { } segment
+        List<string> arguments = exchange.Parameters.GetOrDefault("arg") is { } segment
             ? [segment]
             : [.. exchange.Query.Pairs.Where(static pair => pair.Key == "arg").Select(static pair => pair.Value)];
         if (!MultipartReader.TryGetBoundary(exchange.RequestHeaders.ContentType, out string boundary, out _)) return arguments;

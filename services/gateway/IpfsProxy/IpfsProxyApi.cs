@@ -1,9 +1,7 @@
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
-using Cluster.Gateway.Rest;
 using Cluster.Model.Configuration;
-using Grpc.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.IpfsProxy;
@@ -35,18 +33,20 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
         var put = new PutCommands(peer, daemon);
         Routes =
         [
-            .. Hijack("/pin/add", pins.AddAsync),
-            .. Hijack("/pin/add/{arg}", pins.AddAsync),
-            .. Hijack("/pin/rm", pins.RemoveAsync),
-            .. Hijack("/pin/rm/{arg}", pins.RemoveAsync),
-            .. Hijack("/pin/ls", list.ListAsync),
-            .. Hijack("/pin/ls/{arg}", list.ListAsync),
-            .. Hijack("/pin/update", pins.UpdateAsync),
-            .. Hijack("/add", add.AddAsync),
-            .. Hijack("/repo/stat", repo.StatAsync),
-            .. Hijack("/repo/gc", repo.CollectAsync),
-            .. Hijack("/block/put", put.PutBlockAsync, PutCommands.Pins),
-            .. Hijack("/dag/put", put.PutDagAsync, PutCommands.Pins),
+            // Open on all APIs; here the IPFS daemon responds.
+            new("GET", "/health", Permission.Public, forwarder.ForwardAsync),
+            .. Hijack("/pin/add", Permission.WritePins, pins.AddAsync),
+            .. Hijack("/pin/add/{arg}", Permission.WritePins, pins.AddAsync),
+            .. Hijack("/pin/rm", Permission.WritePins, pins.RemoveAsync),
+            .. Hijack("/pin/rm/{arg}", Permission.WritePins, pins.RemoveAsync),
+            .. Hijack("/pin/ls", Permission.ReadPins, list.ListAsync),
+            .. Hijack("/pin/ls/{arg}", Permission.ReadPins, list.ListAsync),
+            .. Hijack("/pin/update", Permission.WritePins, pins.UpdateAsync),
+            .. Hijack("/add", Permission.WritePins, add.AddAsync),
+            .. Hijack("/repo/stat", Permission.ReadCluster, repo.StatAsync),
+            .. Hijack("/repo/gc", Permission.Admin, repo.CollectAsync),
+            .. Hijack("/block/put", Permission.Admin, put.PutBlockAsync, PutCommands.Pins),
+            .. Hijack("/dag/put", Permission.Admin, put.PutDagAsync, PutCommands.Pins),
         ];
     }
 
@@ -63,23 +63,11 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
         daemon.Dispose();
     }
 
-    private IEnumerable<Route> Hijack(string path, RequestHandler handler, Predicate<RequestContext>? condition = null) =>
-        Methods.Select(method => new Route(method, Root + path, exchange => condition?.Invoke(exchange) == false ? forwarder.ForwardAsync(exchange) : HandleAsync(exchange, handler)));
+    private IEnumerable<Route> Hijack(string path, Permission permission, RequestHandler handler, Predicate<RequestContext>? condition = null) =>
+        Methods.Select(method => new Route(method, Root + path, permission, exchange => condition?.Invoke(exchange) == false ? forwarder.ForwardAsync(exchange) : HandleAsync(exchange, handler)));
 
     private async ValueTask HandleAsync(RequestContext exchange, RequestHandler handler)
     {
-        if (!await headers.PrepareAsync(exchange).ConfigureAwait(false)) return;
-        try
-        {
-            await handler(exchange).ConfigureAwait(false);
-        }
-        catch (ProxyException error) when (!exchange.HasStarted)
-        {
-            await ProxyResponses.SendErrorAsync(exchange, error.Status, error.Message).ConfigureAwait(false);
-        }
-        catch (RpcException error) when (!exchange.HasStarted && !exchange.Aborted.IsCancellationRequested)
-        {
-            await ProxyResponses.SendErrorAsync(exchange, 500, RestErrors.MessageFor(error)).ConfigureAwait(false);
-        }
+        if (await headers.PrepareAsync(exchange).ConfigureAwait(false)) await handler(exchange).ConfigureAwait(false);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
         Selection selection = ReadSelection(exchange);
         // Only the value "true" streams, as in v1.1.6.
         bool streams = exchange.Query.Get("stream") == "true" || exchange.Query.Get("s") == "true";
-        string[] arguments = exchange.Parameters.First is { } segment
+        string[] arguments = exchange.Parameters.GetOrDefault("arg") is { } segment
             ? [segment]
             : [.. exchange.Query.Pairs.Where(static pair => pair.Key == "arg" && pair.Value.Length > 0).Select(static pair => pair.Value)];
         return arguments.Length == 0 ? ListAllAsync(exchange, selection, streams) : ListSomeAsync(exchange, arguments, selection, streams);

@@ -4,7 +4,6 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
-using Cluster.Gateway.Rest;
 using Cluster.Model.PinningService;
 using Google.Protobuf;
 using Grpc.Core;
@@ -14,7 +13,7 @@ using RequestedPin = Cluster.Contracts.V1.RequestedPin;
 namespace Cluster.Gateway.PinningService;
 
 /// <summary>Routes of the IPFS Pinning Service API (docs/pinning-service.md). Requests themselves are kept by consensus.</summary>
-internal sealed class PinningServiceApi(ServiceClients peer, Contracts.V1.PinningService.PinningServiceClient client)
+internal sealed class PinningServiceApi(ServiceClients peer)
 {
     // Enough for the 1000 metadata entries that the specification allows, and origins.
     private const int MaxBodyBytes = 1 << 20;
@@ -24,46 +23,22 @@ internal sealed class PinningServiceApi(ServiceClients peer, Contracts.V1.Pinnin
     /// <summary>All routes but <c>/token</c>.</summary>
     public IEnumerable<Route> Routes =>
     [
-        new("GET", "/pins", x => RespondAsync(x, ListAsync)),
-        new("POST", "/pins", x => RespondAsync(x, AddAsync)),
-        new("GET", "/pins/{requestid}", x => RespondAsync(x, GetAsync)),
-        new("POST", "/pins/{requestid}", x => RespondAsync(x, ReplaceAsync)),
-        new("DELETE", "/pins/{requestid}", x => RespondAsync(x, RemoveAsync)),
-        new("GET", "/health", static x =>
+        new("GET", "/pins", Permission.ReadPins, ListAsync),
+        new("POST", "/pins", Permission.WritePins, AddAsync),
+        new("GET", "/pins/{requestid}", Permission.ReadPins, GetAsync),
+        new("POST", "/pins/{requestid}", Permission.WritePins, ReplaceAsync),
+        new("DELETE", "/pins/{requestid}", Permission.WritePins, RemoveAsync),
+        new("GET", "/health", Permission.Public, static x =>
         {
             x.SendEmpty(204, json: true);
             return ValueTask.CompletedTask;
         }),
     ];
 
-    private static async ValueTask RespondAsync(RequestContext context, Func<RequestContext, ValueTask> handler)
-    {
-        try
-        {
-            await handler(context).ConfigureAwait(false);
-        }
-        catch (FormatException error)
-        {
-            await context.SendErrorAsync(400, error.Message).ConfigureAwait(false);
-        }
-        catch (RpcException error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested)
-        {
-            await context.SendErrorAsync(StatusFor(error), RestErrors.MessageFor(error)).ConfigureAwait(false);
-        }
-    }
-
-    private static int StatusFor(RpcException error) => error.StatusCode switch
-    {
-        _ when ServiceClients.IsConnectionError(error) => 503,
-        StatusCode.InvalidArgument => 400,
-        StatusCode.NotFound => 404,
-        _ => 500,
-    };
-
     private async ValueTask ListAsync(RequestContext context)
     {
         ListPinningRequests request = PinListQuery.Parse(context.Query);
-        PinningStatusList list = await CallAsync(context, "List", o => client.ListAsync(request, o)).ConfigureAwait(false);
+        PinningStatusList list = await CallAsync(context, "List", o => peer.PinningService.ListAsync(request, o)).ConfigureAwait(false);
         PooledBufferWriter buffer = context.Scratch;
         PinningServiceJson.Write(buffer, list);
         await context.AnswerJsonAsync(200, buffer).ConfigureAwait(false);
@@ -72,19 +47,19 @@ internal sealed class PinningServiceApi(ServiceClients peer, Contracts.V1.Pinnin
     private async ValueTask AddAsync(RequestContext context)
     {
         var request = new AddPinningRequest { Pin = await ReadPinAsync(context).ConfigureAwait(false), RequestId = ids.Next().ToString() };
-        await RespondAsync(context, 202, await CallAsync(context, "Add", o => client.AddAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
+        await RespondAsync(context, 202, await CallAsync(context, "Add", o => peer.PinningService.AddAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     private async ValueTask GetAsync(RequestContext context)
     {
-        var request = new GetPinningRequest { RequestId = context.Parameters.First! };
+        var request = new GetPinningRequest { RequestId = context.Parameters["requestid"] };
         try
         {
-            await RespondAsync(context, 200, await CallAsync(context, "Get", o => client.GetAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
+            await RespondAsync(context, 200, await CallAsync(context, "Get", o => peer.PinningService.GetAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
         {
-            await context.SendErrorAsync(404, "pin not found").ConfigureAwait(false);
+            throw new RpcException(new Status(StatusCode.NotFound, "pin not found"));
         }
     }
 
@@ -92,17 +67,17 @@ internal sealed class PinningServiceApi(ServiceClients peer, Contracts.V1.Pinnin
     {
         var request = new ReplacePinningRequest
         {
-            RequestId = context.Parameters.First!,
+            RequestId = context.Parameters["requestid"],
             Pin = await ReadPinAsync(context).ConfigureAwait(false),
             NewRequestId = ids.Next().ToString(),
         };
-        await RespondAsync(context, 202, await CallAsync(context, "Replace", o => client.ReplaceAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
+        await RespondAsync(context, 202, await CallAsync(context, "Replace", o => peer.PinningService.ReplaceAsync(request, o)).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     private async ValueTask RemoveAsync(RequestContext context)
     {
-        var request = new RemovePinningRequest { RequestId = context.Parameters.First! };
-        await CallAsync(context, "Remove", o => client.RemoveAsync(request, o)).ConfigureAwait(false);
+        var request = new RemovePinningRequest { RequestId = context.Parameters["requestid"] };
+        await CallAsync(context, "Remove", o => peer.PinningService.RemoveAsync(request, o)).ConfigureAwait(false);
         context.SendEmpty(202, json: true);
     }
 

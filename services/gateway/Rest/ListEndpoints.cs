@@ -16,10 +16,10 @@ internal sealed class ListEndpoints(ServiceClients peer)
 
     public IEnumerable<Route> Routes =>
     [
-        new("GET", "/peers", PeersAsync),
-        new("GET", "/allocations", AllocationsAsync),
-        new("GET", "/pins", StatusesAsync),
-        new("POST", "/pins/recover", RecoverAsync),
+        new("GET", "/peers", Permission.ReadCluster, PeersAsync),
+        new("GET", "/allocations", Permission.ReadPins, AllocationsAsync),
+        new("GET", "/pins", Permission.ReadPins, StatusesAsync),
+        new("POST", "/pins/recover", Permission.Admin, RecoverAsync),
     ];
 
     private ValueTask PeersAsync(RequestContext exchange) =>

@@ -45,14 +45,8 @@ internal static class NdjsonResponse
                     more = await next.ConfigureAwait(false);
                 }
             }
-            catch (RpcException error) when (!exchange.Aborted.IsCancellationRequested)
+            catch (RpcException error) when (!exchange.Aborted.IsCancellationRequested && body is { Sent: > 0 } or { HasPending: true })
             {
-                if (body is null or { Sent: 0, HasPending: false })
-                {
-                    await exchange.SendErrorAsync(500, RestErrors.MessageFor(error)).ConfigureAwait(false);
-                    return;
-                }
-
                 failures.Add(RestErrors.MessageFor(error));
             }
 

@@ -22,17 +22,17 @@ internal sealed class PeerEndpoints(ServiceClients peer)
 
     public IEnumerable<Route> Routes =>
     [
-        new("GET", "/id", x => Json(x, "Id", o => peer.Cluster.IdAsync(new IdRequest(), o), static (to, info) => ApiJsonWriter.Write(to, info.ToModel()))),
-        new("GET", "/version", x => Json(x, "Version", o => peer.Cluster.VersionAsync(new Empty(), o), static (to, version) => ApiJsonWriter.WriteVersion(to, version.Version))),
-        new("POST", "/peers", x => PinEndpoints.WithErrorHandling(x, AddAsync)),
-        new("DELETE", "/peers/{peer}", x => PinEndpoints.WithErrorHandling(x, RemoveAsync)),
-        new("GET", "/health", Health),
-        new("GET", "/health/graph", x => Json(x, "ConnectGraph", o => peer.Cluster.ConnectGraphAsync(new Empty(), o), static (to, graph) => ApiJsonWriter.Write(to, graph.ToModel()))),
-        new("GET", "/health/alerts", x => Json(x, "Alerts", o => peer.Cluster.AlertsAsync(new Empty(), o), static (to, alerts) => WriteAlerts(to, alerts.Alerts))),
-        new("GET", "/health/bandwidth", x => Json(x, "Bandwidth", o => peer.Cluster.BandwidthAsync(new Empty(), o), static (to, bandwidth) => ApiJsonWriter.Write(to, bandwidth.ToModel()))),
-        new("GET", "/monitor/metrics", x => Json(x, "Names", o => peer.Monitor.NamesAsync(new Empty(), o), static (to, names) => ApiJsonWriter.Write(to, names.Names))),
-        new("GET", "/monitor/metrics/{name}", x => Json(x, "Latest", o => peer.Monitor.LatestAsync(new LatestRequest { Name = x.Parameters.First }, o), static (to, latest) => ApiJsonWriter.WriteArray(to, latest.Metrics, static (output, metric) => ApiJsonWriter.Write(output, metric.ToModel())))),
-        new("POST", "/ipfs/gc", x => PinEndpoints.WithErrorHandling(x, CollectAsync)),
+        new("GET", "/id", Permission.ReadCluster, x => Json(x, "Id", o => peer.Cluster.IdAsync(new IdRequest(), o), static (to, info) => ApiJsonWriter.Write(to, info.ToModel()))),
+        new("GET", "/version", Permission.Authenticated, x => Json(x, "Version", o => peer.Cluster.VersionAsync(new Empty(), o), static (to, version) => ApiJsonWriter.WriteVersion(to, version.Version))),
+        new("POST", "/peers", Permission.Admin, AddAsync),
+        new("DELETE", "/peers/{peer}", Permission.Admin, RemoveAsync),
+        new("GET", "/health", Permission.Public, Health),
+        new("GET", "/health/graph", Permission.ReadCluster, x => Json(x, "ConnectGraph", o => peer.Cluster.ConnectGraphAsync(new Empty(), o), static (to, graph) => ApiJsonWriter.Write(to, graph.ToModel()))),
+        new("GET", "/health/alerts", Permission.ReadCluster, x => Json(x, "Alerts", o => peer.Cluster.AlertsAsync(new Empty(), o), static (to, alerts) => WriteAlerts(to, alerts.Alerts))),
+        new("GET", "/health/bandwidth", Permission.ReadCluster, x => Json(x, "Bandwidth", o => peer.Cluster.BandwidthAsync(new Empty(), o), static (to, bandwidth) => ApiJsonWriter.Write(to, bandwidth.ToModel()))),
+        new("GET", "/monitor/metrics", Permission.ReadCluster, x => Json(x, "Names", o => peer.Monitor.NamesAsync(new Empty(), o), static (to, names) => ApiJsonWriter.Write(to, names.Names))),
+        new("GET", "/monitor/metrics/{name}", Permission.ReadCluster, x => Json(x, "Latest", o => peer.Monitor.LatestAsync(new LatestRequest { Name = x.Parameters["name"] }, o), static (to, latest) => ApiJsonWriter.WriteArray(to, latest.Metrics, static (output, metric) => ApiJsonWriter.Write(output, metric.ToModel())))),
+        new("POST", "/ipfs/gc", Permission.Admin, CollectAsync),
     ];
 
     private static void WriteAlerts(IBufferWriter<byte> output, RepeatedField<Alert> alerts) =>
@@ -48,14 +48,13 @@ internal sealed class PeerEndpoints(ServiceClients peer)
         return ValueTask.CompletedTask;
     }
 
-    private ValueTask Json<T>(RequestContext exchange, string name, Func<Grpc.Core.CallOptions, Grpc.Core.AsyncUnaryCall<T>> send, Action<IBufferWriter<byte>, T> write) =>
-        PinEndpoints.WithErrorHandling(exchange, async x =>
-        {
-            T response = await peer.UnaryAsync(name, send, ServiceClients.CallDeadline, x.Aborted).ConfigureAwait(false);
-            PooledBufferWriter buffer = x.Scratch;
-            write(buffer, response);
-            await x.AnswerJsonAsync(200, buffer).ConfigureAwait(false);
-        });
+    private async ValueTask Json<T>(RequestContext exchange, string name, Func<Grpc.Core.CallOptions, Grpc.Core.AsyncUnaryCall<T>> send, Action<IBufferWriter<byte>, T> write)
+    {
+        T response = await peer.UnaryAsync(name, send, ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
+        PooledBufferWriter buffer = exchange.Scratch;
+        write(buffer, response);
+        await exchange.AnswerJsonAsync(200, buffer).ConfigureAwait(false);
+    }
 
     private async ValueTask AddAsync(RequestContext exchange)
     {
@@ -74,9 +73,9 @@ internal sealed class PeerEndpoints(ServiceClients peer)
 
     private async ValueTask RemoveAsync(RequestContext exchange)
     {
-        if (!PeerId.TryParse(exchange.Parameters.First, out PeerId id, out string error))
+        if (!PeerId.TryParse(exchange.Parameters["peer"], out PeerId id, out string error))
         {
-            await exchange.SendErrorAsync(400, $"error decoding Peer ID: {GetErrorMessage(exchange.Parameters.First!, error)}").ConfigureAwait(false);
+            await exchange.SendErrorAsync(400, $"error decoding Peer ID: {GetErrorMessage(exchange.Parameters["peer"], error)}").ConfigureAwait(false);
             return;
         }
 

@@ -4,7 +4,6 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Json;
 using Cluster.Model;
-using Grpc.Core;
 using Ipld;
 
 namespace Cluster.Gateway.Rest;
@@ -14,27 +13,14 @@ internal sealed class PinEndpoints(ServiceClients peer)
 {
     public IEnumerable<Route> Routes =>
     [
-        new("GET", "/allocations/{hash}", x => WithErrorHandling(x, AllocationAsync)),
-        new("GET", "/pins/{hash}", x => WithErrorHandling(x, StatusAsync)),
-        new("POST", "/pins/{hash}", x => WithErrorHandling(x, PinAsync)),
-        new("DELETE", "/pins/{hash}", x => WithErrorHandling(x, UnpinAsync)),
-        new("POST", "/pins/{hash}/recover", x => WithErrorHandling(x, RecoverAsync)),
-        new("POST", "/pins/{namespace:ipfs|ipns|ipld}/{path*}", x => WithErrorHandling(x, PinPathAsync)),
-        new("DELETE", "/pins/{namespace:ipfs|ipns|ipld}/{path*}", x => WithErrorHandling(x, UnpinPathAsync)),
+        new("GET", "/allocations/{hash}", Permission.ReadPins, AllocationAsync),
+        new("GET", "/pins/{hash}", Permission.ReadPins, StatusAsync),
+        new("POST", "/pins/{hash}", Permission.WritePins, PinAsync),
+        new("DELETE", "/pins/{hash}", Permission.WritePins, UnpinAsync),
+        new("POST", "/pins/{hash}/recover", Permission.Admin, RecoverAsync),
+        new("POST", "/pins/{namespace:ipfs|ipns|ipld}/{path*}", Permission.WritePins, PinPathAsync),
+        new("DELETE", "/pins/{namespace:ipfs|ipns|ipld}/{path*}", Permission.WritePins, UnpinPathAsync),
     ];
-
-    /// <summary>Converts errors of the services to error responses.</summary>
-    internal static async ValueTask WithErrorHandling(RequestContext exchange, Func<RequestContext, ValueTask> handler)
-    {
-        try
-        {
-            await handler(exchange).ConfigureAwait(false);
-        }
-        catch (RpcException error) when (!exchange.HasStarted && !exchange.Aborted.IsCancellationRequested)
-        {
-            await exchange.SendErrorAsync(RestErrors.StatusFor(error), RestErrors.MessageFor(error)).ConfigureAwait(false);
-        }
-    }
 
     /// <summary>Whether only the contacted peer is queried. Only the exact value "true" counts.</summary>
     internal static bool IsLocal(RequestContext exchange) => exchange.Query.Get("local") == "true";
@@ -138,7 +124,7 @@ internal sealed class PinEndpoints(ServiceClients peer)
     private bool TryRead(RequestContext exchange, out Cid cid, out Model.PinOptions options, out string error)
     {
         options = Model.PinOptions.Default;
-        if (!Cid.TryParse(exchange.Parameters.First, out cid, out error))
+        if (!Cid.TryParse(exchange.Parameters["hash"], out cid, out error))
         {
             error = $"error decoding Cid: {error}";
             return false;
@@ -150,7 +136,7 @@ internal sealed class PinEndpoints(ServiceClients peer)
     private bool TryReadPath(RequestContext exchange, out ContentPath path, out Model.PinOptions options, out string error)
     {
         options = Model.PinOptions.Default;
-        if (!ContentPath.TryParse(exchange.Parameters.First!, exchange.Parameters.Second!, out path, out error))
+        if (!ContentPath.TryParse(exchange.Parameters["namespace"], exchange.Parameters["path"], out path, out error))
         {
             error = $"error parsing path: {error}";
             return false;

@@ -1,20 +1,23 @@
+using System.Buffers;
 using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Cluster.Model;
 using Grpc.Core;
 
 namespace Cluster.Gateway.Rest;
 
 /// <summary>Converts errors of the services to HTTP responses.</summary>
-public static class RestErrors
+public sealed class RestErrors : ApiErrors
 {
     /// <summary>Text by which clients recognise a CID that is not in the pinset.</summary>
     public const string NotPinned = "pin is not part of the pinset";
 
-    /// <summary>Returns the HTTP status: 404 if the CID is not in the pinset, otherwise 500.</summary>
-    public static int StatusFor(RpcException error)
-    {
-        ArgumentNullException.ThrowIfNull(error);
-        return error.Status.Detail == NotPinned ? 404 : 500;
-    }
+    /// <summary>Maps the error of a service to 404 if the CID is not in the pinset, otherwise to 500.</summary>
+    public override (int Status, string Message)? Map(Exception exception) =>
+        exception is RpcException error ? (error.Status.Detail == NotPinned ? 404 : 500, MessageFor(error)) : null;
+
+    /// <inheritdoc/>
+    public override void Write(IBufferWriter<byte> output, int status, string message) => ApiJsonWriter.WriteError(output, status, message);
 
     /// <summary>Returns the error text for the client.</summary>
     public static string MessageFor(RpcException error)

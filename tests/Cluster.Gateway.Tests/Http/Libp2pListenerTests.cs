@@ -25,7 +25,7 @@ public sealed class Libp2pListenerTests
     [Fact]
     public async Task A_streamed_response_ends_with_its_trailers()
     {
-        var route = new Route("GET", "/stream", async x =>
+        var route = new Route("GET", "/stream", Permission.Admin, async x =>
         {
             x.ResponseHeaders["Trailer"] = "X-Stream-Error";
             using ChunkedResponseBody body = x.PrepareStream();
@@ -57,7 +57,7 @@ public sealed class Libp2pListenerTests
         const int Total = 8 * 1024 * 1024;
         long written = 0;
         var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var route = new Route("GET", "/large", async x =>
+        var route = new Route("GET", "/large", Permission.Admin, async x =>
         {
             x.ResponseHeaders.ContentLength = Total;
             byte[] block = new byte[64 * 1024];
@@ -86,7 +86,7 @@ public sealed class Libp2pListenerTests
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var route = new Route("GET", "/forever", async x =>
+        var route = new Route("GET", "/forever", Permission.Admin, async x =>
         {
             await using CancellationTokenRegistration registration = x.Aborted.Register(cancelled.SetResult);
             begun.SetResult();
@@ -106,7 +106,7 @@ public sealed class Libp2pListenerTests
     [Fact]
     public async Task An_answer_that_breaks_off_resets_the_stream()
     {
-        var route = new Route("GET", "/breaks", async x =>
+        var route = new Route("GET", "/breaks", Permission.Admin, async x =>
         {
             x.ResponseHeaders.ContentLength = 100;
             await x.Output.WriteAsync("only the beginning"u8.ToArray(), x.Aborted);

@@ -61,7 +61,7 @@ public sealed class ListenerTests
     {
         var time = new FakeTimeProvider();
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var forever = new Route("GET", "/forever", async x =>
+        var forever = new Route("GET", "/forever", Permission.Admin, async x =>
         {
             begun.SetResult();
             await Task.Delay(Timeout.Infinite, x.Aborted);
@@ -83,14 +83,14 @@ public sealed class ListenerTests
         var time = new FakeTimeProvider();
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var ending = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var slow = new Route("GET", "/slow", async x =>
+        var slow = new Route("GET", "/slow", Permission.Admin, async x =>
         {
             begun.SetResult();
             await ending.Task;
             await TestApiServer.Json(x, "{}");
         });
         var reading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var upload = new Route("POST", "/upload", async x =>
+        var upload = new Route("POST", "/upload", Permission.Admin, async x =>
         {
             ValueTask<System.IO.Pipelines.ReadResult> read = x.Body.ReadAsync(x.Aborted);
             reading.SetResult();

@@ -59,7 +59,7 @@ public sealed class PlainHttpRefusalTests
             o => o with
             {
                 Credentials = new Dictionary<string, string> { ["user"] = "pass", ["empty"] = "" },
-                WriteError = (output, status, message) => output.Write(Encoding.UTF8.GetBytes($"{{\"reason\":\"{status} {message}\"}}")),
+                Errors = new FakeErrors(),
             },
             more: [.. TokenEndpoint.Routes]);
         Assert.Equal("{\"reason\":\"401 unauthorized: no auth provided\"}\n", server.Request("POST", "/token").Body);
@@ -75,6 +75,14 @@ public sealed class PlainHttpRefusalTests
         using RSA key = RSA.Create(2048);
         var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+    }
+
+    private sealed class FakeErrors : ApiErrors
+    {
+        public override (int Status, string Message)? Map(Exception exception) => null;
+
+        public override void Write(IBufferWriter<byte> output, int status, string message) =>
+            output.Write(Encoding.UTF8.GetBytes($"{{\"reason\":\"{status} {message}\"}}"));
     }
 
     /// <summary>The time of a handshake passes at once.</summary>

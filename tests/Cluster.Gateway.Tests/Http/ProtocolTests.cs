@@ -91,7 +91,7 @@ public sealed class ProtocolTests
     [Fact]
     public async Task A_stream_ends_with_its_trailers_and_the_connection_lives_on()
     {
-        var route = new Route("GET", "/stream", async x =>
+        var route = new Route("GET", "/stream", Permission.Admin, async x =>
         {
             x.ResponseHeaders["Trailer"] = "X-Stream-Error";
             using ChunkedResponseBody body = x.PrepareStream();

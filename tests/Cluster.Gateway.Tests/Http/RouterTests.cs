@@ -6,7 +6,7 @@ public sealed class RouterTests
 {
     private static readonly Router Table = new(
         new[] { "POST /pins/recover", "GET /pins", "GET /pins/{hash}", "POST /pins/{hash}", "POST /pins/{hash}/recover", "POST /pins/{ns:ipfs|ipns|ipld}/{path*}", "GET /monitor/metrics" }
-            .Select(line => new Route(line.Split(' ')[0], line.Split(' ')[1], _ => ValueTask.CompletedTask)));
+            .Select(line => new Route(line.Split(' ')[0], line.Split(' ')[1], Permission.Admin, _ => ValueTask.CompletedTask)));
 
     [Theory]
     [InlineData("GET", "/pins", "Found", null, null)]
@@ -29,8 +29,23 @@ public sealed class RouterTests
     public void Requests_find_their_route(string method, string path, string result, string? first, string? second)
     {
         Assert.Equal(result, Table.Find(method, path, out _, out RouteParameters parameters).ToString());
-        Assert.Equal((first, second), (parameters.First, parameters.Second));
+        Assert.Equal((first, second), (parameters.GetOrDefault("hash") ?? parameters.GetOrDefault("ns"), parameters.GetOrDefault("path")));
     }
+
+    [Fact]
+    public void Any_number_of_parameters_is_read_by_name()
+    {
+        var router = new Router([new Route("GET", "/users/{user}/keys/{key}/{kind:a|b}/{rest*}", Permission.Admin, _ => default)]);
+        router.Find("GET", "/users/u/keys/k/b/x/y", out _, out RouteParameters parameters);
+        Assert.Equal(("u", "k", "b", "x/y"), (parameters["user"], parameters["key"], parameters["kind"], parameters["rest"]));
+        Assert.Throws<KeyNotFoundException>(() => parameters["keys"]);
+    }
+
+    [Theory]
+    [InlineData("/a/{x}/{x*}")]
+    [InlineData("/a/{}")]
+    public void A_parameter_needs_a_name_of_its_own(string pattern) =>
+        Assert.Throws<ArgumentException>(() => new Router([new Route("GET", pattern, Permission.Admin, _ => default)]));
 
     [Theory]
     [InlineData("/id/", "/id")]

@@ -1,5 +1,6 @@
 using System.Net;
 using Cluster.Gateway.Http;
+using Cluster.Gateway.Rest;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -23,17 +24,17 @@ internal sealed class TestApiServer : IAsyncDisposable
 
     public static async Task<TestApiServer> StartAsync(TimeProvider time, Func<ApiServerOptions, ApiServerOptions>? change, AccessLog? log, params Route[] more)
     {
-        var options = new ApiServerOptions { Name = "restapi", Endpoints = [new IPEndPoint(IPAddress.Loopback, 0)], Cors = DefaultCors };
+        var options = new ApiServerOptions { Name = "restapi", Endpoints = [new IPEndPoint(IPAddress.Loopback, 0)], Cors = DefaultCors, Errors = new RestErrors() };
         if (change is not null) options = change(options);
         Route[] routes =
         [
-            new("GET", "/version", x => Json(x, "{\"version\":\"1.1.6\"}")),
-            new("GET", "/health", x =>
+            new("GET", "/version", Permission.Admin, x => Json(x, "{\"version\":\"1.1.6\"}")),
+            new("GET", "/health", Permission.Public, x =>
             {
                 x.SendEmpty(204, json: true);
                 return ValueTask.CompletedTask;
             }),
-            new("POST", "/echo", async x =>
+            new("POST", "/echo", Permission.Admin, async x =>
             {
                 using var text = new MemoryStream();
                 await x.Body.CopyToAsync(text);
@@ -41,7 +42,7 @@ internal sealed class TestApiServer : IAsyncDisposable
                 buffer.Append(text.ToArray());
                 await x.AnswerJsonAsync(200, buffer);
             }),
-            new("GET", "/boom", _ => throw new InvalidOperationException("it broke")),
+            new("GET", "/boom", Permission.Admin, _ => throw new InvalidOperationException("it broke")),
             .. more,
         ];
         var face = new ApiServer(options, new Router(routes), log ?? new AccessLog(NullLogger.Instance, time), NullLoggerFactory.Instance, time);

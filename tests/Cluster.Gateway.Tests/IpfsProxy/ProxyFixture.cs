@@ -43,7 +43,7 @@ internal sealed class ProxyFixture : IAsyncDisposable
         var section = new IpfsProxySection { NodeAddress = Multiaddr.Parse($"/ip4/127.0.0.1/tcp/{ipfs.Port}") };
         var api = new IpfsProxyApi(peer.Client, configure?.Invoke(section) ?? section, NullLoggerFactory.Instance);
         TestApiServer server = await TestApiServer.StartAsync(
-            options => options with { Name = "ipfsproxy", Cors = null, Credentials = credentials, Fallback = api.ForwardAsync, WriteError = ProxyResponses.WriteError },
+            options => options with { Name = "ipfsproxy", Cors = null, Credentials = credentials, Fallback = api.ForwardAsync, Errors = new ProxyErrors() },
             null,
             [.. api.Routes]);
         return new ProxyFixture(peer, ipfs, api, server);

@@ -20,7 +20,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Monitor = Cluster.Contracts.V1.Monitor;
 
 namespace Cluster.Gateway.Tests.Rest;
 
@@ -43,6 +42,9 @@ internal sealed class FakePeer : IAsyncDisposable
     public FakeConnector Connector { get; } = new();
 
     public FakeNetwork Network { get; } = new();
+
+    /// <summary>The gRPC calls that have arrived, such as "Cluster/Id", with their callers.</summary>
+    public ConcurrentQueue<(string Method, string? User)> Callers { get; } = new();
 
     public IPEndPoint Endpoint => face.Endpoint;
 
@@ -70,9 +72,7 @@ internal sealed class FakePeer : IAsyncDisposable
             peer.localIpfs = new LocalIpfsDaemon(kubo, connector, TimeProvider.System, NullLogger.Instance);
         }
 
-        ServiceClients client = peer.Client = new ServiceClients(
-            cluster, peer.calls, new Monitor.MonitorClient(peer.channels.For(ServiceName.Monitor)), connector,
-            new PeerNetwork.PeerNetworkClient(peer.channels.For(ServiceName.Consensus)), TimeProvider.System, NullLogger.Instance) { LocalIpfs = peer.localIpfs };
+        ServiceClients client = peer.Client = new ServiceClients(peer.channels, peer.calls, TimeProvider.System, NullLogger.Instance) { LocalIpfs = peer.localIpfs };
         peer.face = await TestApiServer.StartAsync(o => o with { Name = "restapi" }, null, [.. new RestApi(client, peer.Log).Routes.Where(route => route.Pattern is not ("/version" or "/health")).Select(peer.Noted)]);
         return peer;
     }
@@ -88,6 +88,12 @@ internal sealed class FakePeer : IAsyncDisposable
         builder.Services.AddSingleton(Connector);
         builder.Services.AddSingleton(Network);
         services = builder.Build();
+        services.Use(next => http =>
+        {
+            Metadata headers = [.. http.Request.Headers["caller-bin"].Select(value => new Metadata.Entry("caller-bin", Convert.FromBase64String(value!)))];
+            Callers.Enqueue((http.Request.Path.Value!.Split('.')[^1], CallerHeader.Read(headers)?.User));
+            return next(http);
+        });
         services.UseRouting();
         services.MapGrpcService<FakeCluster>();
         services.MapGrpcService<FakeConnector>();
@@ -140,6 +146,9 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
 {
     public ConcurrentDictionary<ByteString, Pin> Pins { get; } = new();
 
+    /// <summary>The batched calls that have arrived.</summary>
+    public ConcurrentQueue<Call> Batched { get; } = new();
+
     /// <summary>Writes lists of statuses instead of the pinset.</summary>
     public Func<IServerStreamWriter<GlobalPinInfoBatch>, StatusAllRequest, Task>? StatusAllAnswer { get; set; }
 
@@ -168,7 +177,11 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     }
 
     public override Task Calls(IAsyncStreamReader<CallBatch> requestStream, IServerStreamWriter<CallResultBatch> responseStream, ServerCallContext context) =>
-        BatchServer.ServeAsync(BatchAdapters.Cluster, requestStream, responseStream, (call, _, _) => ValueTask.FromResult(Answer(call)), 1024, CancellationToken.None, context.CancellationToken);
+        BatchServer.ServeAsync(BatchAdapters.Cluster, requestStream, responseStream, (call, _, _) =>
+        {
+            Batched.Enqueue(call);
+            return ValueTask.FromResult(Answer(call));
+        }, 1024, CancellationToken.None, context.CancellationToken);
 
     public override async Task StatusAll(StatusAllRequest request, IServerStreamWriter<GlobalPinInfoBatch> responseStream, ServerCallContext context)
     {

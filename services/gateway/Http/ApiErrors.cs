@@ -1,0 +1,16 @@
+using System.Buffers;
+
+namespace Cluster.Gateway.Http;
+
+/// <summary>The errors of one API. <see cref="ApiServer"/> applies them to all handlers that fail before their response begins.</summary>
+public abstract class ApiErrors
+{
+    /// <summary>Returns the response to an exception; null if it is unexpected, which the server logs and answers with 500.</summary>
+    public abstract (int Status, string Message)? Map(Exception exception);
+
+    /// <summary>Writes the JSON object of an error, also of the server's own (401, 404, 500).</summary>
+    public abstract void Write(IBufferWriter<byte> output, int status, string message);
+
+    /// <summary>Sends a result of <see cref="Map"/>.</summary>
+    public virtual ValueTask SendAsync(RequestContext context, int status, string message) => context.SendErrorAsync(status, message);
+}

@@ -1,0 +1,23 @@
+namespace Cluster.Gateway.Http;
+
+/// <summary>The right that a route requires. Users with a configured password have all rights.</summary>
+public enum Permission
+{
+    /// <summary>Changes peers or their work, or passes a request to the IPFS daemon. Also required for requests without a route.</summary>
+    Admin,
+
+    /// <summary>Adds content, pins and unpins.</summary>
+    WritePins,
+
+    /// <summary>Reads pins, pinning requests and their statuses.</summary>
+    ReadPins,
+
+    /// <summary>Reads peers, metrics and other facts of the whole cluster.</summary>
+    ReadCluster,
+
+    /// <summary>Needs valid credentials only.</summary>
+    Authenticated,
+
+    /// <summary>Needs no credentials, and ignores those that are sent.</summary>
+    Public,
+}
