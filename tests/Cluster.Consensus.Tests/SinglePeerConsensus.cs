@@ -26,6 +26,9 @@ public sealed class SinglePeerConsensus : IConsensus
     public string Kind => "single";
 
     /// <inheritdoc/>
+    public bool HasExplicitPeerset => true;
+
+    /// <inheritdoc/>
     public PinStore State { get; }
 
     /// <inheritdoc/>

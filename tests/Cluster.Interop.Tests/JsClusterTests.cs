@@ -140,8 +140,7 @@ public sealed class JsClusterTests
             State = PinStore.Open(database);
             Consensus = new CrdtConsensus(
                 network.Host.Id, State, new CrdtOptions { TrustAll = false, TrustedPeers = trusted }, metrics, TimeProvider.System, Random.Shared, NullLogger.Instance);
-            network.Attach(Consensus);
-            Consensus.Start(network);
+            Consensus.Start(new CrdtNetwork(network, Consensus, settings.ClusterName, OperationKinds.Current, NullLoggerFactory.Instance));
             Peering = new PeeringManager(
                 network, settings, Consensus, new RemotePeers(network.Host, TimeProvider.System), new NoTracker(), metrics, static _ => Task.CompletedTask, TimeProvider.System, NullLoggerFactory.Instance);
         }

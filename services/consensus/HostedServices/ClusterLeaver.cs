@@ -34,7 +34,7 @@ public sealed class ClusterLeaver(PeerId self, IConsensus consensus, ClusterOpti
             ClusterLog.Leaving(logger);
 
             // In CRDT mode membership ends with the metrics. v1.1.6 tries to leave nevertheless and logs the error.
-            if (consensus.Kind != "crdt")
+            if (consensus.HasExplicitPeerset)
                 await consensus.RemovePeerAsync(self, cancellationToken);
         }
         catch (ClusterException e)

@@ -17,7 +17,7 @@ public sealed class PeersetWatcher(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (consensus.Kind == "crdt")
+        if (!consensus.HasExplicitPeerset)
             return;
         try
         {

@@ -48,7 +48,7 @@ public sealed class StartupWorker(
         {
             // Stopped before it was ready.
         }
-        catch (ClusterException) when (consensus.Kind == "raft")
+        catch (ClusterException) when (consensus.HasExplicitPeerset)
         {
             // The component's own service says why, and ends the peer.
         }

@@ -80,7 +80,7 @@ public sealed class ClusterJoiner(
     {
         // In Raft mode a peer is nothing until a cluster has taken it in; the others may start later.
         var pause = RetryDelay;
-        while (!await TryBootstrapAsync(cancellationToken) && consensus.Kind == "raft" && settings.Bootstrap.Count > 0)
+        while (!await TryBootstrapAsync(cancellationToken) && consensus.HasExplicitPeerset && settings.Bootstrap.Count > 0)
         {
             try
             {

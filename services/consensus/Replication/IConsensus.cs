@@ -12,8 +12,11 @@ namespace Cluster.Consensus.Replication;
 /// </summary>
 public interface IConsensus : IAsyncDisposable
 {
-    /// <summary>"single", "crdt" or "raft".</summary>
+    /// <summary>The name of the mode, for display: "crdt" or "raft".</summary>
     string Kind { get; }
+
+    /// <summary>Whether peers are added and removed by agreement. Otherwise every peer with valid metrics is a member.</summary>
+    bool HasExplicitPeerset => false;
 
     /// <summary>This peer's replica.</summary>
     PinStore State { get; }
@@ -35,6 +38,11 @@ public interface IConsensus : IAsyncDisposable
     /// </summary>
     /// <returns>The sequence number of the state's last change after the operations.</returns>
     ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Returns whether all members understand a kind of operation. <see cref="CommitAsync"/> rejects the kind until they do, so callers of a new kind ask first.
+    /// </summary>
+    ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) => new(OperationKinds.Current.Assumed.Contains(kind));
 
     /// <summary>Replaces the pinset by an exported one; nothing changes when the input is bad.</summary>
     /// <returns>Pins imported.</returns>
@@ -68,7 +76,7 @@ public interface IConsensus : IAsyncDisposable
     Task ShutdownAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>Kinds of operations.</summary>
+/// <summary>Kinds of operations. Their numbers are stored in the Raft log and announced to other peers: add new ones at the end.</summary>
 public enum StateOperationKind
 {
     /// <summary>Adds or replaces a pin.</summary>

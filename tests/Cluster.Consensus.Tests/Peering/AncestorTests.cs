@@ -38,7 +38,7 @@ public sealed class AncestorTests
         await returning.DialAsync(old);
         await returning.CatchUpAsync(old);
         Assert.InRange(returning.Asked.Fetches, 1, FewFetches);
-        await UntilAsync(() => old.Network.Ancestors!.ActiveStreams == 0); // the stream was reset
+        await UntilAsync(() => old.Protocols.Ancestors.ActiveStreams == 0); // the stream was reset
         Assert.InRange(returning.Asked.Told, 500 - FewFetches, 500 + BlockFetcher.MaxConsecutiveKnownBlocks);
     }
 
@@ -48,7 +48,7 @@ public sealed class AncestorTests
         await using var writer = await new ReplicatingTestPeer(pins: 10).StartAsync();
         await using var reader = await new ReplicatingTestPeer(pins: 10).StartAsync();
         await reader.DialAsync(writer);
-        while (!writer.Network.Gossip.MeshOf(writer.Network.HeadsTopic).Contains(reader.Id))
+        while (!writer.Network.Gossip.MeshOf(writer.Protocols.HeadsTopic).Contains(reader.Id))
             await Task.Delay(5, _limit);
         for (var i = 10; i < 40; i++)
         {
@@ -200,9 +200,9 @@ public sealed class AncestorTests
         await using var wary = await new ReplicatingTestPeer(settings: new CrdtOptions { TrustAll = false }).StartAsync();
         var connection = await wary.DialAsync(old);
         await connection.Identified.WaitAsync(_limit);
-        Assert.Null(wary.Network.ReadAncestors([old.Heads.Keys.Single()], old.Id));
+        Assert.Null(wary.Protocols.ReadAncestors([old.Heads.Keys.Single()], old.Id));
         wary.Consensus.Trust(old.Id);
-        await using var reader = wary.Network.ReadAncestors([old.Heads.Keys.Single()], null);
+        await using var reader = wary.Protocols.ReadAncestors([old.Heads.Keys.Single()], null);
         Assert.Equal(old.Id, reader?.Peer);
     }
 
@@ -218,7 +218,7 @@ public sealed class AncestorTests
         Assert.NotNull(first);
         Assert.NotNull(second);
         Assert.Null(await AskAsync(connection, old));
-        while (old.Network.Ancestors!.ActiveStreams > 0)
+        while (old.Protocols.Ancestors.ActiveStreams > 0)
         {
             // Again and again, as a teller may have begun to wait only after the clock had moved.
             _limit.ThrowIfCancellationRequested();
@@ -235,7 +235,7 @@ public sealed class AncestorTests
         await using var behind = await PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor(ReplicatingTestPeer.Hidden), p => p.Replica.TrustAll = false);
         await behind.Network.Host.DialAsync(between.Network.Host.ListenAddresses[0].WithPeer(between.Id), _limit);
         var bytes = await OldestAsync(old);
-        var waiting = behind.Network.FetchAsync(BlockId.FromBlock(bytes).ToCid(), between.Id, _limit);
+        var waiting = behind.Protocols.FetchAsync(BlockId.FromBlock(bytes).ToCid(), between.Id, _limit);
         await UntilAsync(() => between.Network.Host.Traffic.Any(t => t.Protocol.StartsWith("/ipfs/bitswap", StringComparison.Ordinal) && t.Received > 0));
 
         await between.DialAsync(old);

@@ -1,3 +1,4 @@
+using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Peering;
 using Crdt;
 using Libp2p.Bitswap;
@@ -20,7 +21,7 @@ public sealed class HeadsTests
         await MeshAsync(a, b);
         await MeshAsync(b, c);
 
-        a.Network.Announce(Message(7));
+        a.Protocols.Announce(Message(7));
 
         Assert.Equal((a.Id, Hex(7)), await b.Replica.Announced.ReadAsync(_limit));
         Assert.Equal((a.Id, Hex(7)), await c.Replica.Announced.ReadAsync(_limit));
@@ -37,14 +38,14 @@ public sealed class HeadsTests
         await MeshAsync(stranger, between);
         await MeshAsync(between, behind);
 
-        stranger.Network.Announce(Message(1));
+        stranger.Protocols.Announce(Message(1));
         // A later announcement of a trusted peer shows that the first one was dropped.
         between.Replica.Trust(behind.Id);
         await ReceivedAsync(between, stranger);
-        behind.Network.Announce(Message(2));
+        behind.Protocols.Announce(Message(2));
 
         Assert.Equal((behind.Id, Hex(2)), await between.Replica.Announced.ReadAsync(_limit));
-        between.Network.Announce(Message(3));
+        between.Protocols.Announce(Message(3));
         var told = new List<string>();
         while (told.Count < 2)
         {
@@ -94,10 +95,10 @@ public sealed class HeadsTests
         var cid = id.ToCid();
         c.Replica.Memory.Add(new Block(cid, data));
 
-        Assert.Equal(data, (await a.Network.FetchAsync(cid, c.Id, _limit)).ToArray());
+        Assert.Equal(data, (await a.Protocols.FetchAsync(cid, c.Id, _limit)).ToArray());
         // The announcing peer may no longer have the block.
-        Assert.Equal(data, (await a.Network.FetchAsync(cid, b.Id, _limit)).ToArray());
-        Assert.Equal(data, (await a.Network.FetchAsync(cid, null, _limit)).ToArray());
+        Assert.Equal(data, (await a.Protocols.FetchAsync(cid, b.Id, _limit)).ToArray());
+        Assert.Equal(data, (await a.Protocols.FetchAsync(cid, null, _limit)).ToArray());
     }
 
     [Fact]
@@ -114,11 +115,11 @@ public sealed class HeadsTests
         var cid = id.ToCid();
 
         // The request is stored and answered as soon as the block is available.
-        var waiting = behind.Network.FetchAsync(cid, author.Id, _limit);
+        var waiting = behind.Protocols.FetchAsync(cid, author.Id, _limit);
         while (!between.Network.Host.Traffic.Any(t => t.Protocol.StartsWith("/ipfs/bitswap", StringComparison.Ordinal) && t.Received > 0))
             await Task.Delay(5, _limit);
         author.Replica.Memory.Add(new Block(cid, data));
-        Assert.Equal(data, (await between.Network.FetchAsync(cid, author.Id, _limit)).ToArray());
+        Assert.Equal(data, (await between.Protocols.FetchAsync(cid, author.Id, _limit)).ToArray());
 
         Assert.Equal(data, (await waiting.WaitAsync(_limit)).ToArray());
         Assert.False(between.Replica.Memory.Contains(cid));
@@ -171,7 +172,7 @@ public sealed class HeadsTests
 
     private async Task MeshAsync(PeeringTestPeer a, PeeringTestPeer b)
     {
-        while (!a.Network.Gossip.MeshOf(a.Network.HeadsTopic).Contains(b.Id) || !b.Network.Gossip.MeshOf(b.Network.HeadsTopic).Contains(a.Id))
+        while (!a.Network.Gossip.MeshOf(a.Protocols.HeadsTopic).Contains(b.Id) || !b.Network.Gossip.MeshOf(b.Protocols.HeadsTopic).Contains(a.Id))
             await Task.Delay(5, _limit);
     }
 

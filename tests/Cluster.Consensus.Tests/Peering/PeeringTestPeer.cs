@@ -1,10 +1,12 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Consensus.Peering;
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Libp2p;
@@ -23,7 +25,7 @@ internal sealed class PeeringTestPeer : IAsyncDisposable
         Log = log;
         Network = new ClusterNetwork(settings, clock, log);
         Replica = new FakeReplica(Network.Host.Id);
-        Network.Attach(Replica);
+        Protocols = new CrdtNetwork(Network, Replica, settings.ClusterName, OperationKinds.Current, log);
         Latest = new MetricCache(clock);
         Peering = new PeeringManager(Network, settings, Replica, new RemotePeers(Network.Host, clock), tracker ?? new FakePinTracker(), Latest, _ => Task.CompletedTask, clock, log);
     }
@@ -33,6 +35,8 @@ internal sealed class PeeringTestPeer : IAsyncDisposable
     public CapturingLoggerFactory Log { get; }
 
     public ClusterNetwork Network { get; }
+
+    public CrdtNetwork Protocols { get; }
 
     public PeeringManager Peering { get; }
 

@@ -1,6 +1,7 @@
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peering;
+using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.CrdtReplication;
 using Cluster.Model.Configuration;
 using Cluster.Pinset;
@@ -32,11 +33,12 @@ internal sealed class ReplicatingTestPeer : IAsyncDisposable
         State = PinStore.Open(_database);
         if (pins > 0)
             LinearHistory.Write(State, 0, pins);
-        Network = new ClusterNetwork(PeeringTestPeer.SettingsFor(Hidden), clock ?? TimeProvider.System, Log);
-        Asked = new CountingCrdtNetwork(Network);
+        var peering = PeeringTestPeer.SettingsFor(Hidden);
+        Network = new ClusterNetwork(peering, clock ?? TimeProvider.System, Log);
         Consensus = new CrdtConsensus(
             Network.Host.Id, State, settings ?? new CrdtOptions(), new MetricCache(TimeProvider.System), TimeProvider.System, new Random(1), Log.CreateLogger("crdt"));
-        Network.Attach(Consensus);
+        Protocols = new CrdtNetwork(Network, Consensus, peering.ClusterName, OperationKinds.Current, Log);
+        Asked = new CountingCrdtNetwork(Protocols);
     }
 
     public CapturingLoggerFactory Log { get; } = new();
@@ -44,6 +46,8 @@ internal sealed class ReplicatingTestPeer : IAsyncDisposable
     public PinStore State { get; }
 
     public ClusterNetwork Network { get; }
+
+    public CrdtNetwork Protocols { get; }
 
     public CrdtConsensus Consensus { get; }
 
@@ -64,7 +68,7 @@ internal sealed class ReplicatingTestPeer : IAsyncDisposable
     public Task<PeerConnection> DialAsync(ReplicatingTestPeer other) => Network.Host.DialAsync(other.Network.Host.ListenAddresses[0].WithPeer(other.Id));
 
     public Task PinAsync(int number) =>
-        Consensus.CommitAsync([Replication.StateOperation.Put(CrdtTestPeer.Pin(number))], CancellationToken.None).AsTask();
+        Consensus.CommitAsync([StateOperation.Put(CrdtTestPeer.Pin(number))], CancellationToken.None).AsTask();
 
     /// <summary>Waits for a condition; checks it whenever the pinset changes.</summary>
     public async Task UntilAsync(Func<bool> holds)
@@ -93,7 +97,7 @@ internal sealed class ReplicatingTestPeer : IAsyncDisposable
     }
 
     /// <summary>Counts the requests to a network.</summary>
-    internal sealed class CountingCrdtNetwork(ClusterNetwork network) : ICrdtNetwork
+    internal sealed class CountingCrdtNetwork(CrdtNetwork network) : ICrdtNetwork
     {
         private int _fetches;
         private int _streams;

@@ -45,7 +45,7 @@ internal sealed partial class BlockFetcher
             end = e.Message;
         }
 
-        ConsensusLog.AncestorsTold(_logger, telling.Reader.Peer.ToString(), blocks, end);
+        CrdtLog.AncestorsTold(_logger, telling.Reader.Peer.ToString(), blocks, end);
         lock (_lock)
         {
             var promised = CancelExpected(telling);

@@ -198,7 +198,7 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
         }
         catch (Exception e)
         {
-            ConsensusLog.BlockUnavailable(_logger, quest.Block.ToString(), e.Message);
+            CrdtLog.BlockUnavailable(_logger, quest.Block.ToString(), e.Message);
         }
 
         lock (_lock)
@@ -257,7 +257,7 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
 
         if (_stop.IsCancellationRequested)
             return;
-        ConsensusLog.BlockUnavailable(_logger, quest.Block.ToString(), outOfTime ? "nobody gave it in time" : reason.Message);
+        CrdtLog.BlockUnavailable(_logger, quest.Block.ToString(), outOfTime ? "nobody gave it in time" : reason.Message);
         _deliver(new CrdtInput.BlockUnavailable(quest.Block));
     }
 

@@ -22,7 +22,6 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
 
     private readonly PeerId _self;
     private readonly CrdtOptions _settings;
-    private readonly MetricCache _metrics;
     private readonly TimeProvider _clock;
     private readonly Random _random;
     private readonly ILogger _logger;
@@ -32,6 +31,8 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
     private readonly CrdtWriter _writer;
     private readonly GroupCommit _commits;
     private readonly CancellationTokenSource _stop = new();
+    private readonly Func<IReadOnlyList<PeerId>> _getMembers;
+    private PeerCapabilities? _capabilities;
     private BlockFetcher? _fetcher;
     private Task _loops = Task.CompletedTask;
     private Task? _shutdown;
@@ -51,7 +52,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
     {
         _self = self;
         _settings = settings;
-        _metrics = metrics;
+        _getMembers = () => [.. metrics.Latest(settings.PeersetMetric).Select(metric => metric.Peer).Append(self).Distinct().Order()];
         _clock = clock;
         _random = random;
         _logger = logger;
@@ -66,7 +67,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
         _commits = batching.IsEnabled
             ? new GroupCommit(
                 _writer,
-                new CommitBatchingOptions(batching.MaxBatchSize, (reason, items) => ConsensusLog.BatchCommitted(logger, reason, items)),
+                new CommitBatchingOptions(batching.MaxBatchSize, (reason, items) => CrdtLog.BatchCommitted(logger, reason, items)),
                 new CommitQueueOptions(
                     // As in v1.1.6, the queue is what does not fit into the next batch.
                     (int)Math.Min((long)batching.MaxBatchSize + batching.MaxQueueSize, int.MaxValue),
@@ -91,6 +92,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
     {
         if (Interlocked.Exchange(ref _started, 1) != 0)
             throw new InvalidOperationException("the replicated set is connected already");
+        _capabilities = network.Capabilities;
         _fetcher = new BlockFetcher(network, _reader, _clock, _logger, Deliver);
         _writer.Connect(new CrdtNetworking(network, _fetcher));
         _loops = Task.WhenAll(
@@ -105,9 +107,14 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
     public Task ReadyAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
+    public ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) =>
+        _capabilities?.SupportsAsync(kind, _getMembers(), cancellationToken) ?? new(OperationKinds.Current.Understood.Contains(kind));
+
+    /// <inheritdoc/>
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        _capabilities?.ThrowIfUnsupported(operations, _getMembers);
         var values = new ReadOnlyMemory<byte>[operations.Count];
         for (var i = 0; i < values.Length; i++)
             values[i] = ValueOf(operations[i]);
@@ -136,8 +143,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<PeerId>> PeersAsync(CancellationToken cancellationToken) =>
-        new([.. _metrics.Latest(_settings.PeersetMetric).Select(metric => metric.Peer).Append(_self).Distinct().Order()]);
+    public ValueTask<IReadOnlyList<PeerId>> PeersAsync(CancellationToken cancellationToken) => new(_getMembers());
 
     /// <inheritdoc cref="IConsensus.IsTrusted"/>
     public bool IsTrusted(PeerId peer) => _settings.TrustAll || peer == _self || _trusted.ContainsKey(peer);
@@ -170,7 +176,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
         if (_inbox.Add(new CrdtInput.HeadsReceived(author, message)))
             Volatile.Write(ref _dropping, 0);
         else if (Interlocked.Exchange(ref _dropping, 1) == 0)
-            ConsensusLog.AnnouncementsDropped(_logger, CrdtInputQueue.MaxPendingHeads);
+            CrdtLog.AnnouncementsDropped(_logger, CrdtInputQueue.MaxPendingHeads);
         _inbox.SignalWriter();
     }
 
@@ -196,9 +202,12 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
     {
         if (!operation.Cid.IsDefined)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "bad pin object");
-        if (operation.Kind != StateOperationKind.Pin)
-            return default;
-        var value = PinProtobuf.ToBytes(operation.Pin!);
+        var value = operation.Kind switch
+        {
+            StateOperationKind.Pin => PinProtobuf.ToBytes(operation.Pin!),
+            StateOperationKind.Unpin or StateOperationKind.Settle => [],
+            _ => throw OperationKinds.CreateUnknownError(operation.Kind),
+        };
         return value.Length <= MaxPinBytes
             ? value
             : throw new ClusterException(ClusterErrorKind.InvalidArgument, $"pin too large: {value.Length} bytes, maximum {MaxPinBytes}");

@@ -29,7 +29,7 @@ internal sealed partial class CrdtWriter
     /// <summary>The core's memory is ahead of the store, and one of the inputs may be the reason.</summary>
     private void Recover(List<CrdtInput> inputs, bool alone, Exception e)
     {
-        ConsensusLog.WriteFailed(_logger, e.Message);
+        CrdtLog.WriteFailed(_logger, e.Message);
         _reloadRequired = true;
         _applied.Clear();
         _wanted.Clear();
@@ -40,7 +40,7 @@ internal sealed partial class CrdtWriter
             foreach (var input in inputs)
             {
                 if (input is CrdtInput.BlockReceived arrived && e is not StorageException)
-                    ConsensusLog.BadBlock(_logger, arrived.Block.ToString(), e.Message);
+                    CrdtLog.BadBlock(_logger, arrived.Block.ToString(), e.Message);
                 Complete(input);
             }
         }
@@ -68,7 +68,7 @@ internal sealed partial class CrdtWriter
         }
         catch (Exception e)
         {
-            ConsensusLog.WriteFailed(_logger, e.Message);
+            CrdtLog.WriteFailed(_logger, e.Message);
             throw;
         }
     }

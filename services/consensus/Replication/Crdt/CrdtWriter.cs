@@ -114,9 +114,9 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                 if (PinningRequestId.IsEntry(cid.Bytes))
                     continue;
                 if (pinned)
-                    ConsensusLog.PinAdded(_logger, cid);
+                    CrdtLog.PinAdded(_logger, cid);
                 else
-                    ConsensusLog.PinRemoved(_logger, cid);
+                    CrdtLog.PinRemoved(_logger, cid);
             }
         }
 
@@ -129,7 +129,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         foreach (var input in inputs)
             Complete(input);
         if (_logger.IsEnabled(LogLevel.Debug))
-            output.Merged.ForEach(block => ConsensusLog.Merged(_logger, block.ToString()));
+            output.Merged.ForEach(block => CrdtLog.Merged(_logger, block.ToString()));
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
         _announce.AddRange(output.Broadcast.Where(_core.HeadsToBroadcast.Contains));
         Fetch(output.Merged);
@@ -148,13 +148,13 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
             var here = merged.ToHashSet();
             _wanted.RemoveAll(wanted => here.Contains(wanted.Block));
             if (_wanted.Count > 0)
-                ConsensusLog.Requesting(_logger, _wanted.Count);
+                CrdtLog.Requesting(_logger, _wanted.Count);
             _links?.Fetcher.Request(_wanted);
         }
         catch (Exception e)
         {
             // The block stays marked as missing and is requested again with the next broadcast.
-            ConsensusLog.FetchFailed(_logger, e.Message);
+            CrdtLog.FetchFailed(_logger, e.Message);
         }
 
         _wanted.Clear();
@@ -198,18 +198,26 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
             for (var i = 0; i < request.Operations.Count; i++)
             {
                 var key = CrdtPinEntry.FromCid(request.Operations[i].Cid);
-                if (request.Operations[i].Kind == StateOperationKind.Settle)
-                    (settling ??= []).Add(request.Operations[i]);
-                else if (request.Operations[i].Kind == StateOperationKind.Pin)
-                    nodes.Put(key, request.Values![i]);
-                else
-                    Remove(key, nodes, output);
+                switch (request.Operations[i].Kind)
+                {
+                    case StateOperationKind.Pin:
+                        nodes.Put(key, request.Values![i]);
+                        break;
+                    case StateOperationKind.Unpin:
+                        Remove(key, nodes, output);
+                        break;
+                    case StateOperationKind.Settle:
+                        (settling ??= []).Add(request.Operations[i]);
+                        break;
+                    default:
+                        throw OperationKinds.CreateUnknownError(request.Operations[i].Kind);
+                }
             }
         }
 
         nodes.Flush();
         _projection.Add(output.Changes);
-        _projection.ApplyTo(transaction, (key, error) => ConsensusLog.UnreadableEntry(_logger, key, error), _applied);
+        _projection.ApplyTo(transaction, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error), _applied);
         if (settling is not null)
             Settle(settling, transaction, nodes, output);
 
@@ -218,7 +226,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
             ? transaction.Sequence
             : transaction.Commit(output.Merged.Count > 0 || output.Changes.Count > 0 ? Durability.Synced : Durability.Buffered);
         if (wasDirty && !_core.IsDirty)
-            ConsensusLog.MarkedClean(_logger);
+            CrdtLog.MarkedClean(_logger);
         return sequence;
     }
 
@@ -245,7 +253,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
 
         nodes.Flush();
         _projection.Add(output.Changes.GetRange(told, output.Changes.Count - told));
-        _projection.ApplyTo(transaction, (key, error) => ConsensusLog.UnreadableEntry(_logger, key, error), _applied);
+        _projection.ApplyTo(transaction, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error), _applied);
     }
 
     private void Apply(CrdtInput input, CrdtTransaction set, CrdtOutput output)
@@ -267,7 +275,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                 catch (CrdtFormatException e) when (!IsNode(arrived.Bytes))
                 {
                     // The bytes match the hash but are not a valid node. The traversal continues without it.
-                    ConsensusLog.BadBlock(_logger, arrived.Block.ToString(), e.Message);
+                    CrdtLog.BadBlock(_logger, arrived.Block.ToString(), e.Message);
                     MarkUnavailable(set, arrived.Block);
                 }
 
@@ -293,7 +301,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var wasDirty = _core.IsDirty;
         _core.BlockUnavailable(set, block);
         if (!wasDirty && _core.IsDirty)
-            ConsensusLog.MarkedDirty(_logger, block.ToString());
+            CrdtLog.MarkedDirty(_logger, block.ToString());
     }
 
     private static bool IsNode(ReadOnlyMemory<byte> bytes)
@@ -314,12 +322,12 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         try
         {
             var heads = HeadsBroadcast.Parse(announcement.Message.Span);
-            ConsensusLog.Heads(_logger, ConsensusLog.HeadsReceived, heads);
+            CrdtLog.Heads(_logger, CrdtLog.HeadsReceived, heads);
             _core.HeadsReceived(set, heads, output);
         }
         catch (CrdtFormatException e)
         {
-            ConsensusLog.BadAnnouncement(_logger, announcement.Author.ToString(), e.Message);
+            CrdtLog.BadAnnouncement(_logger, announcement.Author.ToString(), e.Message);
         }
     }
 
@@ -327,28 +335,28 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     {
         if (_core.Missing.Count > 0)
         {
-            ConsensusLog.Repairing(_logger, _core.Missing.Count);
+            CrdtLog.Repairing(_logger, _core.Missing.Count);
             _core.RetryMissing(output);
             return;
         }
 
         if (_core.IsDirty)
             _core.MarkClean(set);
-        ConsensusLog.StoreIsClean(_logger);
+        CrdtLog.StoreIsClean(_logger);
     }
 
     private void Announce()
     {
         BlockId[] heads = [.. _announce.Distinct()];
         _announce.Clear();
-        ConsensusLog.Heads(_logger, ConsensusLog.Broadcasting, heads);
+        CrdtLog.Heads(_logger, CrdtLog.Broadcasting, heads);
         try
         {
             _links?.Network.Announce(HeadsBroadcast.Encode(heads));
         }
         catch (Exception e)
         {
-            ConsensusLog.AnnounceFailed(_logger, e.Message);
+            CrdtLog.AnnounceFailed(_logger, e.Message);
         }
 
         try
@@ -359,7 +367,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         catch (Exception e)
         {
             // The write is durable and acknowledged; only the log can report this error.
-            ConsensusLog.AnnounceFailed(_logger, e.Message);
+            CrdtLog.AnnounceFailed(_logger, e.Message);
             _reloadRequired = true;
         }
     }
@@ -373,7 +381,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         catch (Exception e)
         {
             // The caller repeats its request.
-            ConsensusLog.AnnounceFailed(_logger, e.Message);
+            CrdtLog.AnnounceFailed(_logger, e.Message);
         }
 
         _stored.Clear();
@@ -414,13 +422,13 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         using (var snapshot = _store.CreateSnapshot())
         using (var pins = snapshot.List())
         using (var requests = snapshot.ListRequests())
-        using (var replacement = new CrdtReplacement(_store, (key, error) => ConsensusLog.UnreadableEntry(_logger, key, error)))
+        using (var replacement = new CrdtReplacement(_store, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error)))
         {
             while (pins.MoveNext())
                 replacement.Add(pins.Current);
             while (requests.MoveNext())
                 replacement.Add(PinRecord.Read(requests.Record));
-            ConsensusLog.TakenOver(_logger, replacement.Finish());
+            CrdtLog.TakenOver(_logger, replacement.Finish());
         }
 
         _reloadRequired = true;

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Replication;
 using Crdt;
 using Ipld;
 using Libp2p;
@@ -7,6 +8,9 @@ namespace Cluster.Consensus.CrdtReplication;
 /// <summary>Network functions that the replicated set uses.</summary>
 public interface ICrdtNetwork
 {
+    /// <summary>The kinds of operations that other peers understand; null if all run in this process.</summary>
+    PeerCapabilities? Capabilities => null;
+
     /// <summary>Broadcasts heads on the cluster's topic. Does not block.</summary>
     /// <param name="message">The encoded broadcast.</param>
     void Announce(ReadOnlyMemory<byte> message);

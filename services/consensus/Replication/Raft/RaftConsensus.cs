@@ -24,6 +24,8 @@ public sealed class RaftConsensus : IConsensus
     private readonly RaftMembership _membership;
     private readonly RaftLeaderCalls _leader;
     private readonly RaftWriter _writer;
+    private readonly PeerCapabilities _capabilities;
+    private readonly Func<IReadOnlyList<PeerId>> _getMembers;
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -47,14 +49,19 @@ public sealed class RaftConsensus : IConsensus
         _logger = logger;
         State = state;
         _node = new RaftNode(options, host, state, Fail, logger, library);
+        _capabilities = new PeerCapabilities(host, options.Kinds);
+        _getMembers = () => _node.Members;
         _calls = new RaftCallProtocol(host, ServeAsync);
         _membership = new RaftMembership(host, _node, _calls, options.Joins, logger);
         _leader = new RaftLeaderCalls(_self, _node, _calls, CarryOutAsync, options, time);
-        _writer = new RaftWriter(_self, _node, _leader, state, logger, ConsensusLog.Committed(logger));
+        _writer = new RaftWriter(_self, _node, _leader, state, logger, RaftLogMessages.Committed(logger));
     }
 
     /// <inheritdoc/>
     public string Kind => "raft";
+
+    /// <inheritdoc/>
+    public bool HasExplicitPeerset => true;
 
     /// <inheritdoc/>
     public PinStore State { get; }
@@ -101,9 +108,14 @@ public sealed class RaftConsensus : IConsensus
     }
 
     /// <inheritdoc/>
+    public ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) =>
+        _capabilities.SupportsAsync(kind, _node.Members, cancellationToken);
+
+    /// <inheritdoc/>
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        _capabilities.ThrowIfUnsupported(operations, _getMembers);
         var values = new ReadOnlyMemory<byte>[operations.Count];
         for (var i = 0; i < values.Length; i++)
             values[i] = ValueOf(operations[i]);
@@ -239,6 +251,7 @@ public sealed class RaftConsensus : IConsensus
         await _writer.DisposeAsync();
         await _membership.DisposeAsync();
         _calls.Dispose();
+        _capabilities.Dispose();
         await _node.DisposeAsync();
     }
 
@@ -253,13 +266,15 @@ public sealed class RaftConsensus : IConsensus
         return await CarryOutAsync(call, argument, limit.Token);
     }
 
-    private static bool IsEntryOf(PeerId caller, ReadOnlySpan<byte> entry, out string error)
+    private bool IsEntryOf(PeerId caller, ReadOnlySpan<byte> entry, out string error)
     {
         try
         {
-            error = RaftEntry.Parse(entry).Origin == caller ? string.Empty : "the entry is that of another peer";
+            var write = RaftEntry.Parse(entry);
+            _capabilities.ThrowIfUnsupported(write.Operations, _getMembers);
+            error = write.Origin == caller ? string.Empty : "the entry is that of another peer";
         }
-        catch (FormatException e)
+        catch (Exception e) when (e is FormatException or ClusterException)
         {
             error = e.Message;
         }
@@ -319,6 +334,8 @@ public sealed class RaftConsensus : IConsensus
 
         if (await _membership.RefuseAsync(peer, cancellationToken) is { } reason)
             return new RaftCallAnswer(RaftCallResult.Refused, Text: reason);
+        if (await _capabilities.GetMissingAsync(peer, _node.Members, cancellationToken) is [var kind, ..])
+            return new RaftCallAnswer(RaftCallResult.Refused, Text: $"{peer} is not known to understand operation {kind}, which the log may hold. Start or upgrade it");
         if (!await _node.AddMemberAsync(peer, cancellationToken))
             return new RaftCallAnswer(RaftCallResult.NotLeader, Text: $"{peer} is still receiving the pinset");
         RaftLogMessages.PeerAdded(_logger, peer);

@@ -28,13 +28,15 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
                 return [(byte)StateOperationKind.Pin, .. PinRecord.ToBytes(operation.Pin!)];
             case StateOperationKind.Unpin:
                 return [(byte)StateOperationKind.Unpin, .. operation.Cid.Bytes];
-            default:
+            case StateOperationKind.Settle:
                 var bytes = new byte[17 + operation.Cid.Bytes.Length];
                 bytes[0] = (byte)StateOperationKind.Settle;
                 BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), operation.Time.UnixSeconds);
                 BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), operation.Time.Nanosecond);
                 operation.Cid.Bytes.CopyTo(bytes.AsSpan(17));
                 return bytes;
+            default:
+                throw OperationKinds.CreateUnknownError(operation.Kind);
         }
     }
 

@@ -1,11 +1,48 @@
+using Cluster.Consensus.Replication;
+using Cluster.Model.PinningService;
+using Ipld;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.RaftReplication;
 
-/// <summary>Log messages of the facility <c>raft</c>. Event ids 1150 to 1179.</summary>
+/// <summary>Log messages of the facility <c>raft</c>. Event ids 1104, 1105 and 1150 to 1179.</summary>
 internal static partial class RaftLogMessages
 {
+    /// <summary>Returns a logger for added and removed pins; null if these messages are disabled.</summary>
+    internal static Action<IReadOnlyList<StateOperation>>? Committed(ILogger logger)
+    {
+        if (!logger.IsEnabled(LogLevel.Information))
+            return null;
+        return operations =>
+        {
+            for (var i = 0; i < operations.Count; i++)
+            {
+                if (PinningRequestId.IsEntry(operations[i].Cid.Bytes))
+                    continue;
+                switch (operations[i].Kind)
+                {
+                    case StateOperationKind.Pin:
+                        RaftPinned(logger, operations[i].Cid);
+                        break;
+                    case StateOperationKind.Unpin:
+                        RaftUnpinned(logger, operations[i].Cid);
+                        break;
+                    case StateOperationKind.Settle:
+                        break;
+                    default:
+                        throw OperationKinds.CreateUnknownError(operations[i].Kind);
+                }
+            }
+        };
+    }
+
+    [LoggerMessage(1104, LogLevel.Information, "pin committed to global state: {Cid}")]
+    private static partial void RaftPinned(ILogger logger, Cid cid);
+
+    [LoggerMessage(1105, LogLevel.Information, "unpin committed to global state: {Cid}")]
+    private static partial void RaftUnpinned(ILogger logger, Cid cid);
+
     [LoggerMessage(1150, LogLevel.Information, "initializing raft cluster with the following voters:\n{Voters}\n\n")]
     internal static partial void Initializing(ILogger logger, string voters);
 

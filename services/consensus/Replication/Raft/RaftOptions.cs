@@ -1,3 +1,4 @@
+using Cluster.Consensus.Replication;
 using Cluster.Model.Configuration;
 using Cluster.Pinset.RaftStore;
 using Libp2p;
@@ -45,6 +46,9 @@ public sealed record RaftOptions
 
     /// <summary>Backups kept when the data is put aside.</summary>
     public int BackupsRotate { get; init; } = 6;
+
+    /// <summary>The kinds of operations of this peer.</summary>
+    public OperationKinds Kinds { get; init; } = OperationKinds.Current;
 
     /// <summary>Reads them.</summary>
     public static RaftOptions From(RaftSection section, bool joins)

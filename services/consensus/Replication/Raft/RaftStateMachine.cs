@@ -84,6 +84,36 @@ internal sealed class RaftStateMachine
         RaftStateRows.Write(batch, _store.DagKeyPrefix, _position);
     }
 
+    /// <summary>Carries out one operation.</summary>
+    internal static void Apply(PinTransaction transaction, StateOperation operation)
+    {
+        switch (operation.Kind)
+        {
+            case StateOperationKind.Pin:
+                transaction.Put(operation.Pin!);
+                break;
+            case StateOperationKind.Unpin:
+                transaction.Remove(operation.Cid);
+                break;
+            case StateOperationKind.Settle:
+                Settle(transaction, operation);
+                break;
+            default:
+                throw OperationKinds.CreateUnknownError(operation.Kind);
+        }
+    }
+
+    private static void Settle(PinTransaction transaction, StateOperation operation)
+    {
+        transaction.Touch(operation.Cid);
+        if (!transaction.TrySettle(operation.Cid, operation.Time, out var pin))
+            return;
+        if (pin is null)
+            transaction.Remove(operation.Cid);
+        else
+            transaction.Put(pin);
+    }
+
     private void Write(IReadOnlyList<RaftLogEntry> entries, long last)
     {
         using var transaction = _store.Begin();
@@ -100,7 +130,7 @@ internal sealed class RaftStateMachine
             if (before.Session == write.Id.Session && before.Number >= write.Id.Number)
                 continue;
             foreach (var operation in write.Operations)
-                PinStoreWriter.Apply(transaction, operation);
+                Apply(transaction, operation);
             _lastWrites[write.Origin] = write.Id;
         }
 

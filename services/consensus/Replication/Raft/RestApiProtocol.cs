@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Consensus.Peering;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
@@ -6,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Peering;
+namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>
 /// Offers the REST API on the cluster's own libp2p host, as v1.1.6 does with Raft when the API has no host of its own.

@@ -1,7 +1,7 @@
 using Ipld;
 using Libp2p.Bitswap;
 
-namespace Cluster.Consensus.Peering;
+namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>
 /// Serves fetched nodes before they are merged and stored. Peers that are connected only to this one request them at the same moment and would have to wait for

@@ -1,8 +1,8 @@
-using Cluster.Consensus.CrdtReplication;
+using Cluster.Consensus.Peering;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.Peering;
+namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>
 /// Client and server of <c>/cluster-micro/heads/1.0.0</c>: requests the heads of a trusted peer as soon as it is connected. With v1.1.6 a joining peer waits for

@@ -1,9 +1,9 @@
-using Cluster.Consensus.CrdtReplication;
+using Cluster.Consensus.Peering;
 using Crdt;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.Peering;
+namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>
 /// Client and server of <c>/cluster-micro/ancestors/1.0.0</c>: sends trusted peers DAG nodes with all their ancestors as one stream. v1.1.6 has only bitswap,

@@ -1,7 +1,9 @@
+using Cluster.Consensus.RaftReplication;
+using Cluster.Consensus.Replication;
 using Cluster.Pinset;
 using Cluster.Storage;
 
-namespace Cluster.Consensus.Replication;
+namespace Cluster.Consensus.Tests;
 
 /// <summary>Writes operations directly to the state, for a cluster of one peer.</summary>
 /// <param name="store">The state.</param>
@@ -18,40 +20,12 @@ internal sealed class PinStoreWriter(PinStore store, Action<IReadOnlyList<StateO
         foreach (var request in requests)
         {
             for (var i = 0; i < request.Operations.Count; i++)
-                Apply(transaction, request.Operations[i]);
+                RaftStateMachine.Apply(transaction, request.Operations[i]);
         }
 
         var sequence = transaction.Commit(Durability.Synced);
         _written.AddRange(requests.Select(request => request.Operations));
         return sequence;
-    }
-
-    /// <summary>Carries out one operation.</summary>
-    internal static void Apply(PinTransaction transaction, StateOperation operation)
-    {
-        switch (operation.Kind)
-        {
-            case StateOperationKind.Pin:
-                transaction.Put(operation.Pin!);
-                break;
-            case StateOperationKind.Unpin:
-                transaction.Remove(operation.Cid);
-                break;
-            default:
-                Settle(transaction, operation);
-                break;
-        }
-    }
-
-    private static void Settle(PinTransaction transaction, StateOperation operation)
-    {
-        transaction.Touch(operation.Cid);
-        if (!transaction.TrySettle(operation.Cid, operation.Time, out var pin))
-            return;
-        if (pin is null)
-            transaction.Remove(operation.Cid);
-        else
-            transaction.Put(pin);
     }
 
     public void OnCommitted()

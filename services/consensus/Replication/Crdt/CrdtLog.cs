@@ -1,13 +1,13 @@
+using Cluster.Consensus.Replication;
 using Cluster.Model.Configuration;
-using Cluster.Model.PinningService;
 using Crdt;
 using Ipld;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.Replication;
+namespace Cluster.Consensus.CrdtReplication;
 
-/// <summary>Log messages of the facilities <c>crdt</c> and <c>raft</c>. Event ids 1100 to 1199.</summary>
-internal static partial class ConsensusLog
+/// <summary>Log messages of the facility <c>crdt</c>. Event ids 1100 to 1149, without 1104 and 1105.</summary>
+internal static partial class CrdtLog
 {
     /// <summary>Logs the start of the crdt component.</summary>
     internal static void Started(ILogger logger, CrdtSection settings)
@@ -21,25 +21,6 @@ internal static partial class ConsensusLog
     /// <summary>Logs the reason of a commit.</summary>
     internal static void BatchCommitted(ILogger logger, BatchCommitReason end, int items) =>
         BatchCommitted(logger, end switch { BatchCommitReason.Size => "size", BatchCommitReason.Age => "max age", _ => "shutdown" }, items);
-
-    /// <summary>Returns a logger for added and removed pins in the wording of the raft component; null if these messages are disabled.</summary>
-    internal static Action<IReadOnlyList<StateOperation>>? Committed(ILogger logger)
-    {
-        if (!logger.IsEnabled(LogLevel.Information))
-            return null;
-        return operations =>
-        {
-            for (var i = 0; i < operations.Count; i++)
-            {
-                if (operations[i].Kind == StateOperationKind.Settle || PinningRequestId.IsEntry(operations[i].Cid.Bytes))
-                    continue;
-                if (operations[i].Kind == StateOperationKind.Pin)
-                    RaftPinned(logger, operations[i].Cid);
-                else
-                    RaftUnpinned(logger, operations[i].Cid);
-            }
-        };
-    }
 
     [LoggerMessage(1106, LogLevel.Information, "batch commit ({End}): {Items} items")]
     private static partial void BatchCommitted(ILogger logger, string end, int items);
@@ -110,12 +91,6 @@ internal static partial class ConsensusLog
 
     [LoggerMessage(1103, LogLevel.Information, "pin removed: {Cid}")]
     internal static partial void PinRemoved(ILogger logger, Cid cid);
-
-    [LoggerMessage(1104, LogLevel.Information, "pin committed to global state: {Cid}")]
-    private static partial void RaftPinned(ILogger logger, Cid cid);
-
-    [LoggerMessage(1105, LogLevel.Information, "unpin committed to global state: {Cid}")]
-    private static partial void RaftUnpinned(ILogger logger, Cid cid);
 
     [LoggerMessage(1100, LogLevel.Information, "'trust all' mode enabled. Any peer in the cluster can modify the pinset.")]
     private static partial void TrustAll(ILogger logger);
