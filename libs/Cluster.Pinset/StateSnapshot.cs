@@ -64,19 +64,20 @@ public sealed partial class StateSnapshot : IDisposable
     /// <summary>Walks the pins that pass a filter, ordered by the bytes of their CIDs. An index is used where one helps.</summary>
     public PinCursor List(PinFilter? filter = null) => new(this, filter ?? PinFilter.All);
 
-    /// <summary>CIDs of pins that expire before an instant (Unix seconds), the earliest first.</summary>
-    public IndexCursor ExpiringBefore(long unixSeconds)
+    /// <summary>CIDs of pins that expire before an instant (Unix seconds), the earliest first, after an <see cref="IndexCursor.Position"/> if one is given.</summary>
+    public IndexCursor ExpiringBefore(long unixSeconds, ReadOnlySpan<byte> after = default)
     {
         var start = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByExpiry).Span.ToArray();
         var end = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByExpiry).AddTime(unixSeconds).Span;
-        return new IndexCursor(Database.CreateCursor(CursorRange.FromRange(start, end), Native), start.Length + 8, descending: false);
+        return new IndexCursor(Database.CreateCursor(CursorRange.FromRange(GetStart(start, after), end), Native), start.Length + 8, descending: false);
     }
 
-    /// <summary>CIDs of pins that name a peer among their allocations.</summary>
-    public IndexCursor AllocatedTo(in PeerId peer)
+    /// <summary>CIDs of pins that name a peer among their allocations, after an <see cref="IndexCursor.Position"/> if one is given.</summary>
+    public IndexCursor AllocatedTo(in PeerId peer, ReadOnlySpan<byte> after = default)
     {
         var prefix = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByAllocation).AddPeer(peer.Bytes).Span;
-        return new IndexCursor(Database.CreateCursor(CursorRange.Prefix(prefix), Native), prefix.Length, descending: false);
+        var range = CursorRange.FromRange(GetStart(prefix, after), KeyRange.EndOfPrefix(prefix));
+        return new IndexCursor(Database.CreateCursor(range, Native), prefix.Length, descending: false);
     }
 
     /// <summary>The peers that any pin names among its allocations, in the order of the index. Costs a lookup a peer.</summary>
@@ -122,6 +123,8 @@ public sealed partial class StateSnapshot : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Native.Dispose();
+
+    private static byte[] GetStart(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after) => after.IsEmpty ? [.. prefix] : [.. prefix[..2], .. after, 0];
 }
 
 /// <summary>Walks the CIDs of an index. One thread.</summary>
@@ -143,6 +146,9 @@ public sealed class IndexCursor : IDisposable
 
     /// <summary>The present CID.</summary>
     public Cid Cid => Cid.FromBytes(CidBytes);
+
+    /// <summary>The place of the present entry, to continue after it in a later snapshot; valid until the next move.</summary>
+    public ReadOnlySpan<byte> Position => _cursor.Key[2..];
 
     /// <summary>The time in the key, of an index of times.</summary>
     public long Seconds => KeyBuilder.ReadTime(_cursor.Key[2..10]);

@@ -8,6 +8,7 @@ using Cluster.Consensus.Peering;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.PinningService;
+using Cluster.Consensus.Placement;
 using Cluster.Consensus.RaftReplication;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
@@ -85,16 +86,25 @@ internal static class ConsensusRegistration
         parts.AddSingleton<PinningRequestList>();
         parts.AddSingleton<DelegateSelector>();
         parts.AddSingleton(new ClosestPeerSelector(identity.Id, consensus));
-        parts.AddSingleton(p => new PeerRepinner(
-            identity.Id, consensus, p.GetRequiredService<PinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(), settings, logger));
+        parts.AddSingleton<IJobHandler>(p => new PeerRepinner(
+            identity.Id, consensus, p.GetRequiredService<PinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(), metrics, settings, logger));
+        parts.AddSingleton<IJobHandler>(p => new PinExpirer(
+            consensus, p.GetRequiredService<UnpinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(), settings,
+            p.GetRequiredService<TimeProvider>(), () => p.GetRequiredService<PeeringManager>().Metrics.ClockLead, logger));
+        parts.AddSingleton(p => new JobRunner(
+            new JobStore(consensus.State.Database), p.GetServices<IJobHandler>(), p.GetRequiredService<TimeProvider>(), logger));
+        parts.AddSingleton(p => new PeerRemover(
+            identity.Id, consensus, p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<JobRunner>(), metrics, settings,
+            p.GetRequiredService<TimeProvider>(), logger));
         parts.AddSingleton<PeersetService>();
-        parts.AddSingleton(p => new AlertHandler(consensus, p.GetRequiredService<AlertList>(), p.GetRequiredService<PeerRepinner>(), settings, logger));
+        parts.AddSingleton(p => new AlertHandler(consensus, p.GetRequiredService<AlertList>(), p.GetRequiredService<JobRunner>(), settings, logger));
         parts.AddSingleton<ClusterServiceDependencies>();
         parts.AddSingleton<PeerRpcDependencies>();
 
         // Started in this order and stopped in the reverse one: the state is the last to go.
         parts.AddHostedService(p => new StateHostedService(
             consensus, database, p.GetRequiredService<PeeringManager>(), p.GetRequiredService<ClusterLeaver>(), metrics, logger, service.Context.Options.Supervised));
+        parts.AddHostedService<JobWorker>();
         parts.AddHostedService<PeerRpcHostedService>();
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));
         mode.AddHostedServices(parts);
@@ -110,9 +120,8 @@ internal static class ConsensusRegistration
             identity.Id, consensus, p.GetRequiredService<ClusterLeaver>(), configuration.Cluster.PeerWatchInterval.ToTimeSpan(),
             p.GetRequiredService<Readiness>(), service.Context, p.GetRequiredService<IHostApplicationLifetime>(), p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new StateSyncWorker(
-            consensus, p.GetRequiredService<UnpinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(),
-            new DepartedPeerRepinner(consensus, p.GetRequiredService<PeerRepinner>(), settings), p.GetRequiredService<Readiness>(), settings,
-            p.GetRequiredService<TimeProvider>(), () => p.GetRequiredService<PeeringManager>().Metrics.ClockLead, logger));
+            p.GetRequiredService<JobRunner>(), new DepartedPeerRepinner(consensus, p.GetRequiredService<JobRunner>(), settings),
+            p.GetRequiredService<Readiness>(), settings, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new PinSettlingWorker(
             consensus, p.GetRequiredService<Readiness>(), settings, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new StartupWorker(

@@ -173,6 +173,8 @@ internal sealed class UnreachableRemotePeers : IRemotePeers
 
     public IAsyncEnumerable<V1.PeerInfo> MembersOfAsync(PeerId peer, CancellationToken cancellationToken) => throw Unreachable(peer);
 
+    public Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken) => throw Unreachable(peer);
+
     public IPinTracker TrackerOf(PeerId peer) => throw Unreachable(peer);
 
     public IIpfsConnector DaemonOf(PeerId peer) => throw Unreachable(peer);

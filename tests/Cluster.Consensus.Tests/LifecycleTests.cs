@@ -2,7 +2,7 @@ using System.Net;
 using Cluster.Consensus.Alerts;
 using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Metrics;
-using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
@@ -27,11 +27,10 @@ public sealed class LifecycleTests : IAsyncLifetime
         await _peer.PinAsync(TestPeer.Request(1, new PinOptions { ExpireAt = soon }));
         await _peer.PinAsync(TestPeer.Request(2, new PinOptions { ExpireAt = soon.Add(GoDuration.FromHours(1)) }));
         await _peer.PinAsync(TestPeer.Request(3));
-        var sync = Sync(_peer);
 
-        Assert.Equal(0, await sync.RunOnceAsync(CancellationToken.None));
+        Assert.Equal(0, await ExpireAsync());
         _peer.Clock.Advance(TimeSpan.FromSeconds(62));
-        Assert.Equal(1, await sync.RunOnceAsync(CancellationToken.None));
+        Assert.Equal(1, await ExpireAsync());
         Assert.Null(_peer.State.Find(TestPeer.Cid(1)));
         Assert.Equal(2UL, _peer.State.Totals.Count);
     }
@@ -40,12 +39,12 @@ public sealed class LifecycleTests : IAsyncLifetime
     public async Task Pins_do_not_expire_early_by_a_clock_that_is_ahead_of_the_other_peers()
     {
         await _peer.PinAsync(TestPeer.Request(1, new PinOptions { ExpireAt = GoTime.Now(_peer.Clock).Add(GoDuration.FromSeconds(60)) }));
-        var sync = Sync(_peer, TimeSpan.FromMinutes(20));
+        _peer.ClockLead = TimeSpan.FromMinutes(20);
 
         _peer.Clock.Advance(TimeSpan.FromMinutes(20));
-        Assert.Equal(0, await sync.RunOnceAsync(CancellationToken.None));
+        Assert.Equal(0, await ExpireAsync());
         _peer.Clock.Advance(TimeSpan.FromSeconds(62));
-        Assert.Equal(1, await sync.RunOnceAsync(CancellationToken.None));
+        Assert.Equal(1, await ExpireAsync());
     }
 
     [Fact]
@@ -102,7 +101,7 @@ public sealed class LifecycleTests : IAsyncLifetime
         _peer.Clock.Advance(TimeSpan.FromSeconds(70));
         _peer.Daemon.BeforeLinks = () => _peer.PinAsync(TestPeer.Request(1, new PinOptions { ExpireAt = soon.Add(GoDuration.FromHours(1)) }));
 
-        Assert.Equal(1, await Sync(_peer).RunOnceAsync(CancellationToken.None));
+        Assert.Equal(1, await ExpireAsync());
 
         Assert.NotNull(_peer.State.Find(TestPeer.Cid(1)));
         Assert.Null(_peer.State.Find(TestPeer.Cid(2)));
@@ -163,11 +162,12 @@ public sealed class LifecycleTests : IAsyncLifetime
         await _peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)));
         await _peer.PinAsync(TestPeer.Request(2));
         Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        var handler = new AlertHandler(_peer.Consensus, _peer.Alerts, _peer.Evacuation, _peer.Settings, NullLogger.Instance);
+        var handler = new AlertHandler(_peer.Consensus, _peer.Alerts, _peer.Jobs, _peer.Settings, NullLogger.Instance);
 
-        await handler.HandleAsync(Alert("freespace", 1), CancellationToken.None);
+        handler.Handle(Alert("freespace", 1));
         Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        await handler.HandleAsync(Alert("ping", 1), CancellationToken.None);
+        handler.Handle(Alert("ping", 1));
+        await _peer.State.WaitForChangeAsync(2, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
 
         Assert.Equal([TestPeer.Id(2), TestPeer.Id(3)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
         Assert.Equal(["ping", "freespace"], _peer.Alerts.NewestFirst().Select(a => a.Metric.Name));
@@ -180,7 +180,7 @@ public sealed class LifecycleTests : IAsyncLifetime
         await _peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)));
         var members = new Cluster.Consensus.Tests.PeerRpc.FakePeersetConsensus(_peer.Consensus, TestPeer.Self);
         members.Members.UnionWith([TestPeer.Id(2), TestPeer.Id(3)]);
-        var holders = new DepartedPeerRepinner(members, _peer.Evacuation, _peer.Settings);
+        var holders = new DepartedPeerRepinner(members, _peer.Jobs, _peer.Settings);
 
         Assert.Equal(0, await holders.RunOnceAsync(CancellationToken.None));
         Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
@@ -199,10 +199,10 @@ public sealed class LifecycleTests : IAsyncLifetime
         Assert.Equal([TestPeer.Id(1), TestPeer.Id(2), TestPeer.Id(3)], pin.Allocations!);
         var members = new FakePeersetConsensus(_peer.Consensus, TestPeer.Self);
         members.Members.UnionWith([TestPeer.Id(2), TestPeer.Id(3), TestPeer.Id(4)]);
-        var holders = new DepartedPeerRepinner(members, _peer.Evacuation, _peer.Settings);
+        var holders = new DepartedPeerRepinner(members, _peer.Jobs, _peer.Settings);
         _peer.Clock.Advance(TimeSpan.FromMinutes(1));
 
-        Assert.Equal(0, await _peer.Evacuation.RunAsync(TestPeer.Id(1), onlyResponsible: true, CancellationToken.None));
+        Assert.Equal(0, (await _peer.Jobs.RunAsync(new JobKey(JobKind.Failover, TestPeer.Id(1)), CancellationToken.None)).Changed);
         for (var i = 0; i < 3; i++)
             Assert.Equal(0, await holders.RunOnceAsync(CancellationToken.None));
 
@@ -211,53 +211,28 @@ public sealed class LifecycleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_removed_peer_leaves_the_allocations_although_the_others_have_enough_copies()
-    {
-        _peer.HaveFreeSpace(1, 2, 3, 4);
-        await _peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 3)));
-        await Assert.ThrowsAsync<ClusterException>(() => _peer.Membership.RemoveAsync(TestPeer.Id(1), CancellationToken.None));
-        Assert.Equal([TestPeer.Id(2), TestPeer.Id(3)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-    }
-
-    [Fact]
-    public async Task Removing_a_peer_repins_its_pins_first()
-    {
-        _peer.HaveFreeSpace(1, 2, 3);
-        await _peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)));
-        Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        await Assert.ThrowsAsync<ClusterException>(() => _peer.Membership.RemoveAsync(TestPeer.Id(1), CancellationToken.None));
-        Assert.Equal([TestPeer.Id(2), TestPeer.Id(3)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-
-        await using var peer = new TestPeer(new ClusterOptions { AllocateBy = ["freespace"], DisableRepinning = true });
-        peer.HaveFreeSpace(1, 2, 3);
-        await peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)));
-        await Assert.ThrowsAsync<ClusterException>(() => peer.Membership.RemoveAsync(TestPeer.Id(1), CancellationToken.None));
-        Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-    }
-
-    [Fact]
     public async Task With_repinning_disabled_alerts_are_listed_all_the_same()
     {
         await using var peer = new TestPeer(new ClusterOptions { AllocateBy = ["freespace"] });
-        var handler = new AlertHandler(peer.Consensus, peer.Alerts, peer.Evacuation, peer.Settings, NullLogger.Instance);
+        var handler = new AlertHandler(peer.Consensus, peer.Alerts, peer.Jobs, peer.Settings, NullLogger.Instance);
         for (var i = 0; i < 3; i++)
-            await handler.HandleAsync(Alert("ping", i), CancellationToken.None);
+            handler.Handle(Alert("ping", i));
         Assert.Equal(3, peer.Alerts.NewestFirst().Count);
 
         await using var follower = new TestPeer(new ClusterOptions { FollowerMode = true });
-        await new AlertHandler(follower.Consensus, follower.Alerts, follower.Evacuation, follower.Settings, NullLogger.Instance)
-            .HandleAsync(Alert("ping", 1), CancellationToken.None);
+        new AlertHandler(follower.Consensus, follower.Alerts, follower.Jobs, follower.Settings, NullLogger.Instance)
+            .Handle(Alert("ping", 1));
         Assert.Empty(follower.Alerts.NewestFirst());
     }
 
     [Fact]
-    public async Task There_are_no_alerts_for_a_peer_that_was_removed_from_the_peerset()
+    public void There_are_no_alerts_for_a_peer_that_was_removed_from_the_peerset()
     {
         var members = new FakePeersetConsensus(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
         members.Members.Add(TestPeer.Id(2));
-        var handler = new AlertHandler(members, _peer.Alerts, _peer.Evacuation, _peer.Settings, NullLogger.Instance);
-        await handler.HandleAsync(Alert("ping", 1), CancellationToken.None);
-        await handler.HandleAsync(Alert("freespace", 2), CancellationToken.None);
+        var handler = new AlertHandler(members, _peer.Alerts, _peer.Jobs, _peer.Settings, NullLogger.Instance);
+        handler.Handle(Alert("ping", 1));
+        handler.Handle(Alert("freespace", 2));
         Assert.Equal("freespace", Assert.Single(_peer.Alerts.NewestFirst()).Metric.Name);
     }
 
@@ -271,9 +246,10 @@ public sealed class LifecycleTests : IAsyncLifetime
         Assert.Equal("last", Assert.Single(_peer.Alerts.NewestFirst()).Metric.Name);
     }
 
-    private static StateSyncWorker Sync(TestPeer peer, TimeSpan clockLead = default) =>
-        new(peer.Consensus, peer.Unpins, peer.Responsibility, new DepartedPeerRepinner(peer.Consensus, peer.Evacuation, peer.Settings), peer.Readiness,
-            peer.Settings, peer.Clock, () => clockLead, NullLogger.Instance);
+    private static StateSyncWorker Sync(TestPeer peer) =>
+        new(peer.Jobs, new DepartedPeerRepinner(peer.Consensus, peer.Jobs, peer.Settings), peer.Readiness, peer.Settings, peer.Clock, NullLogger.Instance);
+
+    private async Task<long> ExpireAsync() => (await _peer.Jobs.RunAsync(new JobKey(JobKind.Expiry), CancellationToken.None)).Changed;
 
     private static V1.Alert Alert(string name, int peer) =>
         new() { Metric = new V1.Metric { Name = name, Peer = Google.Protobuf.ByteString.CopyFrom(TestPeer.Id(peer).Bytes) } };

@@ -4,6 +4,7 @@ using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Status;
@@ -28,7 +29,7 @@ internal sealed class TestPeer : IAsyncDisposable
         Remote = remote ?? new UnreachableRemotePeers();
         Settings = settings ?? new ClusterOptions { PeerName = "peer1", AllocateBy = ["freespace"] };
         Database = Database.Open(Path.Combine(_folder, "state"), new DatabaseOptions { Format = PinStore.Format });
-        State = PinStore.Open(Database);
+        State = other?.State ?? PinStore.Open(Database);
         Consensus = other ?? new SinglePeerConsensus(self, State);
         if (wrap is not null)
             Consensus = wrap(Consensus);
@@ -43,8 +44,11 @@ internal sealed class TestPeer : IAsyncDisposable
         Status = new GlobalStatus(Consensus, Tracker, Remote, SelfPeer, reports, Daemon, Settings);
         Listing = new GlobalStatusListing(Consensus, Tracker, Remote, SelfPeer, reports, Settings);
         Responsibility = new ClosestPeerSelector(self, Consensus);
-        Evacuation = new PeerRepinner(self, Consensus, Planner, Responsibility, Settings, logger);
-        Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Evacuation);
+        Repinner = new PeerRepinner(self, Consensus, Planner, Responsibility, Metrics, Settings, logger);
+        var expirer = new PinExpirer(Consensus, Unpins, Responsibility, Settings, Clock, () => ClockLead, logger);
+        Jobs = new JobRunner(new JobStore(Database), [Repinner, expirer], Clock, logger);
+        Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Clock, logger);
+        Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Remover);
         Parts = new ClusterServiceDependencies(Consensus, Operations, Planner, Unpins, Status, Listing, Membership, SelfPeer, Alerts, Readiness, Settings);
     }
 
@@ -86,7 +90,14 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public ClosestPeerSelector Responsibility { get; }
 
-    public PeerRepinner Evacuation { get; }
+    public PeerRepinner Repinner { get; }
+
+    public JobRunner Jobs { get; }
+
+    public PeerRemover Remover { get; }
+
+    /// <summary>Lead of this peer's clock over those of the others.</summary>
+    public TimeSpan ClockLead { get; set; }
 
     public PeersetService Membership { get; }
 
@@ -121,6 +132,7 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await Jobs.DisposeAsync();
         await Consensus.DisposeAsync();
         Database.Dispose();
         Directory.Delete(_folder, recursive: true);

@@ -5,7 +5,7 @@ namespace Cluster.Pinset.Keys;
 /// <summary>
 /// Keys of the pinset in the database. The first byte is 0x0F for what describes the state, 0x10 or 0x11 for the two generations
 /// that a replacement of the whole state switches between; the second byte is one of the kinds below. 0x20 and 0x21 are for what
-/// a generation follows from (the CRDT's DAG) and goes with it. Other parts of a peer (a Raft log) use first bytes from 0x30.
+/// a generation follows from (the CRDT's DAG) and goes with it. Other parts of a peer (a Raft log, jobs) use first bytes from 0x30.
 /// </summary>
 internal static class StateKeys
 {

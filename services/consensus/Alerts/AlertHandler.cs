@@ -1,4 +1,4 @@
-using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -10,10 +10,10 @@ namespace Cluster.Consensus.Alerts;
 /// Records alerts, and repins from a peer whose pings stopped. Every alert is handled, whatever happened to earlier ones; v1.1.6's handler ends with the
 /// first alert while repinning is disabled. The metrics of a peer that was removed from the peerset end, too, but that is no reason for an alert.
 /// </summary>
-public sealed class AlertHandler(IConsensus consensus, AlertList alerts, PeerRepinner evacuation, ClusterOptions settings, ILogger logger)
+public sealed class AlertHandler(IConsensus consensus, AlertList alerts, JobRunner jobs, ClusterOptions settings, ILogger logger)
 {
-    /// <summary>Handles one alert.</summary>
-    public async Task HandleAsync(V1.Alert alert, CancellationToken cancellationToken)
+    /// <summary>Handles one alert. Repinning runs in the background.</summary>
+    public void Handle(V1.Alert alert)
     {
         if (settings.FollowerMode || !PeerId.TryFromBytes(alert.Metric.Peer.Span, out var peer, out _) || !consensus.IsMember(peer))
             return;
@@ -23,9 +23,9 @@ public sealed class AlertHandler(IConsensus consensus, AlertList alerts, PeerRep
             return;
         try
         {
-            await evacuation.RunAsync(peer, onlyResponsible: true, cancellationToken);
+            jobs.Start(new JobKey(JobKind.Failover, peer));
         }
-        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception e)
         {
             ClusterLog.EvacuationFailed(logger, peer, e.Message);
         }

@@ -19,6 +19,9 @@ public interface IRemotePeers
     /// <summary>Asks a peer to add this one to its cluster; returns this peer's description as seen by the other, with addresses of members.</summary>
     ValueTask<V1.PeerInfo> JoinAsync(PeerId peer, CancellationToken cancellationToken);
 
+    /// <summary>Asks a peer to remove another one from the peerset and to repin from it.</summary>
+    Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken);
+
     /// <summary>The members as a peer sees them, each as it described itself to that peer.</summary>
     IAsyncEnumerable<V1.PeerInfo> MembersOfAsync(PeerId peer, CancellationToken cancellationToken);
 

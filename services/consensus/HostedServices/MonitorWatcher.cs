@@ -48,7 +48,7 @@ public sealed class MonitorWatcher(
         while (await call.ResponseStream.MoveNext(cancellationToken))
         {
             alive();
-            await alerts.HandleAsync(call.ResponseStream.Current, cancellationToken);
+            alerts.Handle(call.ResponseStream.Current);
         }
     }
 }

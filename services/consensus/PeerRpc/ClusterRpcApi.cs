@@ -17,9 +17,6 @@ internal static class ClusterRpcApi
 {
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
 
-    /// <summary>Includes repinning from the removed peer.</summary>
-    private static readonly TimeSpan RemovalDeadline = TimeSpan.FromHours(1);
-
     /// <summary>As the default of <c>repogc_timeout</c>.</summary>
     private static readonly TimeSpan CollectionDeadline = TimeSpan.FromHours(24);
 
@@ -43,7 +40,7 @@ internal static class ClusterRpcApi
                 await parts.Membership.RemoveAsync(peer, token);
                 return true;
             },
-            RemovalDeadline),
+            CallDeadline),
         new ServerStreamingMethod<bool, PinInfoPage>(
             Id("RecoverAllLocal"), RpcPolicy.Trusted, null, PinTrackerRpcApi.Rows(parts),
             (_, _, token) => parts.Tracker.RecoverAllAsync(parts.Consensus.State.Totals.Sequence, token)),

@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Peerset;
 
 /// <summary>Operations on all members: listing, adding, removing, garbage collection, connection graph.</summary>
 public sealed class PeersetService(
-    IConsensus consensus, LocalPeer self, IIpfsConnector daemon, IRemotePeers remote, MetricCache metrics, PeerRepinner evacuation)
+    IConsensus consensus, LocalPeer self, IIpfsConnector daemon, IRemotePeers remote, MetricCache metrics, PeerRemover remover)
 {
     /// <summary>Timeout of a peer; then it is listed with an error.</summary>
     private static readonly TimeSpan PeersTimeout = TimeSpan.FromSeconds(15);
@@ -63,6 +63,7 @@ public sealed class PeersetService(
     public async Task<V1.PeerInfo> AddAsync(PeerId peer, CancellationToken cancellationToken)
     {
         await consensus.AddPeerAsync(peer, cancellationToken);
+        await remover.CancelRepinningAsync(peer, cancellationToken);
         var info = peer == self.Id ? await self.DescribeAsync(cancellationToken) : await remote.CallBackAsync(peer, cancellationToken);
         var own = self.Id.ToByteString();
         if (!info.ClusterPeers.Contains(own))
@@ -70,12 +71,8 @@ public sealed class PeersetService(
         return info;
     }
 
-    /// <summary>Repins from a member, then removes it.</summary>
-    public async Task RemoveAsync(PeerId peer, CancellationToken cancellationToken)
-    {
-        await evacuation.RunAsync(peer, onlyResponsible: false, cancellationToken);
-        await consensus.RemovePeerAsync(peer, cancellationToken);
-    }
+    /// <summary>Removes a member, then repins from it.</summary>
+    public Task RemoveAsync(PeerId peer, CancellationToken cancellationToken) => remover.RemoveAsync(peer, cancellationToken);
 
     /// <summary>
     /// Collects garbage on this peer, or on all members; errors are returned per peer. Members that do not trust this peer are omitted. One follows the other,

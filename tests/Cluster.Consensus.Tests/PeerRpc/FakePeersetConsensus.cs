@@ -15,14 +15,24 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     /// <summary>Whether only members count, as in Raft mode.</summary>
     public bool HasExplicitPeerset { get; init; }
 
+    /// <summary>Thrown by the removal of a peer; with null it succeeds.</summary>
+    public Exception? RemovalError { get; set; } =
+        new ClusterException(ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
+
+    /// <summary>Awaited before each commit.</summary>
+    public Func<CancellationToken, Task> BeforeCommit { get; set; } = static _ => Task.CompletedTask;
+
     public string Kind => "crdt";
 
     public PinStore State => inner.State;
 
     public Task ReadyAsync(CancellationToken cancellationToken) => inner.ReadyAsync(cancellationToken);
 
-    public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken) =>
-        inner.CommitAsync(operations, cancellationToken);
+    public async ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
+    {
+        await BeforeCommit(cancellationToken);
+        return await inner.CommitAsync(operations, cancellationToken);
+    }
 
     public Task<ulong> ImportAsync(Stream input, StateImportOptions options, CancellationToken cancellationToken) =>
         inner.ImportAsync(input, options, cancellationToken);
@@ -37,8 +47,13 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
 
     public Task AddPeerAsync(PeerId peer, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task RemovePeerAsync(PeerId peer, CancellationToken cancellationToken) =>
-        throw new ClusterException(ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
+    public Task RemovePeerAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        if (RemovalError is not null)
+            throw RemovalError;
+        Members.Remove(peer);
+        return Task.CompletedTask;
+    }
 
     public Task CleanAsync(CancellationToken cancellationToken) => inner.CleanAsync(cancellationToken);
 

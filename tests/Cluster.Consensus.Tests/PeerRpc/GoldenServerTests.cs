@@ -161,7 +161,7 @@ public sealed class GoldenServerTests
             var self = new LocalPeer(id, own.PeerName, () => own.Addresses ?? [], consensus, remote, Daemon);
             var reports = new PinInfoBuilder(self, _core.Metrics, _core.Clock);
             var status = new GlobalStatus(consensus, _core.Tracker, remote, self, reports, _core.Daemon, _core.Settings);
-            var membership = new PeersetService(consensus, self, Daemon, remote, _core.Metrics, _core.Evacuation);
+            var membership = new PeersetService(consensus, self, Daemon, remote, _core.Metrics, _core.Remover);
             Parts = new PeerRpcDependencies(consensus, _core.Tracker, Daemon, self, membership, status, reports, _core.Settings);
         }
 
@@ -213,6 +213,8 @@ public sealed class GoldenServerTests
         public ValueTask<V1.PeerInfo> JoinAsync(PeerId peer, CancellationToken cancellationToken) => throw new NotSupportedException();
 
         public IAsyncEnumerable<V1.PeerInfo> MembersOfAsync(PeerId peer, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken) => throw new NotSupportedException();
 
         public IPinTracker TrackerOf(PeerId peer) => throw new NotSupportedException();
 

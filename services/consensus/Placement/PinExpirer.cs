@@ -1,0 +1,89 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Ipld;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>Unpins expired pins along the index of expiries, so that the cost depends on their number alone.</summary>
+/// <param name="consensus">The pinset.</param>
+/// <param name="unpins">Plans the unpins.</param>
+/// <param name="responsibility">Selects the pins that this peer handles.</param>
+/// <param name="settings">Configuration.</param>
+/// <param name="timeProvider">Clock.</param>
+/// <param name="clockLead">Lead of this machine's clock over most peers' clocks: one wrong clock must not end pins for all.</param>
+/// <param name="logger">Facility <c>cluster</c>.</param>
+public sealed class PinExpirer(
+    IConsensus consensus, UnpinPlanner unpins, ClosestPeerSelector responsibility, ClusterOptions settings, TimeProvider timeProvider,
+    Func<TimeSpan> clockLead, ILogger logger) : IJobHandler
+{
+    /// <summary>Operations from which on a commit is made within a step: a sharded pin has one for each shard.</summary>
+    private const int MaxOperations = 1000;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<JobKind> Kinds => [JobKind.Expiry];
+
+    private GoTime Now => GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-clockLead()));
+
+    /// <inheritdoc/>
+    public bool ShouldStart(JobKey job)
+    {
+        if (settings.FollowerMode)
+            return false;
+        using var snapshot = consensus.State.CreateSnapshot();
+        using var expired = snapshot.ExpiringBefore(Now.UnixSeconds);
+        return expired.MoveNext();
+    }
+
+    /// <inheritdoc/>
+    public bool ShouldResume(JobKey job) => ShouldStart(job);
+
+    /// <inheritdoc/>
+    public async Task<JobProgress> StepAsync(JobKey job, JobProgress progress, CancellationToken cancellationToken)
+    {
+        var now = Now;
+        var acts = await responsibility.DetermineAsync(default, cancellationToken);
+        IndexPage page;
+        using (var snapshot = consensus.State.CreateSnapshot())
+        using (var expired = snapshot.ExpiringBefore(now.UnixSeconds, progress.Cursor.Span))
+            page = IndexPage.Read(expired, acts);
+
+        var (unpinned, failed, operations) = (0, 0, 0);
+        var batch = new List<UnpinPlan>();
+        foreach (var cid in page.Cids.Where(cid => IsExpired(cid, now)))
+        {
+            try
+            {
+                batch.Add(await unpins.PlanAsync(cid, cancellationToken));
+                operations += batch[^1].Operations.Count;
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+            {
+                // The next job tries it again; the others are unpinned now.
+                ClusterLog.StateSyncFailed(logger, $"{cid}: {e.Message}");
+                failed++;
+            }
+
+            if (operations < MaxOperations)
+                continue;
+            unpinned += await UnpinAsync(batch, now, cancellationToken);
+            (batch, operations) = ([], 0);
+        }
+
+        return page.Advance(progress, unpinned + await UnpinAsync(batch, now, cancellationToken), failed);
+    }
+
+    private async Task<int> UnpinAsync(List<UnpinPlan> batch, GoTime now, CancellationToken cancellationToken)
+    {
+        // Planning may have waited minutes for an IPFS daemon: a pin whose expiry was extended meanwhile is kept.
+        batch.RemoveAll(plan => !IsExpired(plan.Pin.Cid, now));
+        if (batch.Count > 0)
+            await consensus.CommitAsync([.. batch.SelectMany(static plan => plan.Operations)], cancellationToken);
+        foreach (var plan in batch)
+            ClusterLog.Expired(logger, plan.Pin.Cid, plan.Pin.Options.ExpireAt.ToString());
+        return batch.Count;
+    }
+
+    private bool IsExpired(Cid cid, GoTime now) => consensus.State.Find(cid) is { } pin && pin.IsExpired(now);
+}
