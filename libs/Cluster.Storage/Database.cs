@@ -309,6 +309,15 @@ public sealed partial class Database : IDisposable
         }
 
         var found = Encoding.UTF8.GetString(stored);
+        for (var older = 1; older < options.Format.Version && options is { Migrate: { } migrate, ReadOnly: false }; older++)
+        {
+            if (found != string.Create(CultureInfo.InvariantCulture, $"{options.Format.Name} {older}"))
+                continue;
+            migrate(this, older);
+            Put(FormatKey, Encoding.UTF8.GetBytes(expected), Durability.Synced);
+            return;
+        }
+
         if (found != expected)
             throw new StorageException(
                 StorageErrorKind.UnknownFormat,

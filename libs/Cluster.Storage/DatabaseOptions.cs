@@ -27,6 +27,9 @@ public sealed record DatabaseOptions
     /// <summary>Format of the data.</summary>
     public required FormatVersion Format { get; init; }
 
+    /// <summary>Converts the data of an older version, which it gets as argument. After a crash it runs again.</summary>
+    public Action<Database, int>? Migrate { get; init; }
+
     /// <summary>Make a new database when there is none; otherwise that is <see cref="StorageErrorKind.NotFound"/>.</summary>
     public bool CreateIfMissing { get; init; } = true;
 

@@ -32,6 +32,7 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<IpfsHealthWatcher>(),
             new InformerTrigger(parts.GetRequiredService<ConnectorObserver>(), new MonitorClient(channels.For(ServiceName.Monitor)), logger),
             logger));
+        service.MapGrpc<ContentApiService>(Cluster.Contracts.V1.ContentService.Descriptor);
         service.MapGrpc<ConnectorService>(Cluster.Contracts.V1.Connector.Descriptor);
         service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<KuboClient>().IsPinnedAsync, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new ConnectorService(

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Metrics;
@@ -106,6 +107,7 @@ internal static class ConsensusRegistration
             consensus, database, p.GetRequiredService<PeeringManager>(), p.GetRequiredService<ClusterLeaver>(), metrics, logger, service.Context.Options.Supervised));
         parts.AddHostedService<JobWorker>();
         parts.AddHostedService<PeerRpcHostedService>();
+        service.AddCopies();
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));
         mode.AddHostedServices(parts);
         parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());

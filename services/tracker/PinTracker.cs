@@ -17,13 +17,14 @@ public interface IRequestSink
 
 /// <summary>The end of one request.</summary>
 /// <param name="Error">Null on success.</param>
-public readonly record struct RequestResult(ulong Id, string? Error, RequestFailureKind Failure);
+/// <param name="IsPinned">Result of a check.</param>
+public readonly record struct RequestResult(ulong Id, string? Error, RequestFailureKind Failure, bool IsPinned = false);
 
 /// <summary>
 /// The <see cref="OperationTracker"/> with its index, its clock and a lock around them. Every change is committed before the lock is
 /// let go, so that whoever reads the index sees what the tracker knows. While the disk is full, changes stay in memory and are committed as soon as there is room.
 /// </summary>
-public sealed class PinTracker : IDisposable
+public sealed partial class PinTracker : IDisposable
 {
     private const int ChangesPerCommit = 256;
     private const int SweepPage = 500;
@@ -177,7 +178,7 @@ public sealed class PinTracker : IDisposable
         foreach (var result in results)
         {
             if (result.Error is null)
-                _core.Completed(result.Id, now);
+                _core.Completed(result.Id, now, result.IsPinned);
             else
                 Fail(result, now);
         }
@@ -393,6 +394,7 @@ public sealed class PinTracker : IDisposable
             }
 
             SetTimer();
+            SignalRetentions();
             return committed;
         }
     }

@@ -12,8 +12,10 @@ public static class Program
     {
         var parts = await TrackerFactory.OpenAsync(service.Context, TimeProvider.System, CancellationToken.None);
         service.MapGrpc<TrackerService>(Contracts.V1.Tracker.Descriptor);
+        service.MapGrpc<CopyApiService>(Contracts.V1.CopyService.Descriptor);
         service.AnnounceStop("pintracker", "stopping StatelessPinTracker");
         service.Services.AddSingleton(parts.Service);
+        service.Services.AddSingleton(parts.Copies);
         service.Services.AddSingleton(_ => parts);
         service.Services.AddHostedService<TrackerWorker>();
     });

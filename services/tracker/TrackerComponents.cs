@@ -1,9 +1,11 @@
 using Cluster.Contracts.V1;
 using Cluster.Tracker.Clients;
+using Cluster.Tracker.Copies;
 using Cluster.Tracker.Index;
 using Cluster.Tracker.Pinset;
 using Cluster.Tracker.Reconciliation;
 using Cluster.Tracker.Services;
+using Grpc.Core;
 
 namespace Cluster.Tracker;
 
@@ -13,30 +15,37 @@ public sealed class TrackerComponents : IDisposable
     private readonly StateWatcher _watcher;
     private readonly ConnectorConnection _link;
     private readonly RecoveryScheduler _recovery;
+    private readonly ReleaseScheduler _releases;
+    private readonly CopyVerifier _verifier;
     private readonly CancellationTokenSource _stopping = new();
 
     /// <param name="folder">Folder of the index.</param>
     /// <exception cref="Storage.StorageException">The folder is locked, damaged or of another format; the message says what to do.</exception>
     public TrackerComponents(
-        string folder, TrackerOptions settings, LocalPeer peer, Contracts.V1.State.StateClient state, Connector.ConnectorClient connector,
+        string folder, TrackerOptions settings, LocalPeer peer, CallInvoker consensus, CallInvoker connector,
         TimeProvider time, ILogger logger, ILogger? operations = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
         var index = PinIndex.Open(folder);
         index.SetPeer(peer.Id.Span);
         Tracker = new PinTracker(index, settings, time, logger, operations);
-        _link = new ConnectorConnection(Tracker, connector, time, logger);
-        _watcher = new StateWatcher(Tracker, state, peer, time, logger);
+        _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger);
+        _watcher = new StateWatcher(Tracker, new Contracts.V1.State.StateClient(consensus), peer, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
         var daemon = new PinStatusVerifier(Tracker, _link, comparison, time);
         _recovery = new RecoveryScheduler(Tracker, _link, comparison, daemon, _watcher, time, logger);
         var statuses = new PinInfoFactory(Tracker, _link, peer, time);
         Service = new TrackerService(Tracker, statuses, new LocalStatusListing(Tracker, statuses, daemon), daemon, time, logger, _stopping.Token);
+        _releases = new ReleaseScheduler(Tracker, new ReleaseService.ReleaseServiceClient(consensus), time, logger);
+        _verifier = new CopyVerifier(Tracker, new ContentService.ContentServiceClient(connector), time, logger);
+        Copies = new CopyApiService(Tracker, _link, _verifier, time);
     }
 
     public PinTracker Tracker { get; }
 
     public TrackerService Service { get; }
+
+    public CopyApiService Copies { get; }
 
     /// <summary>Whether the IPFS daemon is known to be away.</summary>
     public bool IsDaemonAway => _link.Health is { Up: false };
@@ -48,6 +57,7 @@ public sealed class TrackerComponents : IDisposable
         Task[] loops =
         [
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
+            _releases.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),
         ];
         try
         {

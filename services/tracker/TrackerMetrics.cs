@@ -26,6 +26,9 @@ internal static class TrackerMetrics
         Meter.CreateObservableGauge(
             "ipfscluster_pins_unexpectedly_unpinned", () => tracker.Count(TrackedPinState.UnexpectedlyUnpinned),
             description: "Current number of pins that the IPFS daemon lost");
+        Meter.CreateObservableGauge(
+            "ipfscluster_copies_retained", () => tracker.RetainedCount,
+            description: "Current number of copies kept until other copies or later versions are whole");
     }
 
     private static long Queued(QueueCounts counts) => (long)counts.PriorityQueued + counts.NormalQueued;

@@ -50,6 +50,18 @@ public sealed record TrackerOptions
     /// <summary>Maximum delay before content that was not found is searched for again.</summary>
     public TimeSpan MaxSearchDelay { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>Whether content that is allocated to others stays pinned until they confirm their copies.</summary>
+    public bool CopyBeforeRelease { get; init; } = true;
+
+    /// <summary>Minimum age of a copy that this peer confirms.</summary>
+    public TimeSpan ReleaseDelay { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Time from a request for confirmations until they no longer allow a release.</summary>
+    public TimeSpan ConfirmationTtl { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Time for which a verified copy is confirmed without hashing it again.</summary>
+    public TimeSpan VerificationTtl { get; init; } = TimeSpan.FromDays(1);
+
     /// <summary>Timeout for the end of a cancelled operation on the same CID.</summary>
     public TimeSpan CancelGrace { get; init; } = TimeSpan.FromSeconds(1);
 

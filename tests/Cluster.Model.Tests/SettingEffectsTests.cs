@@ -151,6 +151,9 @@ public sealed class SettingEffectsTests
         pin_tracker.stateless.max_pin_queue_size             effect
         pin_tracker.stateless.priority_pin_max_age           effect
         pin_tracker.stateless.priority_pin_max_retries       effect
+        replicas.add_requires_minimum                        effect
+        replicas.copy_before_release                         effect
+        replicas.release_delay                               effect
         datastore.badger.folder                              effect
         datastore.badger.gc_discard_ratio                    explained
         datastore.badger.gc_interval                         explained
@@ -174,7 +177,7 @@ public sealed class SettingEffectsTests
     public void Every_key_has_an_effect_or_an_explanation()
     {
         var table = Table.Split('\n').Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToDictionary(row => row[0], row => row[1]);
-        var actual = ComponentList.Schemas.SelectMany(schema => schema.GetPaths().Select(path => schema.Section == "cluster" ? $"cluster.{path}" : $"{schema.Section}.{schema.Name}.{path}"))
+        var actual = ComponentList.Schemas.SelectMany(schema => schema.GetPaths().Select(path => schema.IsTopLevel ? $"{schema.Section}.{path}" : $"{schema.Section}.{schema.Name}.{path}"))
             .GroupBy(path => table.ContainsKey(path) ? path : path[..(path.LastIndexOf('.') + 1)] + "*")
             .ToDictionary(group => group.Key, group => string.Join('/', group.Select(path => IneffectiveSettings.GetReason(path) is null ? "effect" : "explained").Distinct()));
         Assert.Equal(table.OrderBy(row => row.Key, StringComparer.Ordinal), actual.OrderBy(row => row.Key, StringComparer.Ordinal));

@@ -51,7 +51,7 @@ internal sealed class ConnectorSession : IRequestSink
     {
         var call = CreateCall(action);
         Activity? span = null;
-        if (!_tracker.Traces.IsEmpty)
+        if (!_tracker.Traces.IsEmpty && action is not StartCheck)
         {
             var cid = action is StartPin pin ? pin.Pin.Cid : ((StartUnpin)action).Cid;
             span = Tracing.ContinueDetached($"tracker/{call.CallCase}", _tracker.Traces.Find(cid), ActivityKind.Internal);
@@ -83,6 +83,8 @@ internal sealed class ConnectorSession : IRequestSink
     {
         StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin) },
         StartUnpin unpin => new ConnectorCall { Unpin = new ConnectorUnpinRequest { Cid = unpin.Cid.ToByteString() } },
+        // Depth 0 finds both kinds of pins.
+        StartCheck check => new ConnectorCall { Status = new PinStatusRequest { Cid = check.Cid.ToByteString(), MaxDepth = 0 } },
         _ => throw new ArgumentException($"{action.GetType().Name} is not a request to the connector", nameof(action)),
     };
 
@@ -113,14 +115,15 @@ internal sealed class ConnectorSession : IRequestSink
         _completed.Clear();
     }
 
-    /// <summary>A pin or unpin.</summary>
+    /// <summary>The request of an operation.</summary>
     private sealed class OperationCall(ConnectorSession session, ulong id, Activity? span) : PendingCall<ConnectorCallResult>
     {
         protected override void Complete(ConnectorCallResult result)
         {
             EndSpan(result.Error?.Message);
-            session._completed.Add(
-                result.Error is { } error ? CreateResult(id, (StatusCode)error.Code, error.Message) : new RequestResult(id, null, default));
+            session._completed.Add(result.Error is { } error
+                ? CreateResult(id, (StatusCode)error.Code, error.Message)
+                : new RequestResult(id, null, default, result.Status?.Pin is DaemonPin.Recursive or DaemonPin.Direct));
         }
 
         protected override void Report(ConnectorCallResult interim) => session._tracker.ReportProgress(id);

@@ -1,4 +1,3 @@
-using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Storage;
@@ -23,6 +22,11 @@ public static class TrackerFactory
             PriorityPinMaxAge = configuration.Stateless.PriorityPinMaxAge.ToTimeSpan(),
             PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
             PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
+            ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
+
+            // Followers may request confirmations only where they are the peers that store the content.
+            CopyBeforeRelease = configuration.Replicas.CopyBeforeRelease
+                && (!configuration.Cluster.FollowerMode || configuration.Cluster.PinOnlyOnUntrustedPeers),
         };
         var consensus = context.Channels.For(ServiceName.Consensus);
         var id = await IdentityLoader.LoadPeerIdAsync(context, time, cancellation);
@@ -30,8 +34,8 @@ public static class TrackerFactory
         try
         {
             return new TrackerComponents(
-                DatabaseFolder.Get(context.Folder, configuration, IndexFolderName), settings, peer, new Contracts.V1.State.StateClient(consensus),
-                new Connector.ConnectorClient(context.Channels.For(ServiceName.Connector)), time, context.Logger("pintracker"),
+                DatabaseFolder.Get(context.Folder, configuration, IndexFolderName), settings, peer, consensus,
+                context.Channels.For(ServiceName.Connector), time, context.Logger("pintracker"),
                 context.Logger("optracker"));
         }
         catch (StorageException e)

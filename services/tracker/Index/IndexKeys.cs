@@ -6,7 +6,7 @@ namespace Cluster.Tracker.Index;
 
 /// <summary>
 /// Keys of the index: <c>p</c> CID → row; <c>s</c> state CID → nothing; <c>r</c> time CID → nothing (retries, big endian ticks); <c>m</c> name → metadata of the
-/// tracker.
+/// tracker; <c>u</c> CID CID → nothing (a version, and an update that needs it).
 /// </summary>
 internal static class IndexKeys
 {
@@ -45,6 +45,11 @@ internal static class IndexKeys
         cid.Bytes.CopyTo(buffer[RetryHead..]);
         return buffer[..(RetryHead + cid.Bytes.Length)];
     }
+
+    // A CID states its length, so none is the prefix of another.
+    public static byte[] Updates(Cid source) => [(byte)'u', .. source.Bytes];
+
+    public static byte[] Update(Cid source, Cid cid) => [.. Updates(source), .. cid.Bytes];
 
     public static DateTimeOffset RetryTime(ReadOnlySpan<byte> key) =>
         new(BinaryPrimitives.ReadInt64BigEndian(key[1..]), TimeSpan.Zero);

@@ -28,9 +28,9 @@ public sealed record WatchPosition(ulong Sequence, ReadOnlyMemory<byte> Epoch, u
 public sealed partial class PinIndex : IPinIndex, IDisposable
 {
     /// <summary>The format of the rows and keys.</summary>
-    public static readonly FormatVersion Format = new("tracker-index", 1);
+    public static readonly FormatVersion Format = new("tracker-index", 2);
 
-    private const int States = 11;
+    private const int States = 13;
 
     private readonly Database _database;
     private readonly WriteBatch _batch = new();
@@ -66,6 +66,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         var database = Database.Open(folder, new DatabaseOptions
         {
             Format = Format,
+            Migrate = static (old, _) => IndexUpdates(old),
             // A tracker is small: most of what it reads it reads in order.
             WriteBufferBytes = 2 << 20,
             BlockCacheBytes = 2 << 20,
@@ -141,6 +142,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
             _batch.Put(IndexKeys.Row(buffer, cid), _row.WrittenSpan);
         }
 
+        ReplaceUpdates(cid, before?.NeededVersions ?? [], after?.NeededVersions ?? []);
         _pending[cid] = after;
         _dirty = true;
     }
@@ -160,6 +162,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         _database.Write(_batch, Durability.Buffered);
         _batch.Clear();
         _pending.Clear();
+        _hasPendingUpdates = false;
         if (_pending.Capacity > 8192)
             _pending.TrimExcess();
         _dirty = false;
@@ -202,7 +205,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
     {
         using (var counts = _database.Get("mcounts"u8))
         {
-            for (var i = 0; counts.Found && i < States; i++)
+            for (var i = 0; counts.Found && i < counts.Span.Length / 8; i++)
                 _counts[i] = BinaryPrimitives.ReadInt64LittleEndian(counts.Span[(i * 8)..]);
         }
 

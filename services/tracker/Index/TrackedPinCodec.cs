@@ -17,6 +17,8 @@ internal static class TrackedPinCodec
     private const byte MayHoldFlag = 4;
     private const byte RetryFlag = 8;
     private const byte UpdateFlag = 16;
+    private const byte VerificationFlag = 32;
+    private const byte VersionsFlag = 64;
     private const int FixedLength = 3 + 8 + 8;
 
     /// <summary>Maximum length of a stored error message in bytes: an IPFS daemon may return a whole page.</summary>
@@ -39,6 +41,10 @@ internal static class TrackedPinCodec
             flags |= RetryFlag;
         if (pin.PinUpdate is not null)
             flags |= UpdateFlag;
+        if (pin.Verification is not null)
+            flags |= VerificationFlag;
+        if (pin.NeededVersions.Count > 0)
+            flags |= VersionsFlag;
 
         var head = target.GetSpan(FixedLength);
         head[0] = (byte)pin.State;
@@ -58,6 +64,20 @@ internal static class TrackedPinCodec
 
         if (pin.PinUpdate is { } update)
             WriteBytes(target, update.Bytes);
+        if (pin.NeededVersions.Count > 0)
+        {
+            WriteVarint(target, (uint)pin.NeededVersions.Count);
+            foreach (var version in pin.NeededVersions)
+                WriteBytes(target, version.Bytes);
+        }
+
+        if (pin.Verification is { } verification)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(target.GetSpan(8), verification.StartedAt.UtcTicks);
+            target.Advance(8);
+            WriteError(target, verification.Damage);
+        }
+
         WriteError(target, pin.Error);
         target.Write(pin.Details.Span);
     }
@@ -80,7 +100,7 @@ internal static class TrackedPinCodec
 
     private static TrackedPin ReadRow(Cid cid, ReadOnlySpan<byte> row)
     {
-        if (row[0] is 0 or >= (byte)TrackedPinState.Pinning)
+        if (StateOf(row) is TrackedPinState.Unpinned or TrackedPinState.Pinning or TrackedPinState.Unpinning or > TrackedPinState.Superseded)
             throw new FormatException("unknown state");
         var flags = row[1];
         var at = FixedLength;
@@ -95,6 +115,17 @@ internal static class TrackedPinCodec
         }
 
         Cid? update = (flags & UpdateFlag) != 0 ? Cid.FromBytes(ReadBytes(row, ref at)) : null;
+        Cid[] versions = [];
+        for (var count = (flags & VersionsFlag) != 0 ? ReadVarint(row, ref at) : 0; count > 0; count--)
+            versions = [.. versions, Cid.FromBytes(ReadBytes(row, ref at))];
+        Verification? verification = null;
+        if ((flags & VerificationFlag) != 0)
+        {
+            var startedAt = Time(row[at..]);
+            at += 8;
+            verification = new Verification(startedAt, Encoding.UTF8.GetString(ReadBytes(row, ref at)));
+        }
+
         var error = ReadBytes(row, ref at);
         return new TrackedPin
         {
@@ -111,6 +142,8 @@ internal static class TrackedPinCodec
             Generation = generation,
             RetryAt = retryAt,
             PinUpdate = update,
+            NeededVersions = versions,
+            Verification = verification,
             Error = error.IsEmpty ? string.Empty : Encoding.UTF8.GetString(error),
             Details = row[at..].ToArray(),
         };

@@ -19,6 +19,9 @@ public interface IPinIndex
     /// <summary>Returns the first items that are due for a retry, earliest first.</summary>
     IReadOnlyList<TrackedPin> DueForRetry(DateTimeOffset now, int limit);
 
+    /// <summary>Returns the first items whose <see cref="TrackedPin.NeededVersions"/> contain the CID.</summary>
+    IReadOnlyList<TrackedPin> GetUpdates(Cid source, int limit);
+
     /// <summary>Up to <paramref name="limit"/> items after the given CID (from the first when null), in the order of the CIDs.</summary>
     IReadOnlyList<TrackedPin> Page(Cid? after, int limit);
 

@@ -8,7 +8,9 @@ public enum OperationType : byte
     Pin,
     Unpin,
 
-    /// <summary>Unpins an item that is allocated to others; it stays `remote` whatever the result.</summary>
+    /// <summary>
+    /// Checks whether the IPFS daemon has an item that is allocated to others, or unpins it once they have confirmed. It stays `remote` whatever the result.
+    /// </summary>
     Release,
 }
 
@@ -59,6 +61,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
 
     /// <summary>Number of times the request was interrupted.</summary>
     public int Returned { get; set; }
+
+    /// <summary>Time at which the confirmations for the release of a retained copy expire.</summary>
+    public DateTimeOffset ConfirmedUntil { get; set; }
 }
 
 /// <summary>An action that the tracker requests.</summary>
@@ -69,6 +74,9 @@ public sealed record StartPin(ulong Id, TrackedPin Pin) : TrackerCommand(Id);
 
 /// <summary>Unpins in the IPFS daemon.</summary>
 public sealed record StartUnpin(ulong Id, Cid Cid) : TrackerCommand(Id);
+
+/// <summary>Checks whether the IPFS daemon has a recursive or direct pin.</summary>
+public sealed record StartCheck(ulong Id, Cid Cid) : TrackerCommand(Id);
 
 /// <summary>End the request of this id; its end is still to be reported.</summary>
 public sealed record CancelOperation(ulong Id) : TrackerCommand(Id);

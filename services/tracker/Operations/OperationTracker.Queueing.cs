@@ -111,8 +111,11 @@ public sealed partial class OperationTracker
         _actions.Add(new CancelOperation(operation.Id));
     }
 
-    private static TrackedPin Done(TrackedPin pin, DateTimeOffset now) =>
-        pin with { State = TrackedPinState.Pinned, Since = now, Attempts = 0, Priority = false, Error = string.Empty };
+    private void MarkPinned(TrackedPin pin, DateTimeOffset now)
+    {
+        index.Replace(pin, pin with { State = TrackedPinState.Pinned, Since = now, Attempts = 0, Priority = false, Error = string.Empty, NeededVersions = [] });
+        UnpinEarlierVersions(pin, now);
+    }
 
     private OperationQueue QueueOf(Operation operation) => operation.Kind switch
     {

@@ -52,14 +52,14 @@ public sealed partial class OperationTracker
     /// <summary>Returns the CID of a running operation.</summary>
     public Cid? FindRunning(ulong id) => _running.TryGetValue(id, out var operation) ? operation.Cid : null;
 
-    /// <summary>A request succeeded.</summary>
-    public void Completed(ulong id, DateTimeOffset now)
+    /// <summary>A request succeeded. <paramref name="isPinned"/> is the result of a <see cref="StartCheck"/>.</summary>
+    public void Completed(ulong id, DateTimeOffset now, bool isPinned = false)
     {
         if (!TryGetRunning(id, out var operation))
             return;
         Release(operation);
         if (!operation.Cancelled)
-            Complete(operation, now);
+            Complete(operation, isPinned, now);
         StartNext(now);
     }
 
@@ -97,7 +97,7 @@ public sealed partial class OperationTracker
         StartNext(now);
     }
 
-    private void Complete(Operation operation, DateTimeOffset now)
+    private void Complete(Operation operation, bool isPinned, DateTimeOffset now)
     {
         if (operation.RestartRequired)
         {
@@ -113,13 +113,13 @@ public sealed partial class OperationTracker
         switch (operation.Kind)
         {
             case OperationType.Pin:
-                index.Replace(pin, Done(pin, now));
+                MarkPinned(pin, now);
                 break;
             case OperationType.Unpin:
                 index.Replace(pin, null);
                 break;
             case OperationType.Release:
-                index.Replace(pin, pin with { MayBePinned = false, RetryAt = null, Attempts = 0, Error = string.Empty, IpfsUnavailable = false });
+                CompleteRelease(pin, isPinned);
                 break;
         }
     }
@@ -244,7 +244,7 @@ public sealed partial class OperationTracker
 
     private void Start(Operation operation, DateTimeOffset now)
     {
-        if (!index.TryGet(operation.Cid, out var pin))
+        if (!index.TryGet(operation.Cid, out var pin) || (pin.State == TrackedPinState.Retained && now >= operation.ConfirmedUntil))
         {
             _byCid.Remove(operation.Cid);
             return;
@@ -258,7 +258,9 @@ public sealed partial class OperationTracker
         _running.Add(operation.Id, operation);
         _active.Add(operation);
         _runningOf[(int)operation.Kind]++;
-        _actions.Add(operation.Kind == OperationType.Pin ? new StartPin(operation.Id, pin) : new StartUnpin(operation.Id, operation.Cid));
+        _actions.Add(operation.Kind == OperationType.Pin ? new StartPin(operation.Id, pin)
+            : pin.State == TrackedPinState.Remote && settings.CopyBeforeRelease ? new StartCheck(operation.Id, operation.Cid)
+            : new StartUnpin(operation.Id, operation.Cid));
     }
 
     private bool TryGetRunning(ulong id, [NotNullWhen(true)] out Operation? operation) => _running.TryGetValue(id, out operation);

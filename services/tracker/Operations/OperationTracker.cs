@@ -89,6 +89,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         ArgumentNullException.ThrowIfNull(wanted);
         index.TryGet(wanted.Cid, out var before);
         _byCid.TryGetValue(wanted.Cid, out var operation);
+        VoidConfirmations(wanted.Cid);
         if (wanted.ShouldBePinnedHere && wanted.Kind != PinsetEntryType.Meta)
             TrackHeld(wanted, before, operation, now);
         else
@@ -101,6 +102,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     {
         index.TryGet(cid, out var before);
         _byCid.TryGetValue(cid, out var operation);
+        VoidConfirmations(cid);
         if (before is { State: TrackedPinState.Sharded, MayBePinned: false })
         {
             index.Replace(before, null);
@@ -108,7 +110,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         else if (operation is not { Kind: OperationType.Unpin })
         {
             Cancel(operation, now);
-            QueueUnpin(before, cid, before is { State: TrackedPinState.UnpinError } ? before.Attempts : 0, now);
+            if (!TrySupersede(before, cid, now))
+                QueueUnpin(before, cid, before is { State: TrackedPinState.UnpinError } ? before.Attempts : 0, now);
         }
 
         StartNext(now);
@@ -136,7 +139,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             if (operation is not { Kind: OperationType.Pin, Running: false, WasBlocked: false } || !pin.IsSatisfiedBy(kind))
                 return;
             Cancel(operation, now);
-            index.Replace(pin, Done(pin, now));
+            MarkPinned(pin, now);
+            StartNext(now);
             return;
         }
 
@@ -240,39 +244,13 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         _byCid.TryGetValue(pin.Cid, out var operation);
         Cancel(operation, now);
         index.Replace(pin, null);
+        ForgetEarlierVersions(pin);
         StartNext(now);
-    }
-
-    /// <summary>Tracks an item that is not allocated here, or a meta pin: it is unpinned if the IPFS daemon may have it.</summary>
-    private void TrackNotHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
-    {
-        var meta = wanted.Kind == PinsetEntryType.Meta;
-        var row = Row(wanted, meta ? TrackedPinState.Sharded : TrackedPinState.Remote, now);
-        if (operation is { Kind: OperationType.Release })
-        {
-            index.Replace(before, row with { MayBePinned = true, RetryAt = before?.RetryAt, Attempts = before?.Attempts ?? 0 });
-            return;
-        }
-
-        // The IPFS daemon may have an unknown CID since before the index was created; a meta pin was never pinned.
-        var mayHold = operation is not null ||
-            (before is null ? !meta : before is not { State: TrackedPinState.Remote or TrackedPinState.Sharded, MayBePinned: false });
-        Cancel(operation, now);
-        if (!mayHold)
-        {
-            index.Replace(before, row);
-            return;
-        }
-
-        // Due once more by itself, so that neither a restart nor a full queue loses it.
-        index.Replace(before, row with { MayBePinned = true, RetryAt = now + settings.Backoff(1) });
-        if (_remoteUnpins.Count < MaxReleases)
-            Add(NewOperation(OperationType.Release, wanted.Cid, 0, false, now));
     }
 
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
-        var row = Row(wanted, TrackedPinState.PinQueued, now);
+        var row = Row(wanted, before, TrackedPinState.PinQueued, now);
         if (operation is { Kind: OperationType.Pin })
         {
             // Not queued again: only the options are swapped in. A running request that was sent with another depth is repeated.
@@ -286,7 +264,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             index.Replace(before, row with
             {
                 State = before.State, Since = before.Since, Attempts = before.Attempts, Priority = before.Priority,
-                Error = before.Error, RetryAt = before.RetryAt, IpfsUnavailable = before.IpfsUnavailable,
+                Error = before.Error, RetryAt = before.RetryAt, IpfsUnavailable = before.IpfsUnavailable, Verification = before.Verification,
+                NeededVersions = before.RequiresVerification ? [] : row.NeededVersions,
             });
             return;
         }
@@ -301,7 +280,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         before.State is TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned or TrackedPinState.PinError &&
         before.MaxDepth == 0 == (wanted.MaxDepth == 0);
 
-    private TrackedPin Row(PinsetEntry wanted, TrackedPinState state, DateTimeOffset since) => new()
+    private TrackedPin Row(PinsetEntry wanted, TrackedPin? before, TrackedPinState state, DateTimeOffset since) => new()
     {
         Cid = wanted.Cid,
         State = state,
@@ -310,6 +289,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         Kind = wanted.Kind,
         MaxDepth = wanted.MaxDepth,
         PinUpdate = wanted.PinUpdate,
+        NeededVersions = GetNeededVersions(before, wanted.PinUpdate),
         Created = wanted.Created,
         Details = wanted.Details,
     };

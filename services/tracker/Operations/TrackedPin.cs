@@ -45,11 +45,17 @@ public sealed record TrackedPin
     /// <summary>Time at which the pin was submitted.</summary>
     public DateTimeOffset Created { get; init; }
 
+    /// <summary>The last verification of the blocks of a pinned item.</summary>
+    public Verification? Verification { get; init; }
+
     /// <summary>Further encoded fields for statuses and pin requests; opaque here.</summary>
     public ReadOnlyMemory<byte> Details { get; init; }
 
     /// <summary>Whether the item is part of the pinset (and not only still to be unpinned).</summary>
-    public bool InPinset => State is not (TrackedPinState.UnpinQueued or TrackedPinState.UnpinError);
+    public bool InPinset => State is not (TrackedPinState.UnpinQueued or TrackedPinState.UnpinError or TrackedPinState.Superseded);
+
+    /// <summary>The earlier versions whose blocks this item may still need: the sources of all updates since it was last whole.</summary>
+    public IReadOnlyList<Cid> NeededVersions { get; init; } = [];
 
     /// <summary>Whether the IPFS daemon determines if the item is pinned or unexpectedly unpinned.</summary>
     public bool RequiresVerification => State is TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned;

@@ -22,6 +22,12 @@ public enum TrackedPinState : byte
     UnexpectedlyUnpinned = 8,
     Pinning = 9,
     Unpinning = 10,
+
+    /// <summary>Allocated to others, and pinned here until they confirm their copies. Users see <see cref="Remote"/>.</summary>
+    Retained = 11,
+
+    /// <summary>Removed from the pinset, and pinned here until the versions that update it are whole. Users see <see cref="Unpinned"/>.</summary>
+    Superseded = 12,
 }
 
 /// <summary>Types of pinset entries.</summary>

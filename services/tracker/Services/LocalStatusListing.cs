@@ -25,6 +25,7 @@ public sealed class LocalStatusListing(PinTracker tracker, PinInfoFactory status
     private static readonly TrackedPinState[] Pinset =
     [
         TrackedPinState.Pinned, TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.Remote, TrackedPinState.Sharded, TrackedPinState.UnexpectedlyUnpinned,
+        TrackedPinState.Retained,
     ];
 
     private static readonly (TrackerStatus Status, TrackedPinState Stored)[] StatesByStatus =
@@ -36,6 +37,7 @@ public sealed class LocalStatusListing(PinTracker tracker, PinInfoFactory status
         (TrackerStatus.UnpinQueued, TrackedPinState.UnpinQueued),
         (TrackerStatus.UnpinError, TrackedPinState.UnpinError),
         (TrackerStatus.Remote, TrackedPinState.Remote),
+        (TrackerStatus.Remote, TrackedPinState.Retained),
         (TrackerStatus.Sharded, TrackedPinState.Sharded),
     ];
 

@@ -39,12 +39,12 @@ public sealed class PinInfoFactory(PinTracker tracker, ConnectorConnection link,
             info.MergeFrom(pin.Details.Span);
         info.Cid = cid.ToByteString();
         info.Status = StatusOf(view.State);
-        if (pin is { InPinset: false })
+        if (pin is { InPinset: false, State: not TrackedPinState.Superseded })
             info.Created = pin.Created.ToMessage();
 
         switch (view.State)
         {
-            case TrackedPinState.Unpinned:
+            case TrackedPinState.Unpinned or TrackedPinState.Superseded:
                 info.Timestamp = time.GetUtcNow().ToMessage();
                 break;
             case TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned:
@@ -52,9 +52,9 @@ public sealed class PinInfoFactory(PinTracker tracker, ConnectorConnection link,
                 info.Timestamp = info.Created;
                 ResolveStatus(info, pin!, answer);
                 break;
-            case TrackedPinState.Remote or TrackedPinState.Sharded:
+            case TrackedPinState.Remote or TrackedPinState.Retained or TrackedPinState.Sharded:
                 info.Timestamp = info.Created;
-                info.Error = view.State == TrackedPinState.Remote ? view.Error : string.Empty;
+                info.Error = view.State != TrackedPinState.Sharded ? view.Error : string.Empty;
                 break;
             default:
                 info.Timestamp = view.Since.ToMessage();
@@ -77,7 +77,7 @@ public sealed class PinInfoFactory(PinTracker tracker, ConnectorConnection link,
         TrackedPinState.PinError => TrackerStatus.PinError,
         TrackedPinState.UnpinQueued => TrackerStatus.UnpinQueued,
         TrackedPinState.UnpinError => TrackerStatus.UnpinError,
-        TrackedPinState.Remote => TrackerStatus.Remote,
+        TrackedPinState.Remote or TrackedPinState.Retained => TrackerStatus.Remote,
         TrackedPinState.Sharded => TrackerStatus.Sharded,
         TrackedPinState.UnexpectedlyUnpinned => TrackerStatus.UnexpectedlyUnpinned,
         TrackedPinState.Pinning => TrackerStatus.Pinning,

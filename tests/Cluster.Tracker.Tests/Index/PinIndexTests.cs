@@ -72,6 +72,8 @@ public sealed class PinIndexTests : IDisposable
             index.TryGet(OperationTrackerFixture.CidOf(number), out var same);
             index.Replace(same, after);
             memory.Replace(before, after);
+            var source = OperationTrackerFixture.CidOf(random.Next(6));
+            Assert.Equal(memory.GetUpdates(source, 100).Select(p => p.Cid), index.GetUpdates(source, 100).Select(p => p.Cid).Order());
             if (random.Next(10) == 0)
                 index.Commit();
             if (random.Next(300) == 0)
@@ -126,6 +128,27 @@ public sealed class PinIndexTests : IDisposable
     }
 
     [Fact]
+    public void An_unfinished_update_in_an_index_of_version_1_keeps_its_source()
+    {
+        var source = OperationTrackerFixture.CidOf(1);
+        var update = Row(2, TrackedPinState.PinQueued) with { PinUpdate = source };
+        using (var old = Database.Open(Folder, new DatabaseOptions { Format = PinIndex.Format with { Version = 1 } }))
+        {
+            var row = new System.Buffers.ArrayBufferWriter<byte>();
+            TrackedPinCodec.Write(update, row);
+            var counts = new byte[11 * 8];
+            counts[(int)update.State * 8] = 1;
+            old.Put(IndexKeys.Row(new byte[64], update.Cid), row.WrittenSpan, Durability.Buffered);
+            old.Put(IndexKeys.InState(new byte[64], update.State, update.Cid), default, Durability.Buffered);
+            old.Put("mcounts"u8, counts, Durability.Buffered);
+        }
+
+        using var index = PinIndex.Open(Folder);
+        Assert.Equal(update.Cid, Assert.Single(index.GetUpdates(source, 10)).Cid);
+        Assert.Equal(1, index.Total);
+    }
+
+    [Fact]
     public void A_reader_sees_the_rows_of_its_beginning()
     {
         using var index = PinIndex.Open(Folder);
@@ -161,7 +184,9 @@ public sealed class PinIndexTests : IDisposable
         return new TrackedPin
         {
             Cid = OperationTrackerFixture.CidOf(number),
-            State = (TrackedPinState)random.Next(1, 9),
+            State = (TrackedPinState)(random.Next(5) == 0 ? random.Next(11, 13) : random.Next(1, 9)),
+            NeededVersions = [.. Enumerable.Range(random.Next(5), random.Next(3)).Select(OperationTrackerFixture.CidOf)],
+            Verification = random.Next(3) == 0 ? new(OperationTrackerFixture.Start.AddSeconds(number), new string('x', random.Next(3))) : null,
             Since = OperationTrackerFixture.Start.AddTicks(random.NextInt64(1L << 40)),
             Attempts = random.Next(300),
             Priority = random.Next(2) == 0,
@@ -181,6 +206,7 @@ public sealed class PinIndexTests : IDisposable
     private static void AssertSame(TrackedPin expected, TrackedPin actual)
     {
         Assert.Equal(expected.Details.ToArray(), actual.Details.ToArray());
-        Assert.Equal(expected with { Details = default }, actual with { Details = default });
+        Assert.Equal(expected.NeededVersions, actual.NeededVersions);
+        Assert.Equal(expected with { Details = default, NeededVersions = [] }, actual with { Details = default, NeededVersions = [] });
     }
 }

@@ -37,6 +37,8 @@ internal sealed class InMemoryPinIndex : IPinIndex
     public IReadOnlyList<TrackedPin> DueForRetry(DateTimeOffset now, int limit) =>
         [.. _rows.Values.Where(r => r.RetryAt <= now).OrderBy(r => r.RetryAt).Take(limit)];
 
+    public IReadOnlyList<TrackedPin> GetUpdates(Cid source, int limit) => [.. _rows.Values.Where(r => r.NeededVersions.Contains(source)).Take(limit)];
+
     public IReadOnlyList<TrackedPin> Page(Cid? after, int limit) =>
         [.. _rows.Values.Where(r => after is null || r.Cid > after).Take(limit)];
 

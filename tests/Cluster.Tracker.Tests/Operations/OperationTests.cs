@@ -231,9 +231,9 @@ public class OperationTests
     }
 
     [Fact]
-    public void A_pin_that_moves_away_is_unpinned_and_stays_remote_though_that_fails()
+    public void Without_copy_before_release_a_pin_that_moves_away_is_unpinned_at_once()
     {
-        var bench = new OperationTrackerFixture();
+        var bench = new OperationTrackerFixture(new TrackerOptions { CopyBeforeRelease = false });
         bench.Track(1);
         bench.Complete(1);
         bench.Track(1, here: false);
@@ -246,8 +246,6 @@ public class OperationTests
         bench.Complete(1);
         Assert.Equal((TrackedPinState.Remote, string.Empty), (bench.State(1), bench.View(1).Error));
         Assert.Null(bench.Tracker.NextWake);
-        bench.Track(1, here: false);
-        Assert.Empty(bench.Requests);
     }
 
     [Fact]

@@ -56,6 +56,26 @@ internal sealed class OperationTrackerFixture
         Take();
     }
 
+    public void Update(int from, int to, bool here = true)
+    {
+        Tracker.Track(Wanted(to, Now, here) with { PinUpdate = CidOf(from) }, Now);
+        Take();
+    }
+
+    public IReadOnlyList<Cid> RequestConfirmations(TrackedPinState state = TrackedPinState.Retained)
+    {
+        var cids = Tracker.RequestConfirmations(state, null, int.MaxValue, Now).Cids;
+        Take();
+        return cids;
+    }
+
+    public void Confirm(IEnumerable<Cid> cids)
+    {
+        foreach (var cid in cids)
+            Tracker.Confirmed(cid, Now);
+        Take();
+    }
+
     public void Untrack(int number)
     {
         Tracker.Untrack(CidOf(number), Now);
@@ -77,10 +97,10 @@ internal sealed class OperationTrackerFixture
 
     public void Complete(int number) => Complete(RequestOf(number));
 
-    public void Complete(ulong id)
+    public void Complete(ulong id, bool isPinned = false)
     {
         Forget(id);
-        Tracker.Completed(id, Now);
+        Tracker.Completed(id, Now, isPinned);
         Take();
     }
 
@@ -148,6 +168,7 @@ internal sealed class OperationTrackerFixture
     {
         StartPin pin => pin.Pin.Cid,
         StartUnpin unpin => unpin.Cid,
+        StartCheck check => check.Cid,
         _ => default,
     };
 

@@ -93,6 +93,9 @@ internal sealed class Simulation
             case < 49:
                 Snapshot();
                 break;
+            case < 53:
+                ConfirmCopies();
+                break;
             default:
                 Advance(TimeSpan.FromMilliseconds(_random.Next(1, 2000)));
                 break;
@@ -112,6 +115,12 @@ internal sealed class Simulation
         _bench.Take();
     }
 
+    private void ConfirmCopies()
+    {
+        _bench.Confirm(_bench.RequestConfirmations());
+        _bench.Confirm(_bench.RequestConfirmations(TrackedPinState.Superseded));
+    }
+
     private void Change()
     {
         var number = _random.Next(Cids);
@@ -126,7 +135,10 @@ internal sealed class Simulation
         // A recursive pin cannot become direct (3.1), the other way round it can.
         var depth = present is { Here: true, Depth: -1 } || _random.Next(3) > 0 ? -1 : 0;
         _pinset[number] = (_random.Next(4) > 0, depth, kind);
-        Track(number);
+        if (kind == PinsetEntryType.Data && depth == -1 && _random.Next(3) == 0)
+            _bench.Update(number ^ _random.Next(4), number, _pinset[number].Here);
+        else
+            Track(number);
     }
 
     private void Track(int number)
@@ -237,12 +249,14 @@ internal sealed class Simulation
         else
         {
             TakeEffect(action);
-            _bench.Complete(id);
+            _bench.Complete(id, action is StartCheck check && _daemon.ContainsKey(check.Cid));
         }
     }
 
     private void TakeEffect(TrackerCommand action)
     {
+        if (action is StartCheck)
+            return;
         if (action is not StartPin pin)
             _daemon.Remove(OperationTrackerFixture.CidOf(action));
         else if (_daemon.GetValueOrDefault(pin.Pin.Cid) != IpfsPinStatus.Recursive)
@@ -286,6 +300,7 @@ internal sealed class Simulation
         for (var i = 0; i < 9; i++)
         {
             CompareWithDaemon(recover: true);
+            ConfirmCopies();
             Advance(_bench.Settings.PinRecoverInterval + TimeSpan.FromSeconds(60));
         }
 

@@ -91,7 +91,7 @@ internal sealed class TrackerFixture : IAsyncDisposable
         var connector = GrpcTestServer.Dial(PathOf("connector"));
         _channels.AddRange([state, connector]);
         _parts = new TrackerComponents(
-            Path.Combine(_folder, "index"), Settings, new LocalPeer(Self, "peer1"), new(state), new(connector),
+            Path.Combine(_folder, "index"), Settings, new LocalPeer(Self, "peer1"), state.CreateCallInvoker(), connector.CreateCallInvoker(),
             Time, Logger);
         _stop = new CancellationTokenSource();
         _running = _parts.RunAsync(_stop.Token);

@@ -33,21 +33,24 @@ public class TrackerServiceTests
     }
 
     [Fact]
-    public async Task Pins_allocated_to_others_are_remote_and_unpinned_here()
+    public async Task Pins_allocated_to_others_are_remote_and_retained_here()
     {
         await using var house = await TrackerFixture.OpenInStillTimeAsync();
         house.Connector.Pins[C(1)] = DaemonPin.Recursive;
         house.State.Put(FakeState.PinOf(C(1), allocations: TrackerFixture.Other), FakeState.PinOf(C(2), allocations: TrackerFixture.Self));
         Assert.Equal(TrackerStatus.Remote, (await house.StatusAsync(C(1), 2)).Status);
         await house.UntilAsync(C(2), TrackerStatus.Pinned);
-        await TrackerFixture.UntilAsync(() => !house.Connector.Pins.ContainsKey(C(1)));
+        await TrackerFixture.UntilAsync(() => house.Tracker.RetainedCount == 1);
+        Assert.Empty(house.Connector.Unpinned);
+        Assert.Equal(TrackerStatus.Remote, (await house.StatusAsync(C(1))).Status);
+        Assert.Equal(2, (await house.ListAsync()).Count);
         Assert.Equal([C(1)], (await house.ListAsync(TrackerStatus.Remote)).Select(i => Cid.FromBytes(i.Cid.Span)));
     }
 
     [Fact]
     public async Task A_failing_remote_unpin_stays_remote()
     {
-        await using var house = await TrackerFixture.OpenInStillTimeAsync();
+        await using var house = await TrackerFixture.OpenInStillTimeAsync(new TrackerOptions { CopyBeforeRelease = false });
         house.Connector.Failing[C(1)] = "no";
         house.State.Put(FakeState.PinOf(C(1), allocations: TrackerFixture.Other));
         await TrackerFixture.UntilAsync(() => house.Connector.Unpinned.Contains(C(1)) && house.Tracker.View(C(1)).Error.Length > 0);

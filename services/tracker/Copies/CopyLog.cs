@@ -1,0 +1,15 @@
+using Ipld;
+
+namespace Cluster.Tracker.Copies;
+
+internal static partial class CopyLog
+{
+    [LoggerMessage(2501, LogLevel.Warning, "keeping {Count} copies until the allocated peers confirm theirs, such as {Cid}: {Reason}")]
+    public static partial void Retaining(ILogger logger, long count, Cid cid, string reason);
+
+    [LoggerMessage(2502, LogLevel.Error, "the copy of {Cid} in the IPFS daemon is damaged: {Reason}")]
+    public static partial void Damaged(ILogger logger, Cid cid, string reason);
+
+    [LoggerMessage(2503, LogLevel.Warning, "could not verify the copy of {Cid}: {Reason}")]
+    public static partial void NotVerified(ILogger logger, Cid cid, string reason);
+}

@@ -1,0 +1,42 @@
+using Ipld;
+
+namespace Cluster.Tracker.Operations;
+
+// Copy before release, on an allocated peer.
+public sealed partial class OperationTracker
+{
+    /// <summary>Handles the request of a peer that retains a copy. A failed pin is queued again, because that peer is a source.</summary>
+    /// <param name="cid">The content.</param>
+    /// <param name="direct">Whether the root block is enough.</param>
+    /// <param name="ipfsUpSince">Time since which the IPFS daemon has been available. A power cut may have emptied blocks before.</param>
+    /// <param name="now">The current time.</param>
+    public CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset ipfsUpSince, DateTimeOffset now)
+    {
+        if (InSnapshot || !index.TryGet(cid, out var pin)
+            || pin is { InPinset: false } or { State: TrackedPinState.Remote or TrackedPinState.Retained or TrackedPinState.Sharded })
+        {
+            return CopyStatus.NotAllocated;
+        }
+
+        if (pin.State == TrackedPinState.PinError && now - pin.Since >= settings.Backoff(pin.Attempts))
+            Recover(cid, now);
+        if (pin.State != TrackedPinState.Pinned || (pin.MaxDepth == 0 && !direct))
+            return CopyStatus.NotPinned;
+        if (now - pin.Since < settings.ReleaseDelay)
+            return CopyStatus.TooRecent;
+        if (pin.Verification is not { } last || last.StartedAt < pin.Since || last.StartedAt < ipfsUpSince)
+            return CopyStatus.Unverified;
+        var (status, ttl) = last.Damage.Length > 0
+            ? (CopyStatus.Damaged, settings.PinRecoverInterval)
+            : (CopyStatus.Confirmed, settings.VerificationTtl);
+        return now - last.StartedAt < ttl ? status : CopyStatus.Unverified;
+    }
+
+    /// <summary>Stores the result of a verification, unless the item has changed since its start.</summary>
+    public void Verified(Cid cid, Verification verification)
+    {
+        ArgumentNullException.ThrowIfNull(verification);
+        if (index.TryGet(cid, out var pin) && pin.State == TrackedPinState.Pinned && pin.Since <= verification.StartedAt)
+            index.Replace(pin, pin with { Verification = verification });
+    }
+}

@@ -1,0 +1,53 @@
+using System.Threading.Channels;
+using Cluster.Tracker.Operations;
+using Ipld;
+
+namespace Cluster.Tracker;
+
+public sealed partial class PinTracker
+{
+    private readonly Channel<bool> _retained =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    private long _retentions;
+
+    /// <summary>Number of items that stay in the IPFS daemon until other copies or later versions are whole.</summary>
+    public long RetainedCount => Count(TrackedPinState.Retained) + Count(TrackedPinState.Superseded);
+
+    /// <summary>Signal that further items are retained.</summary>
+    internal ChannelReader<bool> Retained => _retained.Reader;
+
+    /// <inheritdoc cref="OperationTracker.RequestConfirmations"/>
+    internal (IReadOnlyList<Cid> Cids, Cid? Next) RequestConfirmations(TrackedPinState state, Cid? after, int limit)
+    {
+        (IReadOnlyList<Cid>, Cid?) page = ([], null);
+        ApplyInput(now => page = _core.RequestConfirmations(state, after, limit, now));
+        return page;
+    }
+
+    /// <inheritdoc cref="OperationTracker.Confirmed"/>
+    internal void ReportConfirmed(IReadOnlyCollection<Cid> cids) => ApplyInput(now =>
+    {
+        foreach (var cid in cids)
+            _core.Confirmed(cid, now);
+    });
+
+    /// <inheritdoc cref="OperationTracker.ConfirmCopy"/>
+    internal CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset ipfsUpSince)
+    {
+        var status = CopyStatus.NotPinned;
+        ApplyInput(now => status = _core.ConfirmCopy(cid, direct, ipfsUpSince, now));
+        return status;
+    }
+
+    /// <inheritdoc cref="OperationTracker.Verified"/>
+    internal void ReportVerified(Cid cid, Verification verification) => ApplyInput(_ => _core.Verified(cid, verification));
+
+    private void SignalRetentions()
+    {
+        if (_retentions == _core.Retentions)
+            return;
+        _retentions = _core.Retentions;
+        _retained.Writer.TryWrite(true);
+    }
+}

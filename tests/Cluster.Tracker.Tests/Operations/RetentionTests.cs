@@ -1,0 +1,137 @@
+using Cluster.Tracker.Operations;
+using static Cluster.Tracker.Tests.Operations.OperationTrackerFixture;
+
+namespace Cluster.Tracker.Tests.Operations;
+
+public sealed class RetentionTests
+{
+    private readonly OperationTrackerFixture _peer = new();
+
+    public RetentionTests()
+    {
+        _peer.Track(1);
+        _peer.Complete(1);
+        _peer.Track(1, here: false);
+    }
+
+    [Fact]
+    public void Neither_time_nor_a_restart_nor_recover_releases_a_copy()
+    {
+        _peer.Tick(TimeSpan.FromDays(400));
+        _peer.Restart();
+        Assert.False(_peer.Recover(1));
+        Assert.Equal(TrackedPinState.Retained, _peer.State(1));
+        Assert.Empty(_peer.Requests);
+    }
+
+    [Fact]
+    public void Confirmations_release_a_copy()
+    {
+        _peer.Confirm(_peer.RequestConfirmations());
+        Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value);
+        _peer.Complete(1);
+        Assert.Equal(TrackedPinState.Remote, _peer.State(1));
+    }
+
+    [Fact]
+    public void An_unpin_releases_a_copy()
+    {
+        _peer.Untrack(1);
+        Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value);
+    }
+
+    [Theory]
+    [InlineData(true, TrackedPinState.Retained)]
+    [InlineData(false, TrackedPinState.Remote)]
+    public void Each_write_of_a_remote_record_checks_the_IPFS_daemon(bool isPinned, TrackedPinState expected)
+    {
+        _peer.Track(2, here: false);
+        _peer.Complete(2);
+        _peer.Track(2, here: false);
+        _peer.Complete(Assert.IsType<StartCheck>(Assert.Single(_peer.Requests).Value).Id, isPinned);
+        Assert.Equal(expected, _peer.State(2));
+        Assert.Empty(_peer.Requests);
+    }
+
+    [Theory]
+    [InlineData("write", false)]
+    [InlineData("write", true)]
+    [InlineData("restart", false)]
+    [InlineData("restart", true)]
+    [InlineData("minute", false)]
+    [InlineData("minute", true)]
+    public void Confirmations_become_void(string cause, bool isReleaseQueued)
+    {
+        _peer.Disconnect();
+        var requested = _peer.RequestConfirmations();
+        Assert.Equal([CidOf(1)], requested);
+        if (isReleaseQueued)
+            _peer.Confirm(requested);
+        if (cause == "write")
+            _peer.Track(1, here: false);
+        else if (cause == "restart")
+            _peer.Restart();
+        else
+            _peer.Pass(TimeSpan.FromMinutes(1));
+        _peer.Confirm(requested);
+        _peer.Connect();
+        Assert.Empty(_peer.Requests.Values.OfType<StartUnpin>());
+    }
+
+    [Fact]
+    public void A_failed_release_needs_new_confirmations()
+    {
+        _peer.Confirm(_peer.RequestConfirmations());
+        _peer.Fail(1);
+        Assert.Empty(_peer.RequestConfirmations());
+        _peer.Tick(_peer.Settings.PinRecoverInterval);
+        Assert.Empty(_peer.Requests);
+        Assert.Equal([CidOf(1)], _peer.RequestConfirmations());
+    }
+
+    [Fact]
+    public void A_copy_is_confirmed_when_it_is_allocated_pinned_old_enough_and_verified()
+    {
+        Assert.Equal(CopyStatus.NotAllocated, Confirm());
+        _peer.Track(1);
+        Assert.Equal(CopyStatus.NotPinned, Confirm());
+        _peer.Complete(1);
+        Assert.Equal(CopyStatus.TooRecent, Confirm());
+        _peer.Pass(_peer.Settings.ReleaseDelay);
+        Assert.Equal(CopyStatus.Unverified, Confirm());
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "a block is missing"));
+        Assert.Equal(CopyStatus.Damaged, Confirm());
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty));
+        _peer.Pass(TimeSpan.FromHours(23));
+        Assert.Equal(CopyStatus.Confirmed, Confirm());
+        Assert.Equal(CopyStatus.Unverified, Confirm(ipfsUpSince: _peer.Now));
+        _peer.Pass(TimeSpan.FromHours(1));
+        Assert.Equal(CopyStatus.Unverified, Confirm());
+    }
+
+    [Fact]
+    public void A_direct_pin_does_not_confirm_a_recursive_one()
+    {
+        _peer.Track(1, depth: 0);
+        _peer.Complete(1);
+        Assert.Equal(CopyStatus.NotPinned, Confirm());
+    }
+
+    [Fact]
+    public void A_peer_that_retains_content_shortens_the_backoff_of_its_search()
+    {
+        _peer.Track(1);
+        for (var i = 0; i < 8; i++)
+        {
+            _peer.Recover(1);
+            _peer.Fail(1, kind: RequestFailureKind.NoProgress);
+        }
+
+        _peer.Tick(_peer.Settings.PinRecoverInterval);
+        Assert.Equal(TrackedPinState.PinError, _peer.State(1));
+        Confirm();
+        Assert.Equal(TrackedPinState.Pinning, _peer.State(1));
+    }
+
+    private CopyStatus Confirm(DateTimeOffset ipfsUpSince = default) => _peer.Tracker.ConfirmCopy(CidOf(1), false, ipfsUpSince, _peer.Now);
+}
