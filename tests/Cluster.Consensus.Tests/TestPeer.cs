@@ -49,7 +49,7 @@ internal sealed class TestPeer : IAsyncDisposable
         Jobs = new JobRunner(new JobStore(Database), [Repinner, expirer], Clock, logger);
         Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Clock, logger);
         Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Remover);
-        Parts = new ClusterServiceDependencies(Consensus, Operations, Planner, Unpins, Status, Listing, Membership, SelfPeer, Alerts, Readiness, Settings);
+        Parts = new ClusterServiceDependencies(Consensus, Operations, Planner, Status, Listing, Membership, SelfPeer, Alerts, Readiness, Settings);
     }
 
     public static PeerId Self { get; } = Id(0);

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Status;
 
@@ -7,4 +8,5 @@ namespace Cluster.Consensus.PeerRpc;
 
 /// <summary>Dependencies of the served methods.</summary>
 public sealed record PeerRpcDependencies(
-    IConsensus Consensus, IPinTracker Tracker, IIpfsConnector Daemon, LocalPeer Self, PeersetService Membership, GlobalStatus Status, PinInfoBuilder Reports, ClusterOptions Options);
+    IConsensus Consensus, PinOperations Operations, IPinTracker Tracker, IIpfsConnector Daemon, LocalPeer Self, PeersetService Membership,
+    GlobalStatus Status, PinInfoBuilder Reports, ClusterOptions Options);

@@ -9,21 +9,39 @@ namespace Cluster.Consensus.Pinning;
 /// <summary>Pins and unpins: plans the operation, commits it, and returns when it is durable.</summary>
 public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, IIpfsConnector daemon)
 {
+    /// <summary>Begins a batch of users' writes that share one commit.</summary>
+    public UserWriteBatch BeginBatch() => new(consensus);
+
+    /// <summary>Commits the planned operations of one user's request about a content.</summary>
+    public async ValueTask WriteAsync(Cid content, StateOperation[] operations, CancellationToken cancellationToken)
+    {
+        var batch = BeginBatch();
+        batch.Add(content, Tracing.CurrentContext, operations);
+        await batch.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>Plans a pin and adds it to a batch; gives the pin as submitted.</summary>
+    public Pin AddPin(UserWriteBatch batch, Pin requested, string? traceContext)
+    {
+        var pin = pins.PlanPin(requested);
+        batch.Add(pin.Cid, traceContext, StateOperation.Put(pin));
+        return pin;
+    }
+
     /// <summary>Pins; gives the pin as submitted.</summary>
     public async ValueTask<Pin> PinAsync(Pin requested, CancellationToken cancellationToken)
     {
-        var pin = pins.PlanPin(requested);
-        ChangeTraces.Set(pin.Cid, Tracing.CurrentContext);
-        await consensus.CommitAsync([StateOperation.Put(pin)], cancellationToken);
+        var batch = BeginBatch();
+        var pin = AddPin(batch, requested, Tracing.CurrentContext);
+        await batch.CommitAsync(cancellationToken);
         return pin;
     }
 
     /// <summary>Unpins; gives the pin as it was.</summary>
     public async ValueTask<Pin> UnpinAsync(Cid cid, CancellationToken cancellationToken)
     {
-        ChangeTraces.Set(cid, Tracing.CurrentContext);
         var plan = await PlanUnpinAsync(cid, cancellationToken);
-        await consensus.CommitAsync(plan.Operations, cancellationToken);
+        await WriteAsync(cid, plan.Operations, cancellationToken);
         return plan.Pin;
     }
 

@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Pinning;
 /// <summary>A planned unpin.</summary>
 /// <param name="Pin">The pin in the pinset.</param>
 /// <param name="Operations">The operations to commit.</param>
-public readonly record struct UnpinPlan(Pin Pin, IReadOnlyList<StateOperation> Operations);
+public readonly record struct UnpinPlan(Pin Pin, StateOperation[] Operations);
 
 /// <summary>Plans unpins.</summary>
 public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlanner pins, ILogger logger)
@@ -51,7 +51,7 @@ public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlan
 
         operations.Add(StateOperation.Remove(meta.Reference));
         operations.Add(StateOperation.Remove(meta.Cid));
-        return new UnpinPlan(meta, operations);
+        return new UnpinPlan(meta, [.. operations]);
     }
 
     private static ClusterException FailedPrecondition(string text) => new(ClusterErrorKind.FailedPrecondition, text);

@@ -21,7 +21,7 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
         if (FindRepeated(request) is { } done)
             return done;
         var content = PlanContent(request);
-        await consensus.CommitAsync([StateOperation.Put(content), StateOperation.Put(request.ToPin())], cancellationToken);
+        await pins.WriteAsync(request.Cid, [StateOperation.Put(content), StateOperation.Put(request.ToPin())], cancellationToken);
         return content;
     }
 
@@ -44,7 +44,7 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
             operations.AddRange([StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))]);
         else if (old.Cid != request.Cid)
             operations.Add(StateOperation.Remove(old.Cid));
-        await consensus.CommitAsync(operations, cancellationToken);
+        await pins.WriteAsync(request.Cid, [.. operations], cancellationToken);
         return content;
     }
 
@@ -60,8 +60,8 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
             return;
         }
 
-        await consensus.CommitAsync(
-            [StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))], cancellationToken);
+        await pins.WriteAsync(
+            old.Cid, [StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))], cancellationToken);
     }
 
     /// <summary>Returns the item that a request id identifies.</summary>

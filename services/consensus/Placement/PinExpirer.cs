@@ -56,7 +56,7 @@ public sealed class PinExpirer(
             try
             {
                 batch.Add(await unpins.PlanAsync(cid, cancellationToken));
-                operations += batch[^1].Operations.Count;
+                operations += batch[^1].Operations.Length;
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Cluster.Consensus.Pinning;
-using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Telemetry;
@@ -25,7 +24,7 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
     /// <summary>Handles the calls of a batch. Each gets one result, which may be an error.</summary>
     public async Task HandleAsync(RepeatedField<V1.Call> calls, BatchResultQueue<V1.CallResult> results, CancellationToken cancellationToken)
     {
-        var writes = new List<StateOperation>();
+        var writes = parts.Operations.BeginBatch();
         var written = new List<V1.CallResult>();
         List<Activity>? spans = null;
         List<Task>? others = null;
@@ -37,25 +36,22 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
                 {
                     case V1.Call.CallOneofCase.Pin:
                         var pinSpan = StartWrite(call, ref spans);
-                        var pin = parts.Planner.PlanPin(call.Pin.ToModel());
-                        ChangeTraces.Set(pin.Cid, pinSpan);
-                        writes.Add(StateOperation.Put(pin));
+                        var pin = parts.Operations.AddPin(writes, call.Pin.ToModel(), pinSpan);
                         written.Add(new V1.CallResult { Id = call.Id, Pin = pin.ToMessage() });
                         break;
                     case V1.Call.CallOneofCase.Unpin:
                         var unpinSpan = StartWrite(call, ref spans);
                         var unpinned = call.Unpin.Cid.ToCid();
-                        ChangeTraces.Set(unpinned, unpinSpan);
                         var planning = parts.Operations.PlanUnpinAsync(unpinned, cancellationToken);
                         if (planning.IsCompletedSuccessfully)
                         {
                             var plan = planning.Result;
-                            writes.AddRange(plan.Operations);
+                            writes.Add(unpinned, unpinSpan, plan.Operations);
                             written.Add(new V1.CallResult { Id = call.Id, Pin = plan.Pin.ToMessage() });
                         }
                         else
                         {
-                            (others ??= []).Add(SendResultAsync(results, call.Id, UnpinAsync(planning, cancellationToken)));
+                            (others ??= []).Add(SendResultAsync(results, call.Id, UnpinAsync(planning, unpinSpan, cancellationToken)));
                         }
 
                         break;
@@ -82,7 +78,7 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
             }
         }
 
-        if (writes.Count > 0)
+        if (written.Count > 0)
             await CommitAsync(results, writes, written, cancellationToken);
         spans?.ForEach(static span => span.Dispose());
         if (others is not null)
@@ -90,11 +86,11 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
     }
 
     private async Task CommitAsync(
-        BatchResultQueue<V1.CallResult> results, List<StateOperation> writes, List<V1.CallResult> written, CancellationToken cancellationToken)
+        BatchResultQueue<V1.CallResult> results, UserWriteBatch writes, List<V1.CallResult> written, CancellationToken cancellationToken)
     {
         try
         {
-            await parts.Consensus.CommitAsync(writes, cancellationToken);
+            await writes.CommitAsync(cancellationToken);
             results.Add(written);
         }
         catch (Exception e)
@@ -119,10 +115,12 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
         results.Add(result);
     }
 
-    private async Task<V1.CallResult> UnpinAsync(ValueTask<Pinning.UnpinPlan> planning, CancellationToken cancellationToken)
+    private async Task<V1.CallResult> UnpinAsync(ValueTask<Pinning.UnpinPlan> planning, string? span, CancellationToken cancellationToken)
     {
         var plan = await planning;
-        await parts.Consensus.CommitAsync(plan.Operations, cancellationToken);
+        var batch = parts.Operations.BeginBatch();
+        batch.Add(plan.Pin.Cid, span, plan.Operations);
+        await batch.CommitAsync(cancellationToken);
         return new V1.CallResult { Pin = plan.Pin.ToMessage() };
     }
 

@@ -23,7 +23,6 @@ public sealed record ClusterServiceDependencies(
     IConsensus Consensus,
     PinOperations Operations,
     PinPlanner Planner,
-    UnpinPlanner UnpinPlanner,
     GlobalStatus Status,
     GlobalStatusListing Listing,
     PeersetService Membership,
