@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 
@@ -13,7 +13,7 @@ namespace Cluster.Pinset;
 /// before leaves the old one complete. Of several pins with one CID the last one counts. Changes committed meanwhile belong to the old state and are
 /// removed with it. Only one replacement at a time; not thread-safe.
 /// </summary>
-public sealed partial class PinReplacement : IDisposable
+public sealed class PinReplacement : IDisposable
 {
     // The numbers of the new state begin beyond all that the old one can reach until the end: numbers only grow.
     private const ulong SequenceGap = 1UL << 32;
@@ -21,6 +21,7 @@ public sealed partial class PinReplacement : IDisposable
     private readonly PinStore _store;
     private readonly WriteBatch _batch = new();
     private readonly IndexWriter _indexes;
+    private readonly ISystemRecordLoader[] _systemRecords;
     private readonly KeyBuilder _key = new();
     private readonly HashSet<Cid> _inBatch = [];
     private readonly StateMetadata _before;
@@ -45,6 +46,7 @@ public sealed partial class PinReplacement : IDisposable
             _before = store.Totals;
             _after = StateMetadata.CreateEmpty((byte)(_before.Generation ^ 1), _before.Sequence + SequenceGap);
             _sequence = _after.Sequence;
+            _systemRecords = Array.ConvertAll(SystemRecordKinds.All, kind => kind.CreateLoader(store.Database, _batch, _after.Generation, WriteIfFull));
             Clear(_after.Generation);
         }
         catch
@@ -75,36 +77,20 @@ public sealed partial class PinReplacement : IDisposable
     {
         if (!pin.Cid.IsDefined)
             throw new ArgumentException("a pin without a CID", nameof(pin));
-        if (PinningRequest.TryFromPin(pin, out var request))
-        {
-            AddRequest(pin, request!);
-            return;
-        }
-
         if (_inBatch.Contains(pin.Cid))
             Write(Durability.Buffered);
-        RemoveEarlier(pin.Cid);
-        var record = PinRecord.ToBytes(pin);
-        var number = ++_sequence;
-        var value = new byte[record.Length + 8];
-        BinaryPrimitives.WriteUInt64LittleEndian(value, number);
-        record.CopyTo(value.AsSpan(8));
-        _batch.Put(_key.Begin(_after.Generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
-        _batch.Put(_key.Begin(_after.Generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
-        _indexes.Add(_after.Generation, new PinRecordView(record));
-        if (RequestedContent.IsMarked(pin))
-            _batch.Put(_key.Begin(_after.Generation, RequestKeys.Unsettled).Add(pin.Cid.Bytes).Span, default);
-        _counts[pin.Type.ToStoredIndex()]++;
+        Stage(pin);
         _inBatch.Add(pin.Cid);
-        if (_batch.SizeInBytes > _store.Options.ReplacementBatchBytes)
-            Write(Durability.Buffered);
+        WriteIfFull();
     }
 
     /// <summary>Makes the new state the present one, durably.</summary>
     public void Finish()
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        FinishRequests();
+        Write(Durability.Buffered);
+        foreach (var records in _systemRecords)
+            records.Finish();
         var totals = new StateMetadata(_after.Generation, _after.Epoch, _sequence, _after.CompactedThrough, 0, _counts);
         var bytes = new byte[StateMetadata.Size];
         totals.Write(bytes);
@@ -135,6 +121,34 @@ public sealed partial class PinReplacement : IDisposable
             _batch.Dispose();
             _store.ReleaseReplacement();
         }
+    }
+
+    private void Stage(Pin pin)
+    {
+        foreach (var records in _systemRecords)
+        {
+            if (records.TryAdd(pin))
+                return;
+        }
+
+        RemoveEarlier(pin.Cid);
+        var record = PinRecord.ToBytes(pin);
+        var number = ++_sequence;
+        var value = new byte[record.Length + 8];
+        BinaryPrimitives.WriteUInt64LittleEndian(value, number);
+        record.CopyTo(value.AsSpan(8));
+        _batch.Put(_key.Begin(_after.Generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
+        _batch.Put(_key.Begin(_after.Generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
+        _indexes.Add(_after.Generation, new PinRecordView(record));
+        foreach (var records in _systemRecords)
+            records.OnPinAdded(pin);
+        _counts[pin.Type.ToStoredIndex()]++;
+    }
+
+    private void WriteIfFull()
+    {
+        if (_batch.SizeInBytes > _store.Options.ReplacementBatchBytes)
+            Write(Durability.Buffered);
     }
 
     private void RemoveEarlier(Cid cid)

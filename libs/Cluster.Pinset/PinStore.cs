@@ -4,6 +4,7 @@ using Cluster.Model;
 using Cluster.Pinset.Changes;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 
@@ -14,7 +15,7 @@ namespace Cluster.Pinset;
 /// (<see cref="Begin"/>), any number of readers. The change log is compacted as it grows: only the last change of a CID is kept
 /// (and the first of an update), and of removals at most <see cref="PinStoreOptions.MaxRemovals"/>, so it never outgrows the pinset.
 /// </summary>
-public sealed partial class PinStore
+public sealed class PinStore
 {
     /// <summary>The format of a database that holds a pinset; see <see cref="DatabaseOptions.Format"/>.</summary>
     public static readonly FormatVersion Format = new("consensus", 1);
@@ -33,6 +34,7 @@ public sealed partial class PinStore
         _options = options;
         _totals = totals;
         _recent = new ChangeBuffer(totals.Sequence);
+        Requests = new RequestState(this);
     }
 
     /// <summary>The database, which other components of the peer may use too.</summary>
@@ -43,6 +45,20 @@ public sealed partial class PinStore
 
     /// <summary>First byte of the keys of the DAG that the present state results from. A replacement has another one and removes the old keys.</summary>
     public byte DagKeyPrefix => GetDagKeyPrefix(_totals.Generation);
+
+    /// <summary>The requests of the Pinning Service API.</summary>
+    public RequestState Requests { get; }
+
+    /// <summary>Whether there are neither pins nor system records.</summary>
+    public bool IsEmpty
+    {
+        get
+        {
+            using var snapshot = CreateSnapshot();
+            using var records = snapshot.ListSystemRecords();
+            return snapshot.Totals.Count == 0 && !records.MoveNext();
+        }
+    }
 
     internal PinStoreOptions Options => _options;
 
@@ -64,7 +80,7 @@ public sealed partial class PinStore
         }
 
         var store = new PinStore(database, options ?? new PinStoreOptions(), totals);
-        store.LoadRequests();
+        store.OpenSystemRecords();
         return store;
     }
 
@@ -143,9 +159,11 @@ public sealed partial class PinStore
     internal void Restart(StateMetadata totals)
     {
         _totals = totals;
-        LoadRequests();
+        OpenSystemRecords();
         _recent.Restart(totals.Sequence);
     }
+
+    private void OpenSystemRecords() => Array.ForEach(SystemRecordKinds.All, kind => kind.Open(this));
 
     /// <summary>Returns the value of a CID. A replacement removes the old keys: a failed lookup is repeated with the new ones.</summary>
     private PinnableSlice Get(Cid cid)

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset.Changes;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 
@@ -14,12 +14,13 @@ namespace Cluster.Pinset;
 /// A change of the state in the making: any number of puts and removals that become visible and durable together. It sees its own
 /// changes. Holds the writer's place until disposed of; on one thread.
 /// </summary>
-public sealed partial class PinTransaction : IDisposable
+public sealed class PinTransaction : IDisposable
 {
     private readonly PinStore _store;
     private readonly StateMetadata _before;
     private readonly ulong[] _counts;
     private readonly IndexWriter _indexes;
+    private readonly ISystemRecordWriter[] _systemRecords;
     private readonly KeyBuilder _key = new();
     private readonly Dictionary<Cid, StagedChange> _staged = [];
     private readonly List<StateChange> _changes = [];
@@ -37,9 +38,9 @@ public sealed partial class PinTransaction : IDisposable
         _counts = _before.CopyCounts();
         _sequence = _before.Sequence;
         _removals = (long)_before.Removals;
-        _requests = store.Requests;
         Batch = new WriteBatch();
         _indexes = new IndexWriter(Batch);
+        _systemRecords = Array.ConvertAll(SystemRecordKinds.All, kind => kind.CreateWriter(store, this));
     }
 
     /// <summary>The batch, for what must become durable together with the state (a log position, CRDT heads).</summary>
@@ -50,6 +51,9 @@ public sealed partial class PinTransaction : IDisposable
 
     /// <summary>Number of the last change made here, or of the last one before.</summary>
     public ulong Sequence => _sequence;
+
+    /// <summary>The requests of the Pinning Service API as this transaction leaves them.</summary>
+    public RequestWriter Requests => _systemRecords.OfType<RequestWriter>().First();
 
     /// <summary>The pin of a CID as this transaction leaves it, or null.</summary>
     public Pin? Find(Cid cid)
@@ -64,10 +68,10 @@ public sealed partial class PinTransaction : IDisposable
     {
         if (!pin.Cid.IsDefined)
             throw new ArgumentException("a pin without a CID", nameof(pin));
-        if (PinningRequest.TryFromPin(pin, out var request))
+        foreach (var records in _systemRecords)
         {
-            PutRequest(pin, request!);
-            return _sequence;
+            if (records.TryPut(pin))
+                return _sequence;
         }
 
         var record = PinRecord.ToBytes(pin);
@@ -81,7 +85,7 @@ public sealed partial class PinTransaction : IDisposable
         _counts[pin.Type.ToStoredIndex()]++;
         _staged[pin.Cid] = new StagedChange(number, record);
         _changes.Add(new StateChange(number, ChangeKind.Put, record));
-        ContentChanged(pin.Cid, wasData, pin);
+        NotifyPinChanged(pin.Cid, wasData, pin);
         return number;
     }
 
@@ -89,7 +93,7 @@ public sealed partial class PinTransaction : IDisposable
     public bool Remove(Cid cid)
     {
         if (!RemoveOld(cid, staysUpdate: false, out var record))
-            return RemoveRequest(cid);
+            return RemoveSystemRecord(cid);
         var number = ++_sequence;
         var generation = _before.Generation;
         Batch.Delete(_key.Begin(generation, StateKeys.Pins).Add(cid.Bytes).Span);
@@ -97,7 +101,7 @@ public sealed partial class PinTransaction : IDisposable
         _removals++;
         _staged[cid] = new StagedChange(number, null);
         _changes.Add(new StateChange(number, ChangeKind.Removed, record));
-        ContentChanged(cid, new PinRecordView(record).Type == PinType.Data, null);
+        NotifyPinChanged(cid, new PinRecordView(record).Type == PinType.Data, null);
         return true;
     }
 
@@ -112,9 +116,11 @@ public sealed partial class PinTransaction : IDisposable
         Span<byte> bytes = stackalloc byte[StateMetadata.Size];
         totals.Write(bytes);
         Batch.Put(StateKeys.Totals, bytes);
-        var unsettled = WriteRequests();
+        foreach (var records in _systemRecords)
+            records.Prepare();
         _store.Database.Write(Batch, durability);
-        _store.PublishRequests(_requests, unsettled);
+        foreach (var records in _systemRecords)
+            records.Publish();
         if (_changes.Count > 0)
             _store.Publish(totals, CollectionsMarshal.AsSpan(_changes));
         return _sequence;
@@ -128,6 +134,23 @@ public sealed partial class PinTransaction : IDisposable
         _disposed = true;
         Batch.Dispose();
         _store.WriteLock.Exit();
+    }
+
+    /// <summary>Whether a CID has a data pin, as this transaction leaves it.</summary>
+    internal bool IsData(Cid content)
+    {
+        if (_staged.TryGetValue(content, out var staged))
+            return staged.Record is not null && new PinRecordView(staged.Record).Type == PinType.Data;
+        using var value = _store.Database.Get(_key.Begin(_before.Generation, StateKeys.Pins).Add(content.Bytes).Span);
+        return value.Found && new PinRecordView(value.Span[8..]).Type == PinType.Data;
+    }
+
+    private bool RemoveSystemRecord(Cid cid) => Array.Exists(_systemRecords, records => records.TryRemove(cid));
+
+    private void NotifyPinChanged(Cid cid, bool wasData, Pin? pin)
+    {
+        foreach (var records in _systemRecords)
+            records.OnPinChanged(cid, wasData, pin);
     }
 
     private bool RemoveOld(Cid cid, bool staysUpdate, out byte[] record)

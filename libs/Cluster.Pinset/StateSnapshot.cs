@@ -1,6 +1,7 @@
 using Cluster.Model;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 using Libp2p;
@@ -27,7 +28,7 @@ public sealed record PinFilter
 }
 
 /// <summary>The state at one moment, for lists and lookups that must agree with each other. For several threads; dispose it soon.</summary>
-public sealed partial class StateSnapshot : IDisposable
+public sealed class StateSnapshot : IDisposable
 {
     private readonly PinStore _store;
 
@@ -50,6 +51,9 @@ public sealed partial class StateSnapshot : IDisposable
     /// <summary>Number of pins, of the last change, and so on, at that moment.</summary>
     public StateMetadata Totals { get; }
 
+    /// <summary>The requests of the Pinning Service API.</summary>
+    public RequestReader Requests => new(this);
+
     internal Snapshot Native { get; }
 
     internal Database Database => _store.Database;
@@ -63,6 +67,9 @@ public sealed partial class StateSnapshot : IDisposable
 
     /// <summary>Walks the pins that pass a filter, ordered by the bytes of their CIDs. An index is used where one helps.</summary>
     public PinCursor List(PinFilter? filter = null) => new(this, filter ?? PinFilter.All);
+
+    /// <summary>Walks the records that are no pins. With <see cref="List"/> they are the whole replicated state.</summary>
+    public SystemRecordCursor ListSystemRecords() => new(this);
 
     /// <summary>CIDs of pins that expire before an instant (Unix seconds), the earliest first, after an <see cref="IndexCursor.Position"/> if one is given.</summary>
     public IndexCursor ExpiringBefore(long unixSeconds, ReadOnlySpan<byte> after = default)

@@ -1,5 +1,6 @@
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 
@@ -14,6 +15,23 @@ public sealed class RequestTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
+    public void A_request_is_a_system_record_that_keeps_a_store_without_pins_from_being_empty()
+    {
+        var entry = Request(1, 5).ToPin();
+        Assert.True(Store.IsEmpty);
+        _fixture.Put(entry);
+
+        Assert.False(Store.IsEmpty);
+        Assert.True(SystemRecordKinds.IsRecord(entry.Cid.Bytes));
+        Assert.False(SystemRecordKinds.IsRecord(StoreFixture.Cid(5).Bytes));
+        using var snapshot = Store.CreateSnapshot();
+        using var records = snapshot.ListSystemRecords();
+        Assert.True(records.MoveNext());
+        Assert.Equal(entry.Cid, Records.PinRecord.Read(records.Record).Cid);
+        Assert.False(records.MoveNext());
+    }
+
+    [Fact]
     public void Requests_are_not_listed_as_pins()
     {
         var request = Request(1, 5);
@@ -26,10 +44,10 @@ public sealed class RequestTests : IDisposable
         Assert.Null(Store.Find(request.Id.ToEntryCid()));
         _fixture.Reopen();
         using var snapshot = Store.CreateSnapshot();
-        Assert.True(PinningRequest.TryFromPin(snapshot.FindRequest(request.Id)!, out var found));
+        Assert.True(PinningRequest.TryFromPin(snapshot.Requests.Find(request.Id)!, out var found));
         Assert.Equal(request.Cid, found!.Cid);
         Assert.Equal(request.Meta, found.Meta);
-        Assert.Equal(new RequestTotals(1, 1, 0), Store.Requests);
+        Assert.Equal(new RequestTotals(1, 1, 0), Store.Requests.Totals);
     }
 
     [Fact]
@@ -38,10 +56,10 @@ public sealed class RequestTests : IDisposable
         _fixture.Put([.. Enumerable.Range(1, 5).Select(i => Request(i, i % 2).ToPin())]);
 
         using var snapshot = Store.CreateSnapshot();
-        Assert.Equal([5, 4, 3, 2, 1], Times(snapshot.ListRequests()));
-        Assert.Equal([3, 2], Times(snapshot.ListRequests(2_000, 4_000)));
-        Assert.Equal([5, 3, 1], Times(snapshot.RequestsFor(StoreFixture.Cid(1))));
-        Assert.Equal(3, snapshot.CountRequests(StoreFixture.Cid(1).Bytes));
+        Assert.Equal([5, 4, 3, 2, 1], Times(snapshot.Requests.List()));
+        Assert.Equal([3, 2], Times(snapshot.Requests.List(2_000, 4_000)));
+        Assert.Equal([5, 3, 1], Times(snapshot.Requests.ListFor(StoreFixture.Cid(1))));
+        Assert.Equal(3, snapshot.Requests.CountFor(StoreFixture.Cid(1).Bytes));
     }
 
     [Fact]
@@ -50,26 +68,26 @@ public sealed class RequestTests : IDisposable
         var content = RequestedContent.Mark(StoreFixture.Pin(5));
         var request = Request(1, 5);
         _fixture.Put(content, request.ToPin());
-        Assert.False(Store.WaitForUnsettledAsync(CancellationToken.None).IsCompleted);
+        Assert.False(Store.Requests.WaitForUnsettledAsync(CancellationToken.None).IsCompleted);
 
         Remove(request);
-        Assert.True(Store.WaitForUnsettledAsync(CancellationToken.None).IsCompletedSuccessfully);
+        Assert.True(Store.Requests.WaitForUnsettledAsync(CancellationToken.None).IsCompletedSuccessfully);
         using (var snapshot = Store.CreateSnapshot())
-            Assert.Equal([content.Cid], snapshot.Unsettled(10));
+            Assert.Equal([content.Cid], snapshot.Requests.Unsettled(10));
 
         using (var transaction = Store.Begin())
         {
-            Assert.True(transaction.TrySettle(content.Cid, GoTime.FromUnix(0), out var rest));
+            Assert.True(transaction.Requests.TrySettle(content.Cid, GoTime.FromUnix(0), out var rest));
             Assert.Null(rest);
             transaction.Remove(content.Cid);
-            transaction.Touch(content.Cid);
+            transaction.Requests.Touch(content.Cid);
             transaction.Commit(Durability.Buffered);
         }
 
-        Store.ResetUnsettled();
-        Assert.False(Store.WaitForUnsettledAsync(CancellationToken.None).IsCompleted);
+        Store.Requests.ResetUnsettled();
+        Assert.False(Store.Requests.WaitForUnsettledAsync(CancellationToken.None).IsCompleted);
         using var after = Store.CreateSnapshot();
-        Assert.Empty(after.Unsettled(10));
+        Assert.Empty(after.Requests.Unsettled(10));
     }
 
     [Fact]
@@ -81,7 +99,7 @@ public sealed class RequestTests : IDisposable
         Remove(request);
 
         using var transaction = Store.Begin();
-        Assert.False(transaction.TrySettle(StoreFixture.Cid(5), GoTime.FromUnix(0), out _));
+        Assert.False(transaction.Requests.TrySettle(StoreFixture.Cid(5), GoTime.FromUnix(0), out _));
     }
 
     [Fact]
@@ -94,7 +112,7 @@ public sealed class RequestTests : IDisposable
         Pin? kept;
         using (var transaction = Store.Begin())
         {
-            Assert.True(transaction.TrySettle(pin.Cid, GoTime.FromUnix(0), out kept));
+            Assert.True(transaction.Requests.TrySettle(pin.Cid, GoTime.FromUnix(0), out kept));
             Assert.False(kept!.Options.HasExpiry);
             transaction.Put(kept);
             transaction.Commit(Durability.Buffered);
@@ -102,10 +120,10 @@ public sealed class RequestTests : IDisposable
 
         Remove(request);
         using var last = Store.Begin();
-        Assert.True(last.TrySettle(pin.Cid, GoTime.FromUnix(1_999_999_999), out var before));
+        Assert.True(last.Requests.TrySettle(pin.Cid, GoTime.FromUnix(1_999_999_999), out var before));
         Assert.Equal(pin.Options.ExpireAt, before!.Options.ExpireAt);
         Assert.Equal(pin.Options.Metadata, before.Options.Metadata);
-        Assert.True(last.TrySettle(pin.Cid, GoTime.FromUnix(2_000_000_000), out var after));
+        Assert.True(last.Requests.TrySettle(pin.Cid, GoTime.FromUnix(2_000_000_000), out var after));
         Assert.Null(after);
     }
 
@@ -154,14 +172,14 @@ public sealed class RequestTests : IDisposable
                 transaction.Commit(Durability.Buffered);
             }
 
-            Assert.Equal(Expected(requests, pins), Store.Requests);
+            Assert.Equal(Expected(requests, pins), Store.Requests.Totals);
         }
 
         // The same state, created again in one piece.
         using (var snapshot = Store.CreateSnapshot())
         {
             var all = new List<Pin>();
-            using (var cursor = snapshot.ListRequests())
+            using (var cursor = snapshot.Requests.List())
             {
                 while (cursor.MoveNext())
                     all.Add(Cluster.Pinset.Records.PinRecord.Read(cursor.Record));
@@ -173,9 +191,9 @@ public sealed class RequestTests : IDisposable
             replacement.Finish();
         }
 
-        Assert.Equal(Expected(requests, pins), Store.Requests);
+        Assert.Equal(Expected(requests, pins), Store.Requests.Totals);
         _fixture.Reopen();
-        Assert.Equal(Expected(requests, pins), Store.Requests);
+        Assert.Equal(Expected(requests, pins), Store.Requests.Totals);
     }
 
     private static RequestTotals Expected(Dictionary<int, int> requests, HashSet<int> pins) => new(

@@ -48,7 +48,7 @@ internal static class StateManager
 
     /// <summary>Copies the present state; an empty one would only displace older copies.</summary>
     private static StateBackup? Backup(PinStore store) =>
-        store.Totals.Count == 0 && store.Requests.Requests == 0 ? null : StateBackup.Create(store.Database);
+        store.IsEmpty ? null : StateBackup.Create(store.Database);
 
     private static void Keep(StateBackup? backup, OfflinePeer peer, ILogger service)
     {

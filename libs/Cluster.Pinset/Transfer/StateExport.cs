@@ -1,6 +1,7 @@
 using System.Buffers;
 using Cluster.Model;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Pinset.Transfer;
 
@@ -11,14 +12,14 @@ public sealed class StateExport : IDisposable
 {
     private readonly StateSnapshot _snapshot;
     private readonly PinCursor _cursor;
-    private readonly RequestCursor _requests;
+    private readonly SystemRecordCursor _records;
 
     /// <summary>Begins at the present state.</summary>
     public StateExport(PinStore store)
     {
         _snapshot = store.CreateSnapshot();
         _cursor = _snapshot.List();
-        _requests = _snapshot.ListRequests(newestFirst: false);
+        _records = _snapshot.ListSystemRecords();
     }
 
     /// <summary>Pins written so far.</summary>
@@ -36,11 +37,11 @@ public sealed class StateExport : IDisposable
             Count++;
         }
 
-        // Requests of the Pinning Service API come last: they are entries of the state, but do not count as pins.
-        while (output.WrittenCount < aboutBytes && _requests.MoveNext())
+        // System records come last: they are entries of the state, but do not count as pins.
+        while (output.WrittenCount < aboutBytes && _records.MoveNext())
         {
             any = true;
-            ApiJsonWriter.Write(output, PinRecord.Read(_requests.Record));
+            ApiJsonWriter.Write(output, PinRecord.Read(_records.Record));
             output.Write("\n"u8);
         }
 
@@ -65,7 +66,7 @@ public sealed class StateExport : IDisposable
     public void Dispose()
     {
         _cursor.Dispose();
-        _requests.Dispose();
+        _records.Dispose();
         _snapshot.Dispose();
     }
 }

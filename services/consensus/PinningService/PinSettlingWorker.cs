@@ -25,10 +25,10 @@ public sealed class PinSettlingWorker(
         var now = GoTime.Now(timeProvider);
         IReadOnlyList<StateOperation> operations;
         using (var snapshot = consensus.State.CreateSnapshot())
-            operations = [.. snapshot.Unsettled(MaxBatch).Select(cid => StateOperation.Settle(cid, now))];
+            operations = [.. snapshot.Requests.Unsettled(MaxBatch).Select(cid => StateOperation.Settle(cid, now))];
         if (operations.Count > 0)
             await consensus.CommitAsync(operations, cancellationToken);
-        consensus.State.ResetUnsettled();
+        consensus.State.Requests.ResetUnsettled();
         return operations.Count;
     }
 
@@ -42,7 +42,7 @@ public sealed class PinSettlingWorker(
             await readiness.WhenReady.WaitAsync(stoppingToken);
             while (true)
             {
-                await consensus.State.WaitForUnsettledAsync(stoppingToken);
+                await consensus.State.Requests.WaitForUnsettledAsync(stoppingToken);
                 await Task.Delay(MinDelay + ((MaxDelay - MinDelay) * Random.Shared.NextDouble()), timeProvider, stoppingToken);
                 try
                 {

@@ -39,12 +39,12 @@ internal sealed class PinningEntryReader(StateSnapshot snapshot)
         var entries = new List<PinningEntry>();
         foreach (var content in contents.Distinct())
         {
-            using var requests = snapshot.RequestsFor(content);
+            using var requests = snapshot.Requests.ListFor(content);
             var any = false;
             while (requests.MoveNext())
             {
                 any = true;
-                if (PinningRequest.TryFromPin(snapshot.FindRequest(requests.Id)!, out var request))
+                if (PinningRequest.TryFromPin(snapshot.Requests.Find(requests.Id)!, out var request))
                     entries.Add(new PinningEntry(request!));
             }
 
@@ -57,7 +57,7 @@ internal sealed class PinningEntryReader(StateSnapshot snapshot)
 
     private IEnumerable<PinningEntry> ReadRequests(long from, long to)
     {
-        using var cursor = snapshot.ListRequests(from, to);
+        using var cursor = snapshot.Requests.List(from, to);
         while (cursor.MoveNext())
         {
             if (PinningRequest.TryFromPin(PinRecord.Read(cursor.Record), out var request))
@@ -94,7 +94,7 @@ internal sealed class PinningEntryReader(StateSnapshot snapshot)
         second.Sort(static (a, b) => b.Microseconds.CompareTo(a.Microseconds));
         foreach (var (_, cid) in second)
         {
-            if (snapshot.CountRequests(cid.Bytes) == 0 && snapshot.Find(cid) is { Type: PinType.Data } pin)
+            if (snapshot.Requests.CountFor(cid.Bytes) == 0 && snapshot.Find(cid) is { Type: PinType.Data } pin)
                 yield return new PinningEntry(pin);
         }
     }

@@ -2,6 +2,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Consensus.Status;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
 
@@ -80,7 +81,7 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
         var reader = new PinningEntryReader(snapshot);
         var items = new List<PinningItem>();
         var count = 0UL;
-        var requests = snapshot.Requests;
+        var requests = snapshot.Requests.Totals;
         var canSkipRest = states.IsComplete && filter.IsEverything && (anyState || filter.States is { Count: 1 } && filter.States.Contains(V1.PinningState.Pinned));
         var candidates = new List<PinningEntry>();
         var entries = filter.Cids.Count > 0 ? reader.Read(filter.Cids, filter.From, filter.To) : reader.Read(filter.From, filter.To);

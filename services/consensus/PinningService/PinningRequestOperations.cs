@@ -70,12 +70,12 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     {
         using var snapshot = consensus.State.CreateSnapshot();
         if (PinningRequestId.TryParse(id, out var requestId))
-            return snapshot.FindRequest(requestId) is { } entry && PinningRequest.TryFromPin(entry, out var request) ? new(request!) : throw NotFound();
+            return snapshot.Requests.Find(requestId) is { } entry && PinningRequest.TryFromPin(entry, out var request) ? new(request!) : throw NotFound();
         if (!Cid.TryParse(id, out var cid, out var error))
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"error decoding requestID: {error}");
-        using (var requests = snapshot.RequestsFor(cid))
+        using (var requests = snapshot.Requests.ListFor(cid))
         {
-            if (requests.MoveNext() && snapshot.FindRequest(requests.Id) is { } newest && PinningRequest.TryFromPin(newest, out var request))
+            if (requests.MoveNext() && snapshot.Requests.Find(requests.Id) is { } newest && PinningRequest.TryFromPin(newest, out var request))
                 return new(request!);
         }
 
@@ -86,7 +86,7 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     private Pin? FindRepeated(PinningRequest request)
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        return snapshot.FindRequest(request.Id) is null ? null : snapshot.Find(request.Cid);
+        return snapshot.Requests.Find(request.Id) is null ? null : snapshot.Find(request.Cid);
     }
 
     private static ClusterException NotFound() => new(ClusterErrorKind.NotFound, PinValidation.NotInPinset);

@@ -101,7 +101,7 @@ internal sealed class ContentStates(IReadOnlyList<PeerId> peers, bool isComplete
         foreach (var (cid, (all, reports)) in _unfinished)
         {
             if (snapshot.Find(cid) is { Type: PinType.Data } pin && Of(all, reports, pin) != V1.PinningState.Pinned)
-                sum += Math.Max(1, snapshot.CountRequests(cid.Bytes));
+                sum += Math.Max(1, snapshot.Requests.CountFor(cid.Bytes));
         }
 
         return sum;

@@ -87,7 +87,7 @@ public enum StateOperationKind
 
     /// <summary>
     /// Takes a pin out that is there for requests of the Pinning Service API alone and has none left, or does what else
-    /// <see cref="PinTransaction.TrySettle"/> finds. Decided when it is carried out, so that no concurrent request or pin is overlooked.
+    /// <see cref="Pinset.SystemRecords.RequestWriter.TrySettle"/> finds. Decided when it is carried out, so that no concurrent request or pin is overlooked.
     /// </summary>
     Settle,
 }

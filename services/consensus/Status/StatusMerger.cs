@@ -1,6 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.RawMessages;
-using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -78,8 +78,8 @@ internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
             }
         }
 
-        // Requests of the Pinning Service API are pins to peers that do not know them.
-        if (!PinningRequestId.IsEntry(cid))
+        // System records are pins to peers that do not know them.
+        if (!SystemRecordKinds.IsRecord(cid))
             batch.Field(V1.GlobalPinInfoBatch.ItemsFieldNumber, _global.Span);
         foreach (var source in _sources)
         {

@@ -6,6 +6,7 @@ using Cluster.Consensus.Tests.CrdtReplication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -44,7 +45,7 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
 
         foreach (var peer in new[] { _a, _b })
         {
-            Assert.Equal(new RequestTotals(2, 1, 0), peer.State.Requests);
+            Assert.Equal(new RequestTotals(2, 1, 0), peer.State.Requests.Totals);
             Assert.Equal("one", OperationsOf(peer).Find(one.Id.ToString()).Name);
             Assert.Equal("two", OperationsOf(peer).Find(two.Id.ToString()).Name);
             Assert.Equal("two", OperationsOf(peer).Find(two.Cid.ToString()).Name);
@@ -63,7 +64,7 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         Assert.False(_a.State.Contains(one.Cid));
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Assert.Equal("", _b.Export());
-        Assert.Equal(default, _b.State.Requests);
+        Assert.Equal(default, _b.State.Requests.Totals);
     }
 
     [Fact]
@@ -79,7 +80,7 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         await MeetAsync();
         Assert.True(_a.State.Contains(one.Cid));
 
-        await _b.State.WaitForUnsettledAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+        await _b.State.Requests.WaitForUnsettledAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
         Assert.Equal(1, await SettlerOf(_b).RunOnceAsync(CancellationToken.None));
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Assert.Equal("", _a.Export());
@@ -99,7 +100,7 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         await MeetAsync();
 
         Assert.True(_a.State.Contains(two.Cid));
-        Assert.Equal(new RequestTotals(1, 1, 0), _a.State.Requests);
+        Assert.Equal(new RequestTotals(1, 1, 0), _a.State.Requests.Totals);
         await SettlerOf(_a).RunOnceAsync(CancellationToken.None);
         Assert.True(_a.State.Contains(two.Cid));
     }
@@ -131,9 +132,9 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
 
         await _a.Consensus.CommitAsync([StateOperation.Remove(one.Cid)], CancellationToken.None);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
-        Assert.Equal(new RequestTotals(2, 0, 2), _b.State.Requests);
+        Assert.Equal(new RequestTotals(2, 0, 2), _b.State.Requests.Totals);
         await OperationsOf(_b).AddAsync(Request("three"), CancellationToken.None);
-        Assert.Equal(new RequestTotals(3, 1, 0), _b.State.Requests);
+        Assert.Equal(new RequestTotals(3, 1, 0), _b.State.Requests.Totals);
     }
 
     [Fact]

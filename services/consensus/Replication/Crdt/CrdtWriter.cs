@@ -1,9 +1,9 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Crdt;
 using Ipld;
@@ -111,7 +111,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         {
             foreach (var (cid, pinned) in _applied)
             {
-                if (PinningRequestId.IsEntry(cid.Bytes))
+                if (SystemRecordKinds.IsRecord(cid.Bytes))
                     continue;
                 if (pinned)
                     CrdtLog.PinAdded(_logger, cid);
@@ -242,8 +242,8 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var told = output.Changes.Count;
         foreach (var operation in operations)
         {
-            transaction.Touch(operation.Cid);
-            if (!transaction.TrySettle(operation.Cid, operation.Time, out var pin))
+            transaction.Requests.Touch(operation.Cid);
+            if (!transaction.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
                 continue;
             if (pin is null)
                 nodes.Remove(CrdtPinEntry.FromCid(operation.Cid));
@@ -417,17 +417,17 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     /// <summary>A pinset without a DAG was written when this peer was alone: its pins become the first nodes.</summary>
     private void MigratePins()
     {
-        if (_core.Heads.Count > 0 || _core.Missing.Count > 0 || (_store.Totals.Count == 0 && _store.Requests.Requests == 0))
+        if (_core.Heads.Count > 0 || _core.Missing.Count > 0 || _store.IsEmpty)
             return;
         using (var snapshot = _store.CreateSnapshot())
         using (var pins = snapshot.List())
-        using (var requests = snapshot.ListRequests())
+        using (var records = snapshot.ListSystemRecords())
         using (var replacement = new CrdtReplacement(_store, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error)))
         {
             while (pins.MoveNext())
                 replacement.Add(pins.Current);
-            while (requests.MoveNext())
-                replacement.Add(PinRecord.Read(requests.Record));
+            while (records.MoveNext())
+                replacement.Add(PinRecord.Read(records.Record));
             CrdtLog.TakenOver(_logger, replacement.Finish());
         }
 

@@ -1,5 +1,5 @@
 using Cluster.Consensus.Replication;
-using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -18,7 +18,7 @@ internal static partial class RaftLogMessages
         {
             for (var i = 0; i < operations.Count; i++)
             {
-                if (PinningRequestId.IsEntry(operations[i].Cid.Bytes))
+                if (SystemRecordKinds.IsRecord(operations[i].Cid.Bytes))
                     continue;
                 switch (operations[i].Kind)
                 {

@@ -105,8 +105,8 @@ internal sealed class RaftStateMachine
 
     private static void Settle(PinTransaction transaction, StateOperation operation)
     {
-        transaction.Touch(operation.Cid);
-        if (!transaction.TrySettle(operation.Cid, operation.Time, out var pin))
+        transaction.Requests.Touch(operation.Cid);
+        if (!transaction.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
             return;
         if (pin is null)
             transaction.Remove(operation.Cid);

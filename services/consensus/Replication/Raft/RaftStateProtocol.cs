@@ -141,11 +141,11 @@ internal sealed class RaftStateProtocol : IDisposable
             }
         }
 
-        using (var requests = snapshot.ListRequests(newestFirst: false))
+        using (var records = snapshot.ListSystemRecords())
         {
-            while (requests.MoveNext())
+            while (records.MoveNext())
             {
-                Append(frame, requests.Record);
+                Append(frame, records.Record);
                 if (frame.WrittenCount >= FrameBytes)
                     await FlushAsync();
             }

@@ -6,29 +6,34 @@ using Cluster.Pinset.Records;
 using Cluster.Storage;
 using Ipld;
 
-namespace Cluster.Pinset;
+namespace Cluster.Pinset.SystemRecords;
 
-/// <content>Requests of the Pinning Service API, and the pins that they keep in the pinset.</content>
-public sealed partial class PinTransaction
+/// <summary>The requests of the Pinning Service API in a transaction, and the pins that they keep in the pinset.</summary>
+public sealed class RequestWriter : ISystemRecordWriter
 {
+    private readonly PinStore _store;
+    private readonly PinTransaction _transaction;
+    private readonly byte _generation;
+    private readonly KeyBuilder _key = new();
     private readonly Dictionary<Cid, byte[]?> _stagedRequests = []; // by entry; null: removed
     private readonly Dictionary<Cid, long> _requestCounts = []; // by content
     private readonly HashSet<Cid> _touchedContents = [];
     private RequestTotals _requests;
+    private bool _unsettled;
 
-    /// <summary>Number of requests for a content, as this transaction leaves it.</summary>
-    public long CountRequests(Cid content)
+    internal RequestWriter(PinStore store, PinTransaction transaction)
     {
-        if (_requestCounts.TryGetValue(content, out var count))
-            return count;
-        if (_requests.Requests == 0)
-            return 0;
-        using var value = _store.Database.Get(_key.Begin(_before.Generation, RequestKeys.Counts).Add(content.Bytes).Span);
-        return value.Found ? BinaryPrimitives.ReadInt64LittleEndian(value.Span) : 0;
+        _store = store;
+        _transaction = transaction;
+        _generation = store.Totals.Generation;
+        _requests = store.Requests.Totals;
     }
 
+    private WriteBatch Batch => _transaction.Batch;
+
     /// <summary>
-    /// Whether the pin of a content does not fit its requests: it is there for them alone and there is none, or it expires while there is one.
+    /// Whether the pin of a content does not fit its requests: it is there for them alone and there is none, or it expires while there
+    /// is one.
     /// </summary>
     /// <param name="content">The content.</param>
     /// <param name="now">The time, for pins that had an expiry before the first request.</param>
@@ -36,7 +41,7 @@ public sealed partial class PinTransaction
     public bool TrySettle(Cid content, GoTime now, out Pin? pin)
     {
         pin = null;
-        if (Find(content) is not { Type: PinType.Data } present)
+        if (_transaction.Find(content) is not { Type: PinType.Data } present)
             return false;
         if (CountRequests(content) > 0)
         {
@@ -55,40 +60,56 @@ public sealed partial class PinTransaction
     /// <summary>Takes a content off the list of those to be settled; the commit puts it there again if it still is.</summary>
     public void Touch(Cid content)
     {
-        Batch.Delete(_key.Begin(_before.Generation, RequestKeys.Unsettled).Add(content.Bytes).Span);
+        Batch.Delete(_key.Begin(_generation, RequestKeys.Unsettled).Add(content.Bytes).Span);
         _touchedContents.Add(content);
     }
 
-    private void PutRequest(Pin entry, PinningRequest request)
+    bool ISystemRecordWriter.TryPut(Pin entry)
     {
+        if (!PinningRequest.TryFromPin(entry, out var request))
+            return false;
         RemoveRequest(entry.Cid);
         var record = PinRecord.ToBytes(entry);
-        Batch.Put(_key.Begin(_before.Generation, RequestKeys.Requests).AddId(request.Id).Span, record);
-        Batch.Put(_key.Begin(_before.Generation, RequestKeys.ByContent).AddContent(request.Cid.Bytes).AddId(request.Id).Span, default);
+        Batch.Put(_key.Begin(_generation, RequestKeys.Requests).AddId(request!.Id).Span, record);
+        Batch.Put(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request.Cid.Bytes).AddId(request.Id).Span, default);
         _stagedRequests[entry.Cid] = record;
         Count(request.Cid, 1);
+        return true;
     }
+
+    bool ISystemRecordWriter.TryRemove(Cid entry) => RemoveRequest(entry);
 
     private bool RemoveRequest(Cid entry)
     {
         if (!PinningRequestId.TryFromEntry(entry.Bytes, out var id))
             return false;
         if (!_stagedRequests.TryGetValue(entry, out var record))
-            record = _store.Database.GetBytes(_key.Begin(_before.Generation, RequestKeys.Requests).AddId(id).Span);
+            record = _store.Database.GetBytes(_key.Begin(_generation, RequestKeys.Requests).AddId(id).Span);
         if (record is null || !PinningRequest.TryFromPin(PinRecord.Read(record), out var request))
             return false;
-        Batch.Delete(_key.Begin(_before.Generation, RequestKeys.Requests).AddId(id).Span);
-        Batch.Delete(_key.Begin(_before.Generation, RequestKeys.ByContent).AddContent(request!.Cid.Bytes).AddId(id).Span);
+        Batch.Delete(_key.Begin(_generation, RequestKeys.Requests).AddId(id).Span);
+        Batch.Delete(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request!.Cid.Bytes).AddId(id).Span);
         _stagedRequests[entry] = null;
         Count(request.Cid, -1);
         return true;
+    }
+
+    /// <summary>Number of requests for a content, as this transaction leaves it.</summary>
+    private long CountRequests(Cid content)
+    {
+        if (_requestCounts.TryGetValue(content, out var count))
+            return count;
+        if (_requests.Requests == 0)
+            return 0;
+        using var value = _store.Database.Get(_key.Begin(_generation, RequestKeys.Counts).Add(content.Bytes).Span);
+        return value.Found ? BinaryPrimitives.ReadInt64LittleEndian(value.Span) : 0;
     }
 
     private void Count(Cid content, int change)
     {
         var before = CountRequests(content);
         var after = before + change;
-        var pinned = IsData(content);
+        var pinned = _transaction.IsData(content);
         _requests = new RequestTotals(
             _requests.Requests + change,
             _requests.Contents + (pinned ? (after > 0 ? 1 : 0) - (before > 0 ? 1 : 0) : 0),
@@ -97,8 +118,7 @@ public sealed partial class PinTransaction
         _touchedContents.Add(content);
     }
 
-    /// <summary>The pin of a content comes, goes or changes.</summary>
-    private void ContentChanged(Cid content, bool wasData, Pin? pin)
+    void ISystemRecordWriter.OnPinChanged(Cid content, bool wasData, Pin? pin)
     {
         var isData = pin?.Type == PinType.Data;
         if (isData && pin!.Options.Metadata is not null && RequestedContent.IsMarked(pin))
@@ -113,22 +133,12 @@ public sealed partial class PinTransaction
             : _requests with { Contents = _requests.Contents - 1, Unpinned = _requests.Unpinned + count };
     }
 
-    private bool IsData(Cid content)
-    {
-        if (_staged.TryGetValue(content, out var staged))
-            return staged.Record is not null && new PinRecordView(staged.Record).Type == PinType.Data;
-        using var value = _store.Database.Get(_key.Begin(_before.Generation, StateKeys.Pins).Add(content.Bytes).Span);
-        return value.Found && new PinRecordView(value.Span[8..]).Type == PinType.Data;
-    }
-
-    /// <summary>Adds what concerns requests to the batch.</summary>
-    /// <returns>Whether a content is left unsettled.</returns>
-    private bool WriteRequests()
+    void ISystemRecordWriter.Prepare()
     {
         Span<byte> number = stackalloc byte[8];
         foreach (var (content, count) in _requestCounts)
         {
-            _key.Begin(_before.Generation, RequestKeys.Counts).Add(content.Bytes);
+            _key.Begin(_generation, RequestKeys.Counts).Add(content.Bytes);
             BinaryPrimitives.WriteInt64LittleEndian(number, count);
             if (count == 0)
                 Batch.Delete(_key.Span);
@@ -136,12 +146,11 @@ public sealed partial class PinTransaction
                 Batch.Put(_key.Span, number);
         }
 
-        var unsettled = false;
         foreach (var content in _touchedContents)
         {
             var isUnsettled = TrySettle(content, GoTime.Zero, out _);
-            unsettled |= isUnsettled;
-            _key.Begin(_before.Generation, RequestKeys.Unsettled).Add(content.Bytes);
+            _unsettled |= isUnsettled;
+            _key.Begin(_generation, RequestKeys.Unsettled).Add(content.Bytes);
             if (isUnsettled)
                 Batch.Put(_key.Span, default);
             else if (_store.Database.Contains(_key.Span))
@@ -149,7 +158,8 @@ public sealed partial class PinTransaction
         }
 
         if (_requestCounts.Count > 0 || _touchedContents.Count > 0)
-            _requests.Write(Batch, _before.Generation);
-        return unsettled;
+            _requests.Write(Batch, _generation);
     }
+
+    void ISystemRecordWriter.Publish() => _store.Requests.Publish(_requests, _unsettled);
 }

@@ -1,35 +1,35 @@
-namespace Cluster.Pinset;
+namespace Cluster.Pinset.SystemRecords;
 
-/// <content>Requests of the Pinning Service API. They are part of the state, and omitted where pins are listed or watched.</content>
-public sealed partial class PinStore
+/// <summary>The part of the requests that is kept in memory: their totals, and a signal for unsettled pins. Thread-safe.</summary>
+public sealed class RequestState(PinStore store)
 {
-    private readonly Lock _requestLock = new();
+    private readonly Lock _lock = new();
     private RequestTotals _requests;
     private TaskCompletionSource _unsettled = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Numbers of the requests now.</summary>
-    public RequestTotals Requests
+    public RequestTotals Totals
     {
         get
         {
-            lock (_requestLock)
+            lock (_lock)
                 return _requests;
         }
     }
 
     /// <summary>
-    /// Completes when there is a pin that does not fit its requests (<see cref="StateSnapshot.Unsettled"/>): changes of other peers
+    /// Completes when there is a pin that does not fit its requests (<see cref="RequestReader.Unsettled"/>): changes of other peers
     /// can leave one.
     /// </summary>
     public Task WaitForUnsettledAsync(CancellationToken cancellationToken)
     {
-        lock (_requestLock)
+        lock (_lock)
             return _unsettled.Task.WaitAsync(cancellationToken);
     }
 
-    internal void PublishRequests(RequestTotals totals, bool unsettled)
+    internal void Publish(RequestTotals totals, bool unsettled)
     {
-        lock (_requestLock)
+        lock (_lock)
         {
             _requests = totals;
             if (unsettled)
@@ -40,24 +40,24 @@ public sealed partial class PinStore
     /// <summary>Starts to wait again; completes immediately if a request is still unsettled.</summary>
     public void ResetUnsettled()
     {
-        lock (_requestLock)
+        lock (_lock)
         {
             if (_unsettled.Task.IsCompleted)
                 _unsettled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
         // A commit from here on completes the new one.
-        using var snapshot = CreateSnapshot();
-        if (snapshot.Unsettled(1).Count == 0)
+        using var snapshot = store.CreateSnapshot();
+        if (snapshot.Requests.Unsettled(1).Count == 0)
             return;
-        lock (_requestLock)
+        lock (_lock)
             _unsettled.TrySetResult();
     }
 
     /// <summary>Reads the requests on disk, before the first write.</summary>
-    private void LoadRequests()
+    internal void Load()
     {
-        using var snapshot = CreateSnapshot();
-        PublishRequests(snapshot.Requests, snapshot.Unsettled(1).Count > 0);
+        using var snapshot = store.CreateSnapshot();
+        Publish(snapshot.Requests.Totals, snapshot.Requests.Unsettled(1).Count > 0);
     }
 }

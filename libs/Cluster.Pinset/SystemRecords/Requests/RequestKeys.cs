@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Keys;
 
-namespace Cluster.Pinset.Keys;
+namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>
 /// Kinds of keys that belong to the requests of the Pinning Service API, beside those of <see cref="StateKeys"/>. Data of versions that knew

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Cluster.Pinset.Keys;
 using Cluster.Storage;
 
-namespace Cluster.Pinset;
+namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>Numbers of the requests of the Pinning Service API.</summary>
 /// <param name="Requests">All requests.</param>

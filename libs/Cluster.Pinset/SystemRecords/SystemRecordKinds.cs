@@ -1,0 +1,23 @@
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>
+/// The kinds of system records: replicated records that are no pins. They travel as meta-pins with identity CIDs, which every version
+/// replicates and no IPFS daemon holds. Each kind has rows of its own. Lists, counts and the change log omit them; exports, imports and
+/// Raft snapshots carry every kind that is listed here.
+/// </summary>
+public static class SystemRecordKinds
+{
+    internal static readonly ISystemRecordKind[] All = [new RequestKind()];
+
+    /// <summary>Returns whether a CID is that of a system record.</summary>
+    public static bool IsRecord(ReadOnlySpan<byte> cid)
+    {
+        foreach (var kind in All)
+        {
+            if (kind.IsRecord(cid))
+                return true;
+        }
+
+        return false;
+    }
+}
