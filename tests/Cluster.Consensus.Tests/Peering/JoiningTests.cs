@@ -220,7 +220,7 @@ public sealed class JoiningTests : IDisposable
             $"/ip4/127.0.0.1/tcp/2/p2p/{near}",
         ];
         await File.WriteAllLinesAsync(path, lines, _limit);
-        await using var peer = await PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor(PeeringTestPeer.Section() with { PeerstorePath = path }));
+        await using var peer = await PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor(PeeringTestPeer.Section() with { PeerstorePath = path }) with { Dns = new FailingResolver() });
         await peer.Log.LineWithAsync("error parsing multiaddress from peerstore: /ip4/bad", _limit);
         await peer.Log.LineWithAsync($"failed to dial {near}", _limit);
         // As after an hour without contact.
@@ -292,9 +292,9 @@ public sealed class JoiningTests : IDisposable
         var path = Path.Combine(_folder, "peerstore");
         await using var other = await PeeringTestPeer.StartAsync();
         await File.WriteAllLinesAsync(path, ["/dnsaddr/cluster.invalid", other.Address.ToString()], _limit);
-        await using var peer = await PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor(PeeringTestPeer.Section() with { PeerstorePath = path }));
+        await using var peer = await PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor(PeeringTestPeer.Section() with { PeerstorePath = path }) with { Dns = new FailingResolver() });
         await peer.ConnectedToAsync(other.Id, _limit);
-        await peer.Log.LineWithAsync("/dnsaddr/cluster.invalid", _limit);
+        await peer.Log.LineWithAsync("error resolving /dnsaddr/cluster.invalid, retrying: server failure", _limit);
         await peer.Peering.StopAsync(save: true, _limit);
         Assert.Equal(["/dnsaddr/cluster.invalid", other.Address.ToString()], await File.ReadAllLinesAsync(path, _limit));
     }
@@ -324,6 +324,13 @@ public sealed class JoiningTests : IDisposable
         var failure = await Assert.ThrowsAsync<StartupException>(() =>
             PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor(PeeringTestPeer.Section() with { ListenAddresses = [Multiaddr.Parse("/ip4/0.0.0.0/udp/9096/quic")] })));
         Assert.Contains("cluster.listen_multiaddress names none of TCP", failure.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class FailingResolver : IDnsResolver
+    {
+        public Task<IReadOnlyList<System.Net.IPAddress>> ResolveAddressesAsync(string name, CancellationToken cancellationToken) => throw new IOException("server failure");
+
+        public Task<IReadOnlyList<string>> ResolveTextAsync(string name, CancellationToken cancellationToken) => throw new IOException("server failure");
     }
 
     /// <summary>Leads every name to one address.</summary>
