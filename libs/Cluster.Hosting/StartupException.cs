@@ -9,6 +9,9 @@ public sealed class StartupException : Exception
     /// <summary>The exit code of a start that is not to be repeated (EX_CONFIG of sysexits.h).</summary>
     public const int ExitCode = 78;
 
+    /// <summary>The exit code instead if stored data is damaged (EX_DATAERR). It ends the whole peer, also one that was ready.</summary>
+    public const int DamageExitCode = 65;
+
     /// <summary>Creates the exception.</summary>
     /// <param name="doing">The failed operation, in v1.1.6's wording: <c>creating REST API component</c>.</param>
     /// <param name="cause">The reason.</param>
@@ -25,4 +28,7 @@ public sealed class StartupException : Exception
 
     /// <summary>Why.</summary>
     public string Reason { get; }
+
+    /// <summary>Whether the cause is damaged data; see <see cref="DamageExitCode"/>.</summary>
+    public bool IsDamage { get; init; }
 }

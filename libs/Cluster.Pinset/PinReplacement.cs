@@ -13,7 +13,7 @@ namespace Cluster.Pinset;
 /// before leaves the old one complete. Of several pins with one CID the last one counts. Changes committed meanwhile belong to the old state and are
 /// removed with it. Only one replacement at a time; not thread-safe.
 /// </summary>
-public sealed class PinReplacement : IDisposable
+public sealed partial class PinReplacement : IDisposable
 {
     // The numbers of the new state begin beyond all that the old one can reach until the end: numbers only grow.
     private const ulong SequenceGap = 1UL << 32;
@@ -85,13 +85,15 @@ public sealed class PinReplacement : IDisposable
     }
 
     /// <summary>Makes the new state the present one, durably.</summary>
-    public void Finish()
+    public void Finish() => Finish(_after.Epoch, removals: 0);
+
+    private void Finish(ReadOnlyMemory<byte> epoch, ulong removals)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
         Write(Durability.Buffered);
         foreach (var records in _systemRecords)
             records.Finish();
-        var totals = new StateMetadata(_after.Generation, _after.Epoch, _sequence, _after.CompactedThrough, 0, _counts);
+        var totals = new StateMetadata(_after.Generation, epoch, _sequence, _after.CompactedThrough, removals, _counts);
         var bytes = new byte[StateMetadata.Size];
         totals.Write(bytes);
         _batch.Put(StateKeys.Totals, bytes);

@@ -35,7 +35,15 @@ public sealed class PinStore
         _totals = totals;
         _recent = new ChangeBuffer(totals.Sequence);
         Requests = new RequestState(this);
+        Runs = new RunHistory(database, totals.Sequence);
+        Unpins = new UnpinProgress(database, Runs);
     }
+
+    /// <summary>The runs that the numbers of changes were given in.</summary>
+    public RunHistory Runs { get; }
+
+    /// <summary>The removals that have reached the IPFS daemon.</summary>
+    public UnpinProgress Unpins { get; }
 
     /// <summary>The database, which other components of the peer may use too.</summary>
     public Database Database { get; }
@@ -201,6 +209,9 @@ public sealed record PinStoreOptions
     /// listing.
     /// </summary>
     public int MaxRemovals { get; init; } = 65_536;
+
+    /// <summary>Removals that the tracker has not confirmed are kept beyond that, until the change log has this many.</summary>
+    public int MaxPendingRemovals { get; init; } = 1 << 20;
 
     /// <summary>Bytes of a batch of a replacement.</summary>
     public int ReplacementBatchBytes { get; init; } = 1 << 20;

@@ -195,23 +195,29 @@ public sealed class PinTransaction : IDisposable
         return _value.AsSpan(0, record.Length + 8);
     }
 
-    /// <summary>Drops the oldest removals so that the wanted number is left; those of this very transaction stay.</summary>
+    /// <summary>Drops the oldest removals so that the wanted number is left; pending ones and those of this very transaction stay.</summary>
     private ulong ForgetRemovals(ulong forgotten)
     {
         var surplus = _removals - _store.Options.MaxRemovals;
         var prefix = _key.Begin(_before.Generation, StateKeys.Removals).Span.ToArray();
-        var dropped = 0L;
+        var (dropped, last) = (0L, 0UL);
+        var limit = _removals > _store.Options.MaxPendingRemovals ? ulong.MaxValue : _store.Unpins.PendingAfter;
+        if (limit <= forgotten)
+            return forgotten;
         using var cursor = _store.Database.CreateCursor(CursorRange.Prefix(prefix), fillCache: false);
         while (dropped < surplus && cursor.MoveNext())
         {
-            forgotten = BinaryPrimitives.ReadUInt64BigEndian(cursor.Key[2..]);
+            var number = BinaryPrimitives.ReadUInt64BigEndian(cursor.Key[2..]);
+            last = Math.Min(number, limit);
+            if (number > limit)
+                break;
             dropped++;
         }
 
         if (dropped > 0)
-            Batch.DeleteRange(prefix, _key.Begin(_before.Generation, StateKeys.Removals).AddNumber(forgotten + 1).Span);
+            Batch.DeleteRange(prefix, _key.Begin(_before.Generation, StateKeys.Removals).AddNumber(last + 1).Span);
         _removals -= dropped;
-        return forgotten;
+        return Math.Max(forgotten, last);
     }
 
     private readonly record struct StagedChange(ulong Number, byte[]? Record);

@@ -28,7 +28,7 @@ public sealed record PinFilter
 }
 
 /// <summary>The state at one moment, for lists and lookups that must agree with each other. For several threads; dispose it soon.</summary>
-public sealed class StateSnapshot : IDisposable
+public sealed partial class StateSnapshot : IDisposable
 {
     private readonly PinStore _store;
 

@@ -16,7 +16,7 @@ public sealed partial class Database
     /// <summary>Two parts of the cache, so that two readers seldom wait for each other. By default 16 would share its few MiB.</summary>
     private const int CacheShardBits = 1;
 
-    private static DatabaseHandle OpenHandle(string path, DatabaseOptions options)
+    private static DatabaseHandle OpenHandle(string path, DatabaseOptions options, Action<nint>? adjust = null)
     {
         var native = RocksDb.rocksdb_options_create();
         var table = RocksDb.rocksdb_block_based_options_create();
@@ -25,6 +25,7 @@ public sealed partial class Database
         {
             ConfigureTable(table, cache, options);
             Configure(native, table, options);
+            adjust?.Invoke(native);
             nint error;
             var db = options.ReadOnly
                 ? RocksDb.rocksdb_open_for_read_only(native, path, 0, out error)

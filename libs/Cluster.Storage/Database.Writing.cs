@@ -19,6 +19,9 @@ public sealed partial class Database
     {
         var options = durability == Durability.Synced ? _handle.Synced : _handle.Buffered;
         var begun = 0L;
+
+        // Read before the write: afterwards the number may include buffered writes of other threads.
+        var synced = durability == Durability.Synced ? LastSequence + (ulong)batch.Count : 0;
         for (var delay = TimeSpan.FromMilliseconds(1); ; delay = delay * 2 < MaxStallDelay ? delay * 2 : MaxStallDelay)
         {
             RocksDb.rocksdb_write(_handle, options, batch.Native, out var error);
@@ -26,6 +29,8 @@ public sealed partial class Database
             try
             {
                 RocksDb.Check(error, Path);
+                if (synced > 0)
+                    _mark?.Advance(synced);
                 return;
             }
             catch (StorageException e) when (e.Kind == StorageErrorKind.Stalled)

@@ -31,6 +31,8 @@ public sealed partial class Database : IDisposable
 
     private readonly DatabaseHandle _handle;
     private readonly long _writeBufferBytes;
+    private SyncMark? _mark;
+    private int _disposed;
 
     private Database(DatabaseHandle handle, string path, long writeBufferBytes)
     {
@@ -42,7 +44,14 @@ public sealed partial class Database : IDisposable
     /// <summary>The folder.</summary>
     public string Path { get; }
 
-    /// <summary>Opens the database in a folder and checks its format.</summary>
+    /// <summary>Whether it was opened without the right to write.</summary>
+    public bool IsReadOnly => _mark is null;
+
+    private ulong LastSequence => RocksDb.rocksdb_get_latest_sequence_number(_handle);
+
+    /// <summary>
+    /// Opens the database in a folder and checks its format. Unless it is only read, all its files are checked first; a damaged one is left as it is.
+    /// </summary>
     /// <exception cref="StorageException">
     /// LockHeld, Corruption, NotFound, UnknownFormat, EngineMissing and others; the message says what to do.
     /// </exception>
@@ -52,15 +61,24 @@ public sealed partial class Database : IDisposable
         var full = System.IO.Path.GetFullPath(path);
         if (options.CreateIfMissing && !options.ReadOnly)
             CreateFolder(full);
-        var database = new Database(OpenHandle(full, options), full, WriteBufferBytes(options));
+        Database? database = null;
         try
         {
+            if (!options.ReadOnly && Exists(full))
+                Verify(full, options);
+            database = new Database(OpenHandle(full, options), full, WriteBufferBytes(options));
             database.CheckFormat(options);
+
+            // The engine has flushed what it recovered.
+            if (!options.ReadOnly)
+                database._mark = new SyncMark(full, database.LastSequence);
             return database;
         }
-        catch
+        catch (Exception e)
         {
-            database.Dispose();
+            database?.Dispose();
+            if (e is IOException or UnauthorizedAccessException)
+                throw StorageException.FromEngine($"IO error: {e.Message} {e.InnerException?.Message}".TrimEnd(), full);
             throw;
         }
     }
@@ -76,6 +94,11 @@ public sealed partial class Database : IDisposable
         {
             RocksDb.rocksdb_destroy_db(options, path, out var error);
             RocksDb.Check(error, path);
+            if (!Directory.Exists(path))
+                return;
+            File.Delete(System.IO.Path.Combine(path, SyncMark.FileName));
+            if (!Directory.EnumerateFileSystemEntries(path).Any())
+                Directory.Delete(path);
         }
         finally
         {
@@ -189,8 +212,10 @@ public sealed partial class Database : IDisposable
     /// <summary>Makes everything that was written so far durable.</summary>
     public void Sync()
     {
+        var written = LastSequence;
         RocksDb.rocksdb_flush_wal(_handle, 1, out var error);
         RocksDb.Check(error, Path);
+        _mark?.Advance(written);
     }
 
     /// <summary>Holds the present state for reading.</summary>
@@ -245,8 +270,10 @@ public sealed partial class Database : IDisposable
         var options = RocksDb.rocksdb_flushoptions_create();
         try
         {
+            var written = LastSequence;
             RocksDb.rocksdb_flush(_handle, options, out var error);
             RocksDb.Check(error, Path);
+            _mark?.Advance(written);
         }
         finally
         {
@@ -268,8 +295,26 @@ public sealed partial class Database : IDisposable
         return value;
     }
 
-    /// <summary>Closes the database as soon as no cursor, snapshot or pinned value is left.</summary>
-    public void Dispose() => _handle.Dispose();
+    /// <summary>Flushes the database, and closes it as soon as no cursor, snapshot or pinned value is left.</summary>
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+            return;
+        try
+        {
+            if (!IsReadOnly)
+                Flush();
+        }
+        catch (StorageException)
+        {
+            // As after a kill, the log has every write. The next open reads it, and reports a disk that is still full or damaged.
+        }
+        finally
+        {
+            _mark?.Dispose();
+            _handle.Dispose();
+        }
+    }
 
     /// <summary>Keeps the resources of a read alive while it runs, even if the snapshot is disposed meanwhile.</summary>
     private readonly ref struct SnapshotUse(DatabaseHandle db, Snapshot? snapshot)

@@ -62,6 +62,15 @@ public sealed class StorageException : Exception
     /// <summary>Kind of the error.</summary>
     public StorageErrorKind Kind { get; }
 
+    /// <summary>Whether the engine, without calling it corruption, missed a file of an existing database or could not make sense of one.</summary>
+    internal bool MeansDamagedFile => Kind is StorageErrorKind.NotFound or StorageErrorKind.InvalidArgument or StorageErrorKind.Other
+        || (Kind == StorageErrorKind.IOError
+            && (Message.Contains("No such file", StringComparison.Ordinal) || Message.Contains("Input/output error", StringComparison.Ordinal)));
+
+    /// <summary>Creates an error of kind <see cref="StorageErrorKind.Corruption"/>.</summary>
+    public static StorageException FromDamage(string path, string reason) =>
+        new(StorageErrorKind.Corruption, $"the database ({path}) is damaged: {reason}");
+
     /// <summary>Turns a status text of the engine ("Corruption: ...") into a typed error.</summary>
     internal static StorageException FromEngine(string status, string? path = null)
     {
@@ -71,8 +80,7 @@ public sealed class StorageException : Exception
         {
             StorageErrorKind.LockHeld =>
                 $"the database{where} is in use by another process; stop it first: {status}",
-            StorageErrorKind.Corruption =>
-                $"the database{where} is damaged; restore the folder from a copy, or move it away and import an export: {status}",
+            StorageErrorKind.Corruption => $"the database{where} is damaged: {status}",
             StorageErrorKind.Stalled => $"the database{where} does not flush what was written: {status}",
             StorageErrorKind.NoSpace => $"no space left for the database{where}: {status}",
             _ when status.Contains("Permission denied", StringComparison.Ordinal) =>

@@ -54,6 +54,9 @@ public sealed class WriteBatch : IDisposable
     /// <summary>Removes all keys from <paramref name="start"/> up to, not including, <paramref name="end"/>.</summary>
     public unsafe void DeleteRange(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
+        // The engine numbers an empty range but stores nothing for it, which would look like a lost write at the next open.
+        if (start.SequenceEqual(end))
+            return;
         fixed (byte* s = start, e = end)
             RocksDb.rocksdb_writebatch_delete_range(Native, s, (nuint)start.Length, e, (nuint)end.Length);
     }

@@ -54,7 +54,7 @@ internal sealed class Supervisor
     }
 
     /// <summary>Runs until <paramref name="stop"/>, or until a service ends the peer.</summary>
-    /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start.</returns>
+    /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start, 65 when its data is damaged.</returns>
     public async Task<int> RunAsync(CancellationToken stop)
     {
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -208,6 +208,9 @@ internal sealed class Supervisor
             case ServiceContext.PeerLeftExitCode:
                 SupervisorLog.PeerLeft(service);
                 ended.TrySetResult(0);
+                return true;
+            case StartupException.DamageExitCode:
+                ended.TrySetResult(exitCode);
                 return true;
             case StartupException.ExitCode when !ready:
                 // The service has printed what is wrong.

@@ -46,6 +46,9 @@ public sealed class MerkleCrdt
     /// <summary>Blocks that are known to be missing.</summary>
     public IReadOnlyCollection<BlockId> Missing => _missing.Keys;
 
+    /// <summary>Whether received heads or their ancestors are awaited. Ancestors no longer count once one could not be had.</summary>
+    public bool IsFetching => _announced.Count > 0 || (_missing.Count > 0 && !IsDirty);
+
     /// <summary>Whether a block could not be had, so that a repair is due.</summary>
     public bool IsDirty { get; private set; }
 

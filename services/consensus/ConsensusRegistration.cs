@@ -38,9 +38,9 @@ internal static class ConsensusRegistration
         var metrics = new MetricCache(TimeProvider.System);
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
         var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers);
-        IConsensusMode mode = configuration.Consensus == "raft"
+        var mode = PinsetDatabase.WithRecoveryAdvice(configuration, () => configuration.Consensus == "raft"
             ? new RaftMode(service, network, peering)
-            : new CrdtMode(service, network, peering, metrics);
+            : new CrdtMode(service, network, peering, metrics));
         var consensus = mode.Consensus;
         var database = consensus.State.Database;
 

@@ -65,6 +65,8 @@ public sealed partial class PinTracker : IDisposable
         _core = new OperationTracker(index, settings, index.Position.Generation);
         _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Sequence.Advance(index.Position.Sequence);
+        _core.HoldUnpins();
+        (_lastRemoval, _confirmed) = (index.Position.Sequence, index.Position.Confirmed);
         ApplyInput(now => _core.Load(now));
     }
 
@@ -134,10 +136,14 @@ public sealed partial class PinTracker : IDisposable
         bool inSnapshot;
         uint generation;
         lock (_lock)
+        {
             (inSnapshot, generation) = (_core.InSnapshot, _core.Generation);
+            if (response.CatchingUp)
+                _core.HoldUnpins();
+        }
 
         var sequence = response.Sequence != 0 || response.Changes.Count == 0 ? response.Sequence : response.Changes[^1].Sequence;
-        var reached = new WatchPosition(sequence, response.Epoch.Memory, generation);
+        var reached = new WatchPosition(sequence, response.Epoch.Memory, generation) { Run = response.Run };
         for (var at = 0; at < response.Changes.Count; at += ChangesPerCommit)
         {
             var end = Math.Min(response.Changes.Count, at + ChangesPerCommit);
@@ -146,14 +152,9 @@ public sealed partial class PinTracker : IDisposable
 
         if (inSnapshot && !response.SnapshotDone)
             return false;
-        Cid? swept = null;
-        while (inSnapshot)
-        {
-            Commit(now => swept = _core.Sweep(swept, SweepPage, now));
-            inSnapshot = swept is not null;
-        }
-
-        Commit(_ => { }, reached);
+        if (inSnapshot)
+            EndSnapshot(response);
+        Commit(response.CatchingUp ? static _ => { } : _core.ResumeUnpins, reached);
         Sequence.Advance(sequence);
         return response.SnapshotDone;
     }
@@ -285,27 +286,10 @@ public sealed partial class PinTracker : IDisposable
         _core.Failed(result.Id, result.Error!, result.Failure, now);
     }
 
-    private void Begin(StateWatchResponse response)
-    {
-        if (response.Reset)
-        {
-            // From here to the end of the snapshot a restart begins with nothing again, but knows still which life the items are of.
-            var known = Position.Epoch;
-            var anotherLife = !known.IsEmpty && !response.Epoch.IsEmpty && !known.Span.SequenceEqual(response.Epoch.Span);
-            Sequence.Advance(0);
-            Commit(_ => _core.BeginSnapshot(anotherLife));
-            Commit(_ => { }, WatchPosition.Nothing with { Epoch = known, Generation = _core.Generation });
-        }
-        else
-        {
-            Commit(_ => _core.CancelSnapshot());
-        }
-    }
-
     private void ApplyChanges(StateWatchResponse response, int from, int to, ReadOnlySpan<byte> self, WatchPosition? reached)
     {
         // Outside of the lock: encoding is the dear part.
-        var changes = new (PinsetEntry? Put, Cid Removed)[to - from];
+        var changes = new (PinsetEntry? Put, Cid Removed, StateChange? Change)[to - from];
         List<Activity>? spans = null;
         for (var i = from; i < to; i++)
         {
@@ -318,7 +302,7 @@ public sealed partial class PinTracker : IDisposable
             else if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
                 changes[i - from].Put = pin.ToPinsetEntry(cid, self);
             else
-                changes[i - from].Removed = cid;
+                changes[i - from] = (null, cid, change);
             if (!cid.IsDefined)
                 continue;
             if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
@@ -332,12 +316,12 @@ public sealed partial class PinTracker : IDisposable
         {
             if (!_core.InSnapshot && _bursts.Add(changes.Length, now) is { } end)
                 _core.BurstUntil(end);
-            foreach (var (put, removed) in changes)
+            foreach (var (put, removed, change) in changes)
             {
                 if (put is not null)
                     _core.Track(put, now);
                 else if (removed.IsDefined)
-                    _core.Untrack(removed, now);
+                    ApplyRemoval(removed, change!, now);
             }
         }, reached);
         spans?.ForEach(static span => span.Dispose());
@@ -404,7 +388,8 @@ public sealed partial class PinTracker : IDisposable
         try
         {
             input(_time.GetUtcNow());
-            _index.Commit(reached);
+            _index.Commit(reached is null ? null : reached with { Confirmed = _confirmed });
+            NoteCompletedUnpins();
             _core.OnCommitted();
             if (_diskFull is not null)
                 TrackerLog.DiskHasSpace(_logger);

@@ -12,6 +12,7 @@ namespace Cluster.Tracker;
 /// <summary>The parts of a tracker, put together.</summary>
 public sealed class TrackerComponents : IDisposable
 {
+    private readonly UnpinReporter _unpins;
     private readonly StateWatcher _watcher;
     private readonly ConnectorConnection _link;
     private readonly RecoveryScheduler _recovery;
@@ -20,17 +21,18 @@ public sealed class TrackerComponents : IDisposable
     private readonly CancellationTokenSource _stopping = new();
 
     /// <param name="folder">Folder of the index.</param>
-    /// <exception cref="Storage.StorageException">The folder is locked, damaged or of another format; the message says what to do.</exception>
+    /// <exception cref="Storage.StorageException">The folder is locked or of another format; the message says what to do.</exception>
     public TrackerComponents(
         string folder, TrackerOptions settings, LocalPeer peer, CallInvoker consensus, CallInvoker connector,
         TimeProvider time, ILogger logger, ILogger? operations = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        var index = PinIndex.Open(folder);
+        var index = PinIndex.OpenOrRebuild(folder, logger);
         index.SetPeer(peer.Id.Span);
         Tracker = new PinTracker(index, settings, time, logger, operations);
         _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger);
         _watcher = new StateWatcher(Tracker, new Contracts.V1.State.StateClient(consensus), peer, time, logger);
+        _unpins = new UnpinReporter(Tracker, new Contracts.V1.State.StateClient(consensus), time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
         var daemon = new PinStatusVerifier(Tracker, _link, comparison, time);
         _recovery = new RecoveryScheduler(Tracker, _link, comparison, daemon, _watcher, time, logger);
@@ -56,6 +58,7 @@ public sealed class TrackerComponents : IDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task[] loops =
         [
+            _unpins.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
             _releases.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),
         ];

@@ -15,6 +15,15 @@ internal static partial class TrackerLog
     [LoggerMessage(2004, LogLevel.Information, "reloaded the pinset: {Total} items, {Lost} to be checked in IPFS")]
     public static partial void SnapshotDone(ILogger logger, long total, long lost);
 
+    [LoggerMessage(2017, LogLevel.Warning, "building the index anew from the pinset; nothing is unpinned, and {Folder} can be deleted: {Reason}")]
+    public static partial void IndexDamaged(ILogger logger, string folder, string reason);
+
+    [LoggerMessage(2018, LogLevel.Warning, "the pinset was replaced, lost or restored from a backup and lacks {Count} earlier pins; the IPFS daemon keeps them")]
+    public static partial void PinsetReplaced(ILogger logger, long count);
+
+    [LoggerMessage(2019, LogLevel.Debug, "could not report completed unpins, retrying: {Reason}")]
+    public static partial void UnpinsNotConfirmed(ILogger logger, string reason);
+
     [LoggerMessage(2005, LogLevel.Information, "connected to the connector")]
     public static partial void ConnectorHere(ILogger logger);
 

@@ -71,7 +71,7 @@ public sealed class ModelTests
 
     private static bool Agrees((Step Step, int Cid, int Name, int Peer)[] operations)
     {
-        using var fixture = new StoreFixture(new PinStoreOptions { MaxRemovals = 3 });
+        using var fixture = new StoreFixture(new PinStoreOptions { MaxRemovals = 3, MaxPendingRemovals = 6 });
         var committed = new Dictionary<Cid, Pin>();
         var follower = new Dictionary<Cid, Pin>();
         ulong followed = 0;

@@ -8,7 +8,7 @@ namespace Cluster.Pinset.Tests;
 
 public sealed class PinStoreTests : IDisposable
 {
-    private readonly StoreFixture _fixture = new(new PinStoreOptions { MaxRemovals = 4 });
+    private readonly StoreFixture _fixture = new(new PinStoreOptions { MaxRemovals = 4, MaxPendingRemovals = 8 });
 
     private PinStore Store => _fixture.Store;
 

@@ -27,7 +27,7 @@ internal static class StateCleanupCommand
         var peer = await OfflinePeer.LoadAsync(invocation, run, invocation.Text("consensus"), cancellationToken);
         try
         {
-            StateManager.Clean(peer, run.Loggers.CreateLogger("service"), run.Loggers.CreateLogger("crdt"));
+            await StateManager.CleanAsync(peer, run.Loggers.CreateLogger("service"), run.Loggers.CreateLogger("crdt"), cancellationToken);
         }
         catch (Exception error) when (error is IOException or StorageException or UnauthorizedAccessException)
         {

@@ -16,7 +16,12 @@ internal static class StateExportCommand
     public static Command Create() => new("export", "save the state to a JSON file")
     {
         Description = HelpTexts.Get(typeof(InitCommand).Assembly, "export"),
-        Options = [Option.Text("writes to an output file", "file", "f"), OfflinePeer.ConsensusOption],
+        Options =
+        [
+            Option.Text("writes to an output file", "file", "f"),
+            Option.Boolean("exports what is still readable of a damaged state", "salvage"),
+            OfflinePeer.ConsensusOption,
+        ],
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 
@@ -25,15 +30,23 @@ internal static class StateExportCommand
         using var held = ExecutionLock.Acquire(run.Folder.Root);
         var peer = await OfflinePeer.LoadAsync(invocation, run, invocation.Text("consensus"), cancellationToken);
         var service = run.Loggers.CreateLogger("service");
-        using var database = peer.OpenDatabase(service, cancellationToken);
+        using var database = invocation.Boolean("salvage") ? null : peer.OpenDatabase(service, cancellationToken);
         var path = invocation.Text("file");
         await using var file = path.Length > 0 ? Create(path) : null;
         long count;
         try
         {
-            count = await WriteAsync(PinStore.Open(database), invocation, file, cancellationToken);
+            var output = file ?? invocation.Channels.OutputBytes;
+            count = database is null
+                ? StateManager.Salvage(peer, output, service, cancellationToken)
+                : await WriteAsync(PinStore.Open(database), invocation, file, cancellationToken);
+
+            // The file must be on disk before success is reported.
+            await output.FlushAsync(cancellationToken);
+            if (file is { CanSeek: true })
+                file.Flush(flushToDisk: true);
         }
-        catch (Exception error) when (error is IOException or StorageException or InvalidDataException)
+        catch (Exception error) when (error is IOException or StorageException or InvalidDataException or UnauthorizedAccessException)
         {
             throw new StartupException("exporting state", error.Message, error);
         }
@@ -58,10 +71,6 @@ internal static class StateExportCommand
             progress?.Report(export.Count);
         }
 
-        // The file must be on disk before success is reported.
-        await output.FlushAsync(cancellationToken);
-        if (file is { CanSeek: true })
-            file.Flush(flushToDisk: true);
         return export.Count;
     }
 

@@ -28,7 +28,7 @@ internal sealed class OfflinePeer
 
     public ClusterConfiguration Configuration { get; }
 
-    private string DatabasePath => IsCrdt ? DatabaseFolder.Get(Folder.Root, Configuration, PinStore.FolderName) : RaftFolder.State;
+    public string DatabasePath => IsCrdt ? DatabaseFolder.Get(Folder.Root, Configuration, PinStore.FolderName) : RaftFolder.State;
 
     public bool IsCrdt => Configuration.Consensus == "crdt";
 
@@ -72,7 +72,7 @@ internal sealed class OfflinePeer
         }
         catch (StorageException error)
         {
-            throw new StartupException("creating datastore", error.Message, error);
+            throw ToStartupException(error);
         }
 
         return OpenDatabaseToReplace();
@@ -90,7 +90,11 @@ internal sealed class OfflinePeer
         }
         catch (Exception error) when (error is StorageException or IOException or UnauthorizedAccessException)
         {
-            throw new StartupException("creating datastore", error.Message, error);
+            throw ToStartupException(error);
         }
     }
+
+    private StartupException ToStartupException(Exception error) => error is StorageException { Kind: StorageErrorKind.Corruption }
+        ? new StartupException("creating datastore", RecoveryAdvice.Create(error.Message, Configuration), error) { IsDamage = true }
+        : new StartupException("creating datastore", error.Message, error);
 }

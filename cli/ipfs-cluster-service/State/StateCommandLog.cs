@@ -43,4 +43,10 @@ internal static partial class StateCommandLog
 
     [LoggerMessage(8213, LogLevel.Warning, "the pinset is empty: nothing was exported")]
     internal static partial void NothingExported(ILogger service);
+
+    [LoggerMessage(8214, LogLevel.Warning, "could not read a part of the state: {Reason}")]
+    internal static partial void Skipped(ILogger service, string reason);
+
+    [LoggerMessage(8215, LogLevel.Warning, "salvaged {Count} entries; pins may be missing, and removed ones may be among them")]
+    internal static partial void Salvaged(ILogger service, int count);
 }

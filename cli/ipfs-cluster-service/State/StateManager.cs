@@ -1,8 +1,10 @@
+using Cluster.Hosting;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.RaftStore;
 using Cluster.Pinset.Takeover;
 using Cluster.Pinset.Transfer;
+using Cluster.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Service.State;
@@ -21,7 +23,13 @@ internal static class StateManager
             return;
         }
 
-        using var database = peer.OpenDatabaseToReplace();
+        using var database = OpenUnlessDamaged(peer);
+        if (database is null)
+        {
+            await ReplaceDamagedAsync(peer, fresh => OfflineState.ImportAsync(fresh, input, options, cancellationToken), service);
+            return;
+        }
+
         var store = PinStore.Open(database);
         using var backup = Backup(store);
         await OfflineState.ImportAsync(store, input, options, cancellationToken, Keep);
@@ -29,7 +37,7 @@ internal static class StateManager
     }
 
     /// <summary>Removes all pins and keeps a copy of them.</summary>
-    public static void Clean(OfflinePeer peer, ILogger service, ILogger crdt)
+    public static async Task CleanAsync(OfflinePeer peer, ILogger service, ILogger crdt, CancellationToken cancellationToken)
     {
         if (!peer.IsCrdt)
         {
@@ -38,12 +46,60 @@ internal static class StateManager
             return;
         }
 
-        using var database = peer.OpenDatabaseToReplace();
+        using var database = OpenUnlessDamaged(peer);
+        if (database is null)
+        {
+            await ReplaceDamagedAsync(peer, fresh => Task.Run(() => OfflineState.Clean(fresh), cancellationToken), service);
+            return;
+        }
+
         var store = PinStore.Open(database);
         using var backup = Backup(store);
         Keep(backup, peer, service);
         StateCommandLog.CleaningCrdt(crdt);
         OfflineState.Clean(store);
+    }
+
+    /// <summary>Exports what is readable of a damaged pinset; returns the number of entries.</summary>
+    public static long Salvage(OfflinePeer peer, Stream output, ILogger service, CancellationToken cancellationToken)
+    {
+        var (count, errors) = StateSalvage.Run(peer.DatabasePath, output, cancellationToken);
+        foreach (var error in errors)
+            StateCommandLog.Skipped(service, error);
+        StateCommandLog.Salvaged(service, count);
+        return count;
+    }
+
+    private static Database? OpenUnlessDamaged(OfflinePeer peer)
+    {
+        try
+        {
+            return peer.OpenDatabaseToReplace();
+        }
+        catch (StartupException error) when (error.IsDamage)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Writes a new database beside a damaged one, which stays in its place until the new one is complete.</summary>
+    private static async Task ReplaceDamagedAsync(OfflinePeer peer, Func<PinStore, Task> fill, ILogger service)
+    {
+        var folder = peer.DatabasePath;
+        var draft = folder + ".unfinished";
+        Database.Destroy(draft);
+        try
+        {
+            using (var database = Database.Open(draft, new DatabaseOptions { Format = PinStore.Format }))
+                await fill(PinStore.Open(database));
+            var place = DamagedFolder.PutAside(folder);
+            Directory.Move(draft, folder);
+            StateCommandLog.Kept(service, place);
+        }
+        finally
+        {
+            Database.Destroy(draft);
+        }
     }
 
     /// <summary>Copies the present state; an empty one would only displace older copies.</summary>

@@ -8,8 +8,8 @@ namespace Cluster.Hosting.Configuration;
 /// </summary>
 public static class DatabaseFolder
 {
-    /// <summary>RocksDB creates this file last: with it, a folder contains a database.</summary>
-    private const string DatabaseMarker = "CURRENT";
+    /// <summary>Files of every RocksDB database. Either one counts: a database that has lost a file must be found, and reported as damaged.</summary>
+    private static readonly string[] DatabaseMarkers = ["CURRENT", "IDENTITY"];
 
     /// <summary>
     /// Returns the folder of a database. A database that already exists in the configuration folder stays there, because an empty one elsewhere
@@ -44,5 +44,5 @@ public static class DatabaseFolder
             : null;
     }
 
-    private static bool IsDatabase(string folder) => File.Exists(Path.Combine(folder, DatabaseMarker));
+    private static bool IsDatabase(string folder) => DatabaseMarkers.Any(name => File.Exists(Path.Combine(folder, name)));
 }

@@ -60,7 +60,7 @@ public static class ServiceHost
         catch (StartupException error)
         {
             await Console.Error.WriteLineAsync(error.Message);
-            return StartupException.ExitCode;
+            return error.IsDamage ? StartupException.DamageExitCode : StartupException.ExitCode;
         }
         catch (Exception error)
         {

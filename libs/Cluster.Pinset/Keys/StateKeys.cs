@@ -50,6 +50,12 @@ internal static class StateKeys
     /// <summary>The totals, see <see cref="StateMetadata"/>.</summary>
     internal static ReadOnlySpan<byte> Totals => [0x0F, (byte)'m'];
 
+    /// <summary>See <see cref="Changes.RunHistory"/>.</summary>
+    internal static ReadOnlySpan<byte> Runs => [0x0F, (byte)'r'];
+
+    /// <summary>See <see cref="Changes.UnpinProgress"/>.</summary>
+    internal static ReadOnlySpan<byte> UnpinsConfirmed => [0x0F, (byte)'u'];
+
     /// <summary>Fingerprint of the data of v1.1.6 that was taken over.</summary>
     internal static ReadOnlySpan<byte> TakenOver => [0x0F, (byte)'t'];
 }

@@ -14,9 +14,6 @@ namespace Cluster.Pinset.Takeover;
 /// </summary>
 public static class StateTakeover
 {
-    /// <summary>RocksDB creates this file last: with it, a folder contains a database.</summary>
-    private const string DatabaseMarker = "CURRENT";
-
     /// <summary>Takes over the pinset if necessary. Call it before the database is opened.</summary>
     /// <param name="databaseFolder">Where the database of this program is, or will be.</param>
     /// <param name="configuration">The configuration, which names the old data.</param>
@@ -32,7 +29,7 @@ public static class StateTakeover
         ArgumentNullException.ThrowIfNull(options);
         if (FindData(configuration) is not { } data)
             return null;
-        if (File.Exists(Path.Combine(databaseFolder, DatabaseMarker)))
+        if (Database.Exists(databaseFolder))
         {
             using var database = Database.Open(databaseFolder, new DatabaseOptions { Format = PinStore.Format });
             var existing = PinStore.Open(database);
@@ -164,7 +161,7 @@ public static class StateTakeover
 
     private static string Advice(DataFolder data, string configurationFolder, string reason)
     {
-        var command = $"ipfs-cluster-service --config {Quote(configurationFolder)}";
+        var command = RecoveryAdvice.GetCommand(configurationFolder);
         return new StringBuilder()
             .Append($"{reason}. The peer does not start with an empty pinset instead. The data in {data.Path} is unchanged. ")
             .Append("Either move the pinset, with v1.1.6 and then with this program:\n")
@@ -176,7 +173,4 @@ public static class StateTakeover
             .Append($"  {command} daemon --start-empty")
             .ToString();
     }
-
-    private static string Quote(string path) =>
-        path.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '-' or '_') ? path : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

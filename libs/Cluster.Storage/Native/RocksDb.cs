@@ -21,10 +21,16 @@ internal static unsafe partial class RocksDb
     internal static partial void rocksdb_close(nint db);
 
     [LibraryImport(Lib)]
+    internal static partial void rocksdb_verify_checksum(DatabaseHandle db, out nint error);
+
+    [LibraryImport(Lib)]
     internal static partial void rocksdb_cancel_all_background_work(nint db, byte wait);
 
     [LibraryImport(Lib, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial void rocksdb_destroy_db(nint options, string name, out nint error);
+
+    [LibraryImport(Lib, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void rocksdb_repair_db(nint options, string name, out nint error);
 
     [LibraryImport(Lib)]
     internal static partial nint rocksdb_get_pinned(nint db, nint options, byte* key, nuint keyLength, out nint error);
@@ -194,6 +200,15 @@ internal static unsafe partial class RocksDb
 
     [LibraryImport(Lib)]
     internal static partial void rocksdb_options_destroy(nint options);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_options_set_error_if_exists(nint options, byte value);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_options_set_wal_recovery_mode(nint options, int value);
+
+    [LibraryImport(Lib, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void rocksdb_options_set_wal_dir(nint options, string path);
 
     [LibraryImport(Lib)]
     internal static partial void rocksdb_options_set_create_if_missing(nint options, byte value);

@@ -25,6 +25,10 @@ public interface IConsensus : IAsyncDisposable
     /// <exception cref="ClusterException">The component will not become ready (such as no leader in time); the message says why.</exception>
     Task ReadyAsync(CancellationToken cancellationToken);
 
+    /// <summary>Completes when <see cref="State"/> has the changes that the peer lacked at its start, as far as the mode can tell.</summary>
+    /// <exception cref="ClusterException">As for <see cref="ReadyAsync"/>.</exception>
+    Task CaughtUpAsync(CancellationToken cancellationToken) => ReadyAsync(cancellationToken);
+
     /// <summary>
     /// In Raft mode, waits until <see cref="State"/> has every change that any peer acknowledged before the call, and returns true. The other modes have no such
     /// moment: they return false.

@@ -1,4 +1,5 @@
 using Cluster.Hosting;
+using Cluster.Model.Configuration;
 using Cluster.Pinset;
 using Cluster.Storage;
 
@@ -16,6 +17,19 @@ internal static class PinsetDatabase
         catch (StorageException e)
         {
             throw new StartupException("creating datastore", e.Message, e);
+        }
+    }
+
+    /// <summary>Sets a mode up. Damage that it finds ends the peer, with the ways out.</summary>
+    internal static IConsensusMode WithRecoveryAdvice(ClusterConfiguration configuration, Func<IConsensusMode> createMode)
+    {
+        try
+        {
+            return createMode();
+        }
+        catch (Exception e) when (e.GetBaseException() is StorageException { Kind: StorageErrorKind.Corruption } damage)
+        {
+            throw new StartupException("creating datastore", RecoveryAdvice.Create(damage.Message, configuration), e) { IsDamage = true };
         }
     }
 }

@@ -15,9 +15,16 @@ public sealed record WatchPosition(ulong Sequence, ReadOnlyMemory<byte> Epoch, u
 {
     public static WatchPosition Nothing { get; } = new(0, default, 0);
 
+    /// <summary>Run of consensus that sent the number; 0 if it named none.</summary>
+    public ulong Run { get; init; }
+
+    /// <summary>Number up to which removals are completed. Stored here before consensus is told.</summary>
+    public ulong Confirmed { get; init; }
+
     /// <summary>Whether both are the same place, epoch compared by its bytes.</summary>
     public bool IsSamePosition(WatchPosition other) =>
-        Sequence == other.Sequence && Generation == other.Generation && Epoch.Span.SequenceEqual(other.Epoch.Span);
+        Sequence == other.Sequence && Generation == other.Generation && Run == other.Run && Confirmed == other.Confirmed
+        && Epoch.Span.SequenceEqual(other.Epoch.Span);
 }
 
 /// <summary>
@@ -152,6 +159,8 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
     {
         if (position is not null && !position.IsSamePosition(Position))
         {
+            if (position.Run != Position.Run || position.Confirmed != Position.Confirmed)
+                WriteRun(position);
             Position = position;
             _dirty = true;
         }
@@ -201,6 +210,14 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         _batch.Put("mpeer"u8, Peer.Span);
     }
 
+    private void WriteRun(WatchPosition position)
+    {
+        Span<byte> run = stackalloc byte[16];
+        BinaryPrimitives.WriteUInt64LittleEndian(run, position.Run);
+        BinaryPrimitives.WriteUInt64LittleEndian(run[8..], position.Confirmed);
+        _batch.Put("mrun"u8, run);
+    }
+
     private void ReadOwn()
     {
         using (var counts = _database.Get("mcounts"u8))
@@ -220,6 +237,8 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
             }
         }
 
+        if (_database.GetBytes("mrun"u8) is { } run)
+            Position = Position with { Run = BinaryPrimitives.ReadUInt64LittleEndian(run), Confirmed = BinaryPrimitives.ReadUInt64LittleEndian(run.AsSpan(8)) };
         Peer = _database.GetBytes("mpeer"u8) ?? [];
     }
 }

@@ -80,7 +80,7 @@ public sealed partial class OperationTracker
             DateTimeOffset? next = null;
             foreach (var type in AllTypes)
             {
-                if (QueuedOf(type) > 0 && _runningOf[(int)type] < settings.ConcurrentPins && !(next <= _nextProbe[(int)type]))
+                if (!IsHeld(type) && QueuedOf(type) > 0 && _runningOf[(int)type] < settings.ConcurrentPins && !(next <= _nextProbe[(int)type]))
                     next = _nextProbe[(int)type];
             }
 
@@ -102,7 +102,7 @@ public sealed partial class OperationTracker
     {
         foreach (var type in AllTypes)
         {
-            if (now < _nextProbe[(int)type] || _runningOf[(int)type] >= settings.ConcurrentPins || !TryNext(type, out var operation))
+            if (IsHeld(type) || now < _nextProbe[(int)type] || _runningOf[(int)type] >= settings.ConcurrentPins || !TryNext(type, out var operation))
                 continue;
             _nextProbe[(int)type] = now + settings.ProbeInterval;
             Start(operation, now);

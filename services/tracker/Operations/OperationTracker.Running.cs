@@ -204,7 +204,7 @@ public sealed partial class OperationTracker
 
         foreach (var type in AllTypes)
         {
-            while (_runningOf[(int)type] < settings.ConcurrentPins && MayStart(type, now) && TryNext(type, out var operation))
+            while (!IsHeld(type) && _runningOf[(int)type] < settings.ConcurrentPins && MayStart(type, now) && TryNext(type, out var operation))
                 Start(operation, now);
         }
 

@@ -22,13 +22,22 @@ public sealed class StateWatcher(
     /// <summary>Changes of the pinset have been handled.</summary>
     public event Action? Handled;
 
+    /// <summary>Returns the request for the changes after a position.</summary>
+    public static StateWatchRequest CreateRequest(WatchPosition position) => new()
+    {
+        After = position.Sequence,
+        Epoch = UnsafeByteOperations.UnsafeWrap(position.Epoch),
+        AsTracker = true,
+        Run = position.Run,
+        Confirmed = position.Confirmed,
+    };
+
     public Task RunAsync(CancellationToken cancellationToken) => StreamReconnector.RunAsync(async (connected, cancellation) =>
     {
         // Changes could not be stored.
         await tracker.DiskSpaceAvailable.WaitAsync(cancellation);
         var position = tracker.Position;
-        var request = new StateWatchRequest { After = position.Sequence, Epoch = UnsafeByteOperations.UnsafeWrap(position.Epoch) };
-        using var call = client.Watch(request, cancellationToken: cancellation);
+        using var call = client.Watch(CreateRequest(position), cancellationToken: cancellation);
         var first = true;
         while (await call.ResponseStream.MoveNext(cancellation))
         {

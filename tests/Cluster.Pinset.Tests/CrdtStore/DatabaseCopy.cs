@@ -12,7 +12,8 @@ internal static class DatabaseCopy
             Directory.CreateDirectory(to);
             try
             {
-                foreach (var file in Directory.EnumerateFiles(from).Where(file => Path.GetFileName(file) != "LOCK"))
+                // The mark of synced writes goes first: it must not be newer than the log.
+                foreach (var file in Directory.EnumerateFiles(from).Where(file => Path.GetFileName(file) != "LOCK").OrderBy(file => Path.GetFileName(file) != "SYNCED"))
                     File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
             }
             catch (FileNotFoundException) when (Listing(from) != before)

@@ -111,6 +111,9 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
         _capabilities?.SupportsAsync(kind, _getMembers(), cancellationToken) ?? new(OperationKinds.Current.Understood.Contains(kind));
 
     /// <inheritdoc/>
+    public Task CaughtUpAsync(CancellationToken cancellationToken) => _writer.CatchUp.WaitAsync(() => _writer.KnowsPeers, _clock, cancellationToken);
+
+    /// <inheritdoc/>
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();

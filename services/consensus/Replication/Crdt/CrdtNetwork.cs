@@ -43,6 +43,10 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
     /// <inheritdoc/>
     public PeerCapabilities Capabilities { get; }
 
+    /// <inheritdoc/>
+    public bool KnowsPeers =>
+        _network.Host.Peerstore.PeersWithAddresses().Concat(_network.Host.ConnectedPeers).Any(peer => peer != _network.Host.Id);
+
     internal AncestorProtocol Ancestors { get; }
 
     /// <inheritdoc/>

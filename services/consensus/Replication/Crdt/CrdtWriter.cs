@@ -47,7 +47,13 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         MigratePins();
         _removals = new DeferredRemovals(store);
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
+        CatchUp = new CrdtCatchUp(isEmpty: _core.Heads.Count == 0);
     }
+
+    internal CrdtCatchUp CatchUp { get; }
+
+    /// <summary>Whether other peers are known. For any thread.</summary>
+    internal bool KnowsPeers => _links is { Network.KnowsPeers: true };
 
     public ulong Sequence => _store.Totals.Sequence;
 
@@ -133,6 +139,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
         _announce.AddRange(output.Broadcast.Where(_core.HeadsToBroadcast.Contains));
         Fetch(output.Merged);
+        CatchUp.OnWritten(inputs, _core.IsFetching);
         if (inputs.Count > 0)
             _stored.AddRange(output.Merged);
     }

@@ -11,6 +11,9 @@ public interface ICrdtNetwork
     /// <summary>The kinds of operations that other peers understand; null if all run in this process.</summary>
     PeerCapabilities? Capabilities => null;
 
+    /// <summary>Whether other peers are connected, or have a known address.</summary>
+    bool KnowsPeers => false;
+
     /// <summary>Broadcasts heads on the cluster's topic. Does not block.</summary>
     /// <param name="message">The encoded broadcast.</param>
     void Announce(ReadOnlyMemory<byte> message);

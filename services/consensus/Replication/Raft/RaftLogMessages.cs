@@ -37,6 +37,9 @@ internal static partial class RaftLogMessages
         };
     }
 
+    [LoggerMessage(EventId = 1179, Level = LogLevel.Warning, Message = "{File} was damaged or lost, and is restored from its copy")]
+    internal static partial void MembersRestored(ILogger logger, string file);
+
     [LoggerMessage(1104, LogLevel.Information, "pin committed to global state: {Cid}")]
     private static partial void RaftPinned(ILogger logger, Cid cid);
 

@@ -58,6 +58,9 @@ internal sealed class RaftMode : IConsensusMode
 
         try
         {
+            raft.Folder.Create(raft.BackupsRotate);
+            RaftFileCheck.CheckFolder(raft.Folder, logger);
+
             // Data of another cluster than the one to join is of no use there.
             // A member keeps its data: the others count on what it acknowledged.
             if (raft.Joins

@@ -56,6 +56,7 @@ internal sealed class RaftNode : IAsyncDisposable
         var votes = ReleasedRaftLog.MoveAsync(options.Folder.Log, store.Database, _state.LogStart, CancellationToken.None).GetAwaiter().GetResult();
         _entries = new RaftEntryStore(store, _state, new RaftTrimming(options.TrailingLogs, options.SnapshotThreshold));
         _log = new RaftLog(votes, _entries, _state, new RaftLogLimits(options.MaxAppendEntries, 4 << 20)) { MoreToSend = Nudge };
+        RaftFileCheck.CheckHistory(options, Term, _entries);
         if (!options.Joins && !HasHistory)
             File.Delete(options.Folder.Members);
         _members = new RaftMemberFile(options.Folder.Members);
@@ -286,6 +287,7 @@ internal sealed class RaftNode : IAsyncDisposable
 
     private void SetMembers(IClusterConfiguration<EndPoint> configuration)
     {
+        RaftMemberCopy.Save(_options.Folder);
         _memberIds = [.. configuration.Members.Select(static member => ((RaftEndPoint)member).Peer).OrderBy(static peer => peer.ToString(), StringComparer.Ordinal)];
         TaskCompletionSource before;
         lock (_lock)

@@ -55,10 +55,14 @@ internal sealed class RaftStateInstaller(PinStore store) : IDisposable
 
         using (fetched)
         {
-            fetched.Activate(store.Database, position with { Applied = fetched.Applied });
+            fetched.Activate(store.Database, position with { Applied = fetched.Applied }, Continues(RaftStateRows.ReadPosition(store).Applied, fetched.Applied));
             return fetched.Applied;
         }
     }
+
+    /// <summary>Whether a fetched state follows from the present one. An imported pinset begins a log of its own: what it lacks was not unpinned.</summary>
+    private static bool Continues(long present, long fetched) =>
+        present != OfflineRaftState.FirstIndex && fetched >= present && fetched / OfflineRaftState.FirstIndex == present / OfflineRaftState.FirstIndex;
 
     /// <inheritdoc/>
     public void Dispose()
@@ -84,7 +88,7 @@ internal sealed class FetchedState(PinReplacement replacement, long applied, IRe
     /// <summary>Completes when the state was installed or discarded.</summary>
     internal Task Gone => _gone.Task;
 
-    internal void Activate(Database database, RaftPosition position)
+    internal void Activate(Database database, RaftPosition position, bool isContinuation)
     {
         using (var batch = new WriteBatch())
         {
@@ -94,7 +98,10 @@ internal sealed class FetchedState(PinReplacement replacement, long applied, IRe
             database.Write(batch, Durability.Buffered); // durable with the synced write that follows
         }
 
-        replacement.Finish();
+        if (isContinuation)
+            replacement.FinishAsContinuation();
+        else
+            replacement.Finish();
     }
 
     public void Dispose()

@@ -169,6 +169,9 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
         DatabaseCopy.Take(Database.Path, to);
         if (logBytes is null)
             return;
+
+        // A crash tears a write before it is marked as synced.
+        File.Delete(Path.Combine(to, "SYNCED"));
         using var log = File.OpenWrite(NewestLog(to));
         log.SetLength(Math.Min(log.Length, logBytes(log.Length)));
     }
