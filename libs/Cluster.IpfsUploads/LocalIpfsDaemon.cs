@@ -47,11 +47,40 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         }
     }
 
-    /// <summary>Tells the connector about an upload, and waits until its blocks may be sent.</summary>
-    public ValueTask<UploadReporter> BeginUploadAsync(CancellationToken cancellationToken) => UploadReporter.BeginAsync(connector, time, cancellationToken);
+    /// <summary>Stores and pins blocks, and returns their number. The memory of a block is in use until the next one is requested.</summary>
+    /// <param name="blocks">The blocks.</param>
+    /// <param name="getEnd">Called after the last block; returns null if the sender names no roots.</param>
+    /// <param name="cancellationToken">Cancels the upload, and removes its pins.</param>
+    /// <exception cref="KuboException">The IPFS daemon failed.</exception>
+    /// <exception cref="RpcException">The connector failed.</exception>
+    public async Task<long> ImportAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
+    {
+        using var reporter = new UploadReporter(connector, time, logger);
+        await reporter.BeginAsync(cancellationToken).ConfigureAwait(false);
+        var claims = new UploadClaims(getEnd);
+        KuboImportResult? stored = null;
+        try
+        {
+            stored = await client.ImportAsync(
+                claims.ObserveAsync(blocks, cancellationToken),
+                (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
+                cancellationToken).ConfigureAwait(false);
+            return stored.Value.Blocks;
+        }
+        catch (Exception error) when (error is KuboException or RpcException)
+        {
+            // The IPFS daemon is checked again before the next add.
+            Volatile.Write(ref _verdict, null);
+            throw;
+        }
+        finally
+        {
+            await reporter.EndAsync(stored).ConfigureAwait(false);
+        }
+    }
 
-    /// <summary>Returns a client if the IPFS daemon can be reached and imports CAR files, otherwise null.</summary>
-    public async ValueTask<KuboClient?> GetImporterAsync(CancellationToken cancellationToken)
+    /// <summary>Returns whether the IPFS daemon can be reached and imports CAR files.</summary>
+    public async ValueTask<bool> CanImportAsync(CancellationToken cancellationToken)
     {
         Verdict? verdict = Volatile.Read(ref _verdict);
         if (verdict is null || time.GetElapsedTime(verdict.Time) > verdict.Valid)
@@ -63,11 +92,8 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
             if (verdict.Obstacle is { } obstacle && obstacle != before) UploadLog.NoDirectImport(logger, obstacle);
         }
 
-        return verdict.Obstacle is null ? client : null;
+        return verdict.Obstacle is null;
     }
-
-    /// <summary>Checks the IPFS daemon again before the next add.</summary>
-    public void Forget() => Volatile.Write(ref _verdict, null);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => client.DisposeAsync();
@@ -81,6 +107,8 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
             Task<IpfsId> expected = connector.IdAsync(new ConnectorIdRequest { MaxAgeMs = (uint)ValidTime.TotalMilliseconds }, cancellationToken: either.Token).ResponseAsync;
             string found = (await client.IdAsync(either.Token).ConfigureAwait(false)).Id.ToString();
             if ((await expected.ConfigureAwait(false)).Id != found) return ($"{found} is not the IPFS daemon of the connector", false);
+            // Aborts nothing, but fails with an older connector in a container of its own, which has no journal.
+            await connector.AbortUploadAsync(new AbortUploadRequest(), cancellationToken: either.Token).ConfigureAwait(false);
             return (await client.CanImportAsync(either.Token).ConfigureAwait(false) ? null : "the IPFS daemon does not import CAR files", false);
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested && error is KuboException or RpcException or OperationCanceledException)

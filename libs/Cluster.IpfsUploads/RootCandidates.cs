@@ -6,7 +6,7 @@ namespace Cluster.IpfsUploads;
 /// The blocks of an upload of which one may be its root: the first one in most CAR files, and one of the last in all other uploads, because directories around a
 /// file may follow. Not thread-safe.
 /// </summary>
-public sealed class RootCandidates
+internal sealed class RootCandidates
 {
     private const int LastBlocks = 6;
 

@@ -6,4 +6,7 @@ internal static partial class UploadLog
 {
     [LoggerMessage(12001, LogLevel.Information, "blocks go through the connector: {Reason}", EventName = "NoDirectImport")]
     public static partial void NoDirectImport(ILogger logger, string reason);
+
+    [LoggerMessage(12002, LogLevel.Information, "could not report an upload to the connector: {Reason}", EventName = "NotReported")]
+    public static partial void NotReported(ILogger logger, string reason);
 }

@@ -1,78 +1,106 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.IpfsUploads;
 
-/// <summary>Tells the connector about an upload that goes past it: garbage is not collected meanwhile, and its blocks are counted.</summary>
-public sealed class UploadReporter : IAsyncDisposable
+/// <summary>
+/// Tells the connector about an upload that goes past it: garbage is not collected meanwhile, its pins are journalled, and its blocks are counted.
+/// </summary>
+internal sealed class UploadReporter(Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IDisposable
 {
     // Longer than any upload takes.
     private static readonly TimeSpan Deadline = TimeSpan.FromHours(6);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly AsyncDuplexStreamingCall<UploadReport, Empty> _call;
-    private bool _isOpen;
+    private AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse>? _call;
 
-    private UploadReporter(AsyncDuplexStreamingCall<UploadReport, Empty> call) => _call = call;
-
-    /// <summary>Waits until the blocks may be sent. An add does not fail because of the connector, which may be restarting.</summary>
-    internal static async ValueTask<UploadReporter> BeginAsync(Connector.ConnectorClient connector, TimeProvider time, CancellationToken cancellationToken)
+    /// <summary>Waits until the blocks may be sent.</summary>
+    public async Task BeginAsync(CancellationToken cancellationToken)
     {
-        var reporter = new UploadReporter(connector.TrackUpload(deadline: time.GetUtcNow().UtcDateTime + Deadline, cancellationToken: cancellationToken));
         try
         {
-            reporter._isOpen = await reporter._call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false);
+            await OpenAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException)
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
-            if (cancellationToken.IsCancellationRequested)
-            {
-                await reporter.DisposeAsync().ConfigureAwait(false);
-                cancellationToken.ThrowIfCancellationRequested();
-            }
-
-            // The blocks are then as safe as those of other programs that use the IPFS daemon.
+            // The connector may be restarting, and is not needed before the claim.
+            UploadLog.NotReported(logger, error.Status.Detail);
         }
-
-        return reporter;
     }
 
-    /// <summary>Reports the stored blocks.</summary>
-    /// <param name="stored">What was stored.</param>
-    /// <param name="unpinnedRoots">CIDs of which one will be pinned. None, if that has happened already.</param>
-    public async ValueTask EndAsync(KuboImportResult stored, params IEnumerable<Cid> unpinnedRoots)
+    /// <summary>Returns the CIDs to pin. A claim describes the whole upload, so that a restarted connector can continue with it.</summary>
+    public async Task<IReadOnlyList<Cid>> ClaimAsync(KeepUploadRequest.Types.Claim claim, CancellationToken cancellationToken)
     {
-        if (!_isOpen) return;
+        var request = new KeepUploadRequest { Claim = claim };
+        KeepUploadResponse response;
         try
         {
-            var report = new UploadReport { Blocks = (uint)Math.Min(stored.Blocks, uint.MaxValue), Bytes = (ulong)stored.Bytes };
-            foreach (Cid root in unpinnedRoots)
-            {
-                report.UnpinnedRoot = root.ToByteString();
-                await _call.RequestStream.WriteAsync(report).ConfigureAwait(false);
-                report = new UploadReport();
-            }
+            response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        {
+            UploadLog.NotReported(logger, error.Status.Detail);
+            await OpenAsync(cancellationToken).ConfigureAwait(false);
+            response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
 
-            await _call.RequestStream.WriteAsync(report).ConfigureAwait(false);
+        return [.. response.Pins.Select(static pin => pin.ToCid())];
+    }
+
+    /// <summary>Reports the stored blocks, or with null that the upload has failed or was cancelled.</summary>
+    public async Task EndAsync(KuboImportResult? result)
+    {
+        var request = result is { } stored
+            ? new KeepUploadRequest { Stored = new UploadReport { Blocks = (uint)Math.Min(stored.Blocks, uint.MaxValue), Bytes = (ulong)stored.Bytes } }
+            : new KeepUploadRequest { Failed = new Empty() };
+        using var timeout = new CancellationTokenSource(EndTimeout, time);
+        try
+        {
+            await _call!.RequestStream.WriteAsync(request, timeout.Token).ConfigureAwait(false);
             await _call.RequestStream.CompleteAsync().ConfigureAwait(false);
             // The connector has read the report when it ends the call.
-            while (await _call.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
+            while (await _call.ResponseStream.MoveNext(timeout.Token).ConfigureAwait(false))
             {
             }
         }
-        catch (Exception error) when (error is RpcException or InvalidOperationException)
+        catch (Exception error) when (error is RpcException or InvalidOperationException or OperationCanceledException)
         {
-            // As above.
+            // The pins are in the journal, and end by their age.
+            UploadLog.NotReported(logger, error.Message);
         }
     }
 
-    /// <summary>Ends the call; without a report the upload counts as failed.</summary>
-    public ValueTask DisposeAsync()
+    /// <inheritdoc/>
+    public void Dispose() => _call?.Dispose();
+
+    private Task<KeepUploadResponse> OpenAsync(CancellationToken cancellationToken)
     {
-        _call.Dispose();
-        return ValueTask.CompletedTask;
+        _call?.Dispose();
+        // The call outlives a cancelled upload, to report that.
+        _call = connector.KeepUpload(deadline: time.GetUtcNow().UtcDateTime + Deadline, cancellationToken: CancellationToken.None);
+        return ReadAsync(cancellationToken);
     }
+
+    private async Task<KeepUploadResponse> SendAsync(KeepUploadRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _call!.RequestStream.WriteAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is InvalidOperationException or OperationCanceledException or IOException && !cancellationToken.IsCancellationRequested)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, $"the call to the connector has ended: {error.Message}"));
+        }
+
+        return await ReadAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<KeepUploadResponse> ReadAsync(CancellationToken cancellationToken) =>
+        await _call!.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false)
+            ? _call.ResponseStream.Current
+            : throw new RpcException(new Status(StatusCode.Unavailable, "the connector ended the upload without a response"));
 }

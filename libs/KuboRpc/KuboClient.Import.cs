@@ -13,10 +13,16 @@ namespace KuboRpc;
 /// <param name="Bytes">Their size.</param>
 public readonly record struct KuboImportResult(long Blocks, long Bytes);
 
+/// <summary>Returns the CIDs to pin recursively at the end of a request with blocks. All blocks below them must have been sent.</summary>
+/// <param name="anchor">A node that links the blocks of this request; it is stored if it is among the returned CIDs.</param>
+/// <param name="isLast">Whether no blocks follow.</param>
+/// <param name="cancellationToken">Cancelled with the upload.</param>
+public delegate Task<IReadOnlyList<Cid>> PinSelector(Cid anchor, bool isLast, CancellationToken cancellationToken);
+
 public sealed partial class KuboClient
 {
     /// <summary>Longest CAR section that Kubo accepts.</summary>
-    public const int MaxImportedSectionSize = 8 * 1024 * 1024;
+    private const int MaxImportedSectionSize = 8 * 1024 * 1024;
 
     private const string ImportTarget = "dag/import?allow-big-block=true&fast-provide-root=false&pin-roots=";
 
@@ -28,8 +34,8 @@ public sealed partial class KuboClient
     // Whether the IPFS daemon has been seen to import CAR files.
     private volatile bool _imports;
 
-    // Time for others to pin a root that the import has not pinned.
-    private static readonly TimeSpan PinDelay = TimeSpan.FromMinutes(1);
+    /// <summary>Returns the time that a slow IPFS daemon needs to pin an upload, for which it reads all blocks again without a response.</summary>
+    public static TimeSpan GetPinningTime(long bytes, int roots = 0) => TimeSpan.FromSeconds(bytes / 20_000_000 + roots / 20);
 
     /// <summary>Whether a CID is pinned, recursively or directly.</summary>
     public async Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) =>
@@ -54,24 +60,23 @@ public sealed partial class KuboClient
     }
 
     /// <summary>
-    /// Stores blocks by <see cref="ImportAsync"/> if the IPFS daemon can import, and by <see cref="PutBlocksAsync"/> if not. Returns the number of newly stored
-    /// blocks, an import only at its end. The memory of a block is in use until the next one is requested.
+    /// Stores and pins blocks by <see cref="ImportAsync"/> if the IPFS daemon can import, and by <see cref="PutBlocksAsync"/> if not. Returns the number of newly
+    /// stored blocks, an import only at its end. The memory of a block is in use until the next one is requested.
     /// </summary>
     /// <exception cref="EmptyBlockStreamException">There were no blocks.</exception>
     public async IAsyncEnumerable<long> StoreBlocksAsync(
-        IAsyncEnumerable<KuboBlock> blocks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         if (!_imports && !(_imports = await CanImportAsync(cancellationToken)))
         {
-            await foreach (var written in PutBlocksAsync(CopyAsync(cancellationToken), cancellationToken))
+            await foreach (var written in PutAndPinAsync(blocks, selectPins, cancellationToken))
                 yield return written;
             yield break;
         }
-        long stored = 0;
+        KuboImportResult stored;
         try
         {
-            // Others pin the root soon afterwards.
-            await ImportAsync(PutLargeAsync(cancellationToken), root: static () => null, cancellationToken);
+            stored = await ImportAsync(blocks, selectPins, cancellationToken);
         }
         catch (KuboException)
         {
@@ -79,28 +84,7 @@ public sealed partial class KuboClient
             _imports = false;
             throw;
         }
-        if (stored == 0)
-            throw new EmptyBlockStreamException();
-        yield return stored;
-
-        // These may be sent again later.
-        async IAsyncEnumerable<KuboBlock> CopyAsync([EnumeratorCancellation] CancellationToken stopped)
-        {
-            await foreach (var block in blocks.WithCancellation(stopped))
-                yield return block with { Data = block.Data.ToArray() };
-        }
-
-        async IAsyncEnumerable<KuboBlock> PutLargeAsync([EnumeratorCancellation] CancellationToken stopped)
-        {
-            await foreach (var block in blocks.WithCancellation(stopped))
-            {
-                stored++;
-                if (block.Cid.Memory.Length + block.Data.Length > MaxImportedSectionSize)
-                    await PutSingleAsync(block, stopped);
-                else
-                    yield return block;
-            }
-        }
+        yield return stored.Blocks;
     }
 
     /// <summary>
@@ -108,33 +92,27 @@ public sealed partial class KuboClient
     /// one is requested. Unlike <see cref="PutBlocksAsync"/>, nothing is repeated: the blocks are gone when they are sent.
     /// </summary>
     /// <param name="blocks">The blocks.</param>
-    /// <param name="root">
-    /// Called after the last block: returns the CID to pin recursively, or none. Kubo removes no block before. Null if nothing will be pinned.
-    /// </param>
+    /// <param name="selectPins">Called at the end of each request. Kubo removes no block before it has made these pins; the caller removes them.</param>
     /// <param name="cancellationToken">Cancels the import.</param>
-    /// <exception cref="KuboException">The IPFS daemon failed, has not stored all blocks, or could not pin the root.</exception>
-    public async Task<KuboImportResult> ImportAsync(IAsyncEnumerable<KuboBlock> blocks, Func<Cid?>? root, CancellationToken cancellationToken = default)
+    /// <exception cref="KuboException">There were no blocks; or the IPFS daemon failed, has not stored all blocks, or could not pin.</exception>
+    public async Task<KuboImportResult> ImportAsync(IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(blocks);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await using var source = new PeekableBlockSource(blocks.GetAsyncEnumerator(stop.Token), _time, stop.Token);
         var total = default(KuboImportResult);
-        var unlinked = root == null ? null : new UnlinkedBlocks();
-        var kept = new List<Cid>();
-        Cid? pinned = null;
         var good = false;
         try
         {
             _observer.BlockStreamOpened();
-            do
+            if (!await source.PeekAsync())
+                throw new EmptyBlockStreamException();
+            while (!good)
             {
                 // The next block may be long in coming; no request is open meanwhile.
                 await source.PeekAsync();
-                var part = await ImportPartAsync(source, root == null ? null : () => pinned = root(), unlinked, kept, cancellationToken);
-                total = new KuboImportResult(total.Blocks + part.Blocks, total.Bytes + part.Bytes);
+                (total, good) = await ImportPartAsync(source, selectPins, total, cancellationToken);
             }
-            while (!source.HasEnded);
-            good = true;
             return total;
         }
         finally
@@ -142,26 +120,48 @@ public sealed partial class KuboClient
             if (!good)
                 _observer.BlockStreamFailed();
             _observer.BlockStreamEnded();
-            // In the background, because a garbage collection may delay it.
-            var delay = good && pinned == null ? PinDelay : TimeSpan.Zero;
-            RunInBackground(kept.Select(cid => ReleaseAsync(cid, delay)));
             await stop.CancelAsync();
         }
     }
 
-    /// <summary>
-    /// Sends one request. If it is not the last one, it ends with nodes that link its blocks, whose root Kubo pins before it can collect garbage; the pin goes
-    /// into <paramref name="kept"/>.
-    /// </summary>
-    private async Task<KuboImportResult> ImportPartAsync(
-        PeekableBlockSource source, Func<Cid?>? root, UnlinkedBlocks? unlinked, List<Cid> kept, CancellationToken cancellationToken)
+    private async IAsyncEnumerable<long> PutAndPinAsync(
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        long count = 0, bytes = 0, nodes = 0;
+        var builder = new AnchorBuilder();
+        await foreach (var written in PutBlocksAsync(CopyAsync(cancellationToken), cancellationToken))
+            yield return written;
+        var anchor = builder.Build();
+        foreach (var cid in await selectPins(anchor.Cid, isLast: true, cancellationToken))
+        {
+            if (cid == anchor.Cid)
+                await PutSingleAsync(anchor, cancellationToken);
+            await PinAsync(new KuboPinRequest { Cid = cid }, null, cancellationToken);
+        }
+
+        // These may be sent again later.
+        async IAsyncEnumerable<KuboBlock> CopyAsync([EnumeratorCancellation] CancellationToken stopped)
+        {
+            await foreach (var block in blocks.WithCancellation(stopped))
+            {
+                if (builder.Add(block.Cid) is { } node)
+                    await PutSingleAsync(node, stopped);
+                yield return block with { Data = block.Data.ToArray() };
+            }
+        }
+    }
+
+    /// <summary>Sends one request, and adds its blocks to those of the earlier ones.</summary>
+    private async Task<(KuboImportResult Total, bool IsLast)> ImportPartAsync(
+        PeekableBlockSource source, PinSelector selectPins, KuboImportResult total, CancellationToken cancellationToken)
+    {
+        long sections = 0;
+        var isLast = false;
         var started = _time.GetTimestamp();
         var refusal = new EarlyRefusal();
+        var builder = new AnchorBuilder();
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        await PostImportAsync(ProduceAsync, pins: root != null, expectedBlocks: () => count + nodes, limit, refusal);
-        return new KuboImportResult(count, bytes);
+        await PostImportAsync(ProduceAsync, pins: true, expectedBlocks: () => sections, limit, refusal);
+        return (total, isLast);
 
         async Task ProduceAsync(CarUploadWriter writer)
         {
@@ -177,46 +177,49 @@ public sealed partial class KuboClient
                 if (!await source.PeekAsync(MaxImportIdle))
                     break;
                 limit.Restart();
-                var block = source.Current;
-                await writer.WriteBlockAsync(block);
-                count++;
-                bytes += block.Data.Length;
-                _observer.BlockWritten(block.Data.Length);
-                if (unlinked?.Add(block) is { } parent)
-                {
-                    await writer.WriteBlockAsync(parent);
-                    nodes++;
-                }
+                await StoreAsync(writer, source.Current);
                 source.Take();
             }
             limit.Restart();
-            if (!source.HasEnded && unlinked?.TakeNodes() is { Count: > 0 } parents)
-            {
-                kept.Add(parents[^1].Cid);
-                await writer.BeginFileAsync([parents[^1].Cid]);
-                foreach (var node in parents)
-                    await writer.WriteBlockAsync(node);
-                nodes += parents.Count;
-            }
-            // The root is known only now, but belongs into the header: so it gets a file of its own. Kubo pins after the last file.
-            if (source.HasEnded && root?.Invoke() is { } cid)
-                await writer.BeginFileAsync([cid]);
+            if (!refusal.HasArrived)
+                await WritePinsAsync(writer);
         }
-    }
 
-    /// <summary>Unpins the blocks of an upload that has ended.</summary>
-    private async Task ReleaseAsync(Cid cid, TimeSpan delay)
-    {
-        try
+        async ValueTask StoreAsync(CarUploadWriter writer, KuboBlock block)
         {
-            await Task.Delay(delay, _time, _closing.Token);
-            using var limit = _transport.Limit(_options.UnpinTimeout, _closing.Token);
-            using var answer = await _transport.PostAsync($"pin/rm?arg={cid}", limit);
-            await answer.ReadBytesAsync(MaxShortAnswer);
+            if (block.Cid.Memory.Length + block.Data.Length > MaxImportedSectionSize)
+            {
+                // The open import keeps the garbage collection away from this block too.
+                await writer.FlushAsync();
+                await PutSingleAsync(block, cancellationToken);
+            }
+            else
+            {
+                await WriteAsync(writer, block);
+                _observer.BlockWritten(block.Data.Length);
+            }
+            total = new KuboImportResult(total.Blocks + 1, total.Bytes + block.Data.Length);
+            if (builder.Add(block.Cid) is { } node)
+                await WriteAsync(writer, node);
         }
-        catch (Exception failure) when (failure is KuboException or OperationCanceledException)
+
+        // The pins are known only now, but belong into a header: so they get a file of their own. Kubo pins after the last file.
+        async Task WritePinsAsync(CarUploadWriter writer)
         {
-            // The observer knows the error. The pin only takes space, and its links say what it is.
+            isLast = source.HasEnded;
+            var anchor = builder.Build();
+            var pins = await selectPins(anchor.Cid, isLast, limit.Token);
+            limit.Restart(GetPinningTime(total.Bytes, pins.Count));
+            if (pins.Count > 0)
+                await writer.BeginFileAsync(pins);
+            if (pins.Contains(anchor.Cid))
+                await WriteAsync(writer, anchor);
+        }
+
+        ValueTask WriteAsync(CarUploadWriter writer, KuboBlock block)
+        {
+            sections++;
+            return writer.WriteBlockAsync(block);
         }
     }
 

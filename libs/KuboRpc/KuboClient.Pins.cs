@@ -13,6 +13,9 @@ public sealed partial class KuboClient
 
     private const int MaxShortAnswer = 1024 * 1024;
 
+    /// <summary>Whether the configuration forbids unpinning.</summary>
+    public bool IsUnpinDisabled => _options.UnpinDisabled;
+
     /// <summary>
     /// Whether a CID is pinned, directly or with everything below it. What is pinned in the other way, or as a part of another pin,
     /// reads as <see cref="KuboPinStatus.Unpinned"/>.
@@ -34,6 +37,22 @@ public sealed partial class KuboClient
             return KuboPinStatus.Unpinned;
         }
         throw new InvalidKuboResponseException("EOF: no pin status from the IPFS daemon");
+    }
+
+    /// <summary>Returns the name of a direct or recursive pin: empty if it has none, null if there is no such pin.</summary>
+    public async Task<string?> GetPinNameAsync(Cid cid, bool direct, CancellationToken cancellationToken = default)
+    {
+        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        try
+        {
+            using var answer = await _transport.PostAsync($"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}&names=true", limit);
+            using var document = await answer.ReadDocumentAsync();
+            return JsonFields.Text(document.RootElement, "Name");
+        }
+        catch (KuboResponseException refusal) when (refusal.IsNotPinned)
+        {
+            return null;
+        }
     }
 
     /// <summary>Returns the pin that makes a CID available at a depth: a recursive one also where a direct one is wanted.</summary>
@@ -86,7 +105,7 @@ public sealed partial class KuboClient
                 ? KuboPinOutcome.Updated
                 : KuboPinOutcome.Added;
             if (outcome == KuboPinOutcome.Added)
-                await AddPinAsync(request.Cid, request.MaxDepth, progress, cancellationToken);
+                await AddPinAsync(request.Cid, request.MaxDepth, request.Name, progress, cancellationToken);
             _observer.Pinned(request, outcome);
             return outcome;
         }
@@ -106,6 +125,13 @@ public sealed partial class KuboClient
     {
         if (_options.UnpinDisabled)
             throw new UnpinDisabledException();
+        if (await TryRemovePinAsync(cid, cancellationToken))
+            _observer.Unpinned(cid);
+    }
+
+    /// <summary>Removes a pin even if the configuration forbids unpinning, which does not concern anchors. Returns false if there was none.</summary>
+    public async Task<bool> TryRemovePinAsync(Cid cid, CancellationToken cancellationToken = default)
+    {
         using var limit = _transport.Limit(_options.UnpinTimeout, cancellationToken);
         try
         {
@@ -114,9 +140,9 @@ public sealed partial class KuboClient
         }
         catch (KuboResponseException refusal) when (refusal.IsNotPinned || refusal.IsPinnedIndirectly)
         {
-            return;
+            return false;
         }
-        _observer.Unpinned(cid);
+        return true;
     }
 
     /// <summary>
@@ -159,7 +185,7 @@ public sealed partial class KuboClient
         && (message.Contains("not recursively pinned already", StringComparison.Ordinal)
             || message.Contains("already recursively pinned", StringComparison.Ordinal));
 
-    private async Task AddPinAsync(Cid cid, int maxDepth, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+    private async Task AddPinAsync(Cid cid, int maxDepth, string name, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
         var depth = maxDepth switch
         {
@@ -167,12 +193,13 @@ public sealed partial class KuboClient
             > 0 => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"max-depth={maxDepth}&recursive=true"),
             _ => "recursive=true",
         };
+        var named = name.Length > 0 ? $"&name={JsonFields.Escape(name)}" : "";
         _observer.PinAddSent();
         using var limit = _transport.PinLimit(_options.PinTimeout, cancellationToken);
         _collection.Add(limit);
         try
         {
-            using var answer = await _transport.PostAsync($"pin/add?arg={cid}&{depth}&progress=true", limit);
+            using var answer = await _transport.PostAsync($"pin/add?arg={cid}&{depth}&progress=true{named}", limit);
             long best = 0;
             // A stream that ends without an error is a success, with or without a line "Pins".
             await foreach (var value in answer.ReadValuesAsync())

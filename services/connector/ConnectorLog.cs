@@ -44,4 +44,16 @@ internal static partial class ConnectorLog
 
     [LoggerMessage(EventId = 3012, Level = LogLevel.Debug, Message = "call to the {Service} service failed: {Reason}")]
     public static partial void NotAnswered(ILogger logger, string service, string reason);
+
+    [LoggerMessage(EventId = 3013, Level = LogLevel.Warning, Message = "could not journal the pin {Cid} of an upload, so it may stay after a restart: {Reason}")]
+    public static partial void JournalNotWritten(ILogger logger, Cid cid, string reason);
+
+    [LoggerMessage(EventId = 3014, Level = LogLevel.Warning, Message = "could not read {File}: {Reason}. The pin of that upload stays in the IPFS daemon; the file can be deleted")]
+    public static partial void JournalNotRead(ILogger logger, string file, string reason);
+
+    [LoggerMessage(EventId = 3015, Level = LogLevel.Information, Message = "unpinned the upload of {Cid}: no pin in the pinset has needed it for an hour")]
+    public static partial void UploadExpired(ILogger logger, Cid cid);
+
+    [LoggerMessage(EventId = 3016, Level = LogLevel.Warning, Message = "could not check the pin {Cid} of an upload: {Reason}, retrying")]
+    public static partial void UploadNotSwept(ILogger logger, Cid cid, string reason);
 }

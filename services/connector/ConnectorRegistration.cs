@@ -27,9 +27,16 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton(parts => new KuboClient(options, parts.GetRequiredService<ConnectorObserver>(), parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new IpfsHealthWatcher(
             parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), logger));
+        service.Services.AddSingleton(parts => new PinKeeper(
+            parts.GetRequiredService<KuboClient>(),
+            new UploadJournal(Path.Combine(service.Context.Folder, "uploads"), logger),
+            new PinsetClient(channels.For(ServiceName.Consensus), parts.GetRequiredService<TimeProvider>()),
+            parts.GetRequiredService<TimeProvider>(),
+            logger));
         service.Services.AddHostedService(parts => new ConnectorWorker(
             parts.GetRequiredService<KuboClient>(),
             parts.GetRequiredService<IpfsHealthWatcher>(),
+            parts.GetRequiredService<PinKeeper>(),
             new InformerTrigger(parts.GetRequiredService<ConnectorObserver>(), new MonitorClient(channels.For(ServiceName.Monitor)), logger),
             logger));
         service.MapGrpc<ContentApiService>(Cluster.Contracts.V1.ContentService.Descriptor);
@@ -40,6 +47,8 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<IpfsHealthWatcher>(),
             parts.GetRequiredService<ConnectorObserver>(),
             parts.GetRequiredService<UploadTracker>(),
+            parts.GetRequiredService<PinKeeper>(),
+            logger,
             parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
     }
 

@@ -29,8 +29,8 @@ internal static class GrpcErrors
                 return new Grpc.Core.Status(CodeOf(e.Kind), e.Message, e);
             case RpcException e:
                 return e.Status;
-            case OperationCanceledException or IOException:
-                // The other side is gone; the disk's failures have a type of their own.
+            case OperationCanceledException or (IOException and not ({ HResult: > 0 } or FileNotFoundException or DirectoryNotFoundException)):
+                // The other side is gone; the disk's failures have a type of their own, or the system's error number.
                 return new Grpc.Core.Status(StatusCode.Cancelled, "the call was cancelled");
             case StorageException e:
                 return new Grpc.Core.Status(StatusCode.Internal, $"the state cannot be read: {e.Message}", e);

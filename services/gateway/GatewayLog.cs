@@ -46,6 +46,9 @@ internal static partial class GatewayLog
     [LoggerMessage(5005, LogLevel.Warning, "stopped sending blocks to {Peer}: {Reason}", EventName = "DestinationFailed")]
     public static partial void DestinationFailed(ILogger logger, string peer, string reason);
 
+    [LoggerMessage(5030, LogLevel.Warning, "could not abort an upload at {Peer}, which unpins it after an hour: {Reason}", EventName = "AbortFailed")]
+    public static partial void AbortFailed(ILogger logger, string peer, string reason);
+
     [LoggerMessage(5006, LogLevel.Error, "cannot write the access log {Path}: {Reason}", EventName = "AccessLogFailed")]
     public static partial void AccessLogFailed(ILogger logger, string path, string reason);
 

@@ -62,6 +62,7 @@ internal static class GatewayRegistration
         time,
         context.Logger("restapi"))
     {
+        AddRequiresMinimum = context.Configuration.Replicas.AddRequiresMinimum,
         LocalIpfs = LocalIpfsDaemon.Create(context, time, context.Logger("adder")),
     };
 }

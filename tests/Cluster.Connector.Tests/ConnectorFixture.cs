@@ -33,6 +33,8 @@ internal sealed class ConnectorFixture : IAsyncDisposable
 
     public Contract.ConnectorClient Client { get; }
 
+    public required string JournalFolder { get; init; }
+
     public ConnectorObserver Observer { get; }
 
     public IpfsHealthWatcher Health { get; }
@@ -40,19 +42,21 @@ internal sealed class ConnectorFixture : IAsyncDisposable
     public static Task<ConnectorFixture> StartAsync(FakeIpfsDaemon daemon, TimeSpan? resolveTimeout = null) =>
         StartAsync(KuboEndpoint.Tcp("127.0.0.1", daemon.Port), resolveTimeout: resolveTimeout);
 
-    public static async Task<ConnectorFixture> StartAsync(KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null)
+    public static async Task<ConnectorFixture> StartAsync(KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null, PinKeeper? pins = null)
     {
         var stopping = new CancellationTokenSource();
         var meter = new Meter("connector tests");
         var observer = new ConnectorObserver(meter, triggerInterval, NullLogger.Instance);
         var kubo = new KuboClient(new KuboOptions { Address = address }, observer);
         var health = new IpfsHealthWatcher(kubo, TimeProvider.System, NullLogger.Instance);
-        var service = new ConnectorService(kubo, health, observer, new UploadTracker(kubo.IsPinnedAsync, TimeProvider.System), stopping.Token)
+        var journal = Directory.CreateTempSubdirectory("uploads-").FullName;
+        pins ??= new PinKeeper(kubo, new UploadJournal(journal, NullLogger.Instance), new FakePinset(), TimeProvider.System, NullLogger.Instance);
+        var service = new ConnectorService(kubo, health, observer, new UploadTracker(kubo.IsPinnedAsync, TimeProvider.System), pins, NullLogger.Instance, stopping.Token)
         {
             ResolveTimeout = resolveTimeout ?? TimeSpan.FromSeconds(50),
         };
         var server = await GrpcTestServer.StartAsync(service);
-        return new ConnectorFixture(kubo, observer, health, server, stopping, meter);
+        return new ConnectorFixture(kubo, observer, health, server, stopping, meter) { JournalFolder = journal };
     }
 
     /// <summary>Signals the service that its process is stopping.</summary>
@@ -71,6 +75,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         }
         await _server.DisposeAsync();
         await _kubo.DisposeAsync();
+        Directory.Delete(JournalFolder, recursive: true);
         _meter.Dispose();
         _stopping.Dispose();
     }

@@ -33,12 +33,13 @@ public sealed class UploadTrackerTests
     }
 
     [Fact]
-    public async Task A_collection_waits_until_the_root_is_pinned()
+    public async Task A_collection_waits_for_the_root_although_another_block_is_pinned()
     {
-        var (leaf, root, directory) = (Block(1), Block(2), Block(3));
+        var (root, emptyDirectory) = (Block(1), Block(2));
+        _pins[emptyDirectory] = 0;
         using (var upload = await _uploads.BeginAsync(default))
         {
-            foreach (var cid in new[] { leaf, root, directory })
+            foreach (var cid in new[] { root, emptyDirectory })
                 upload.Add(cid);
         }
         var collecting = _uploads.BeginCollectionAsync(default);

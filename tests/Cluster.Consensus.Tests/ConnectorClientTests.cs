@@ -26,7 +26,7 @@ public sealed class ConnectorClientTests
     {
         var connector = new ScriptedConnectorInvoker();
         var blocks = Channel.CreateUnbounded<IReadOnlyList<V1.Block>>();
-        var putting = new IpfsConnectorClient(connector).PutBlocksAsync(blocks.Reader.ReadAllAsync(), _ => { }, CancellationToken.None);
+        var putting = new IpfsConnectorClient(connector).PutBlocksAsync(blocks.Reader.ReadAllAsync(), () => null, _ => { }, CancellationToken.None);
         Assert.True(blocks.Writer.TryWrite([new V1.Block()]));
         await connector.Written.Task.WaitAsync(Limit);
 
@@ -40,7 +40,7 @@ public sealed class ConnectorClientTests
     public async Task The_reason_of_the_connector_is_reported_although_the_write_fails_first()
     {
         var connector = new ScriptedConnectorInvoker { WriteError = new RpcException(new Grpc.Core.Status(StatusCode.Cancelled, "")) };
-        var putting = Task.Run(() => new IpfsConnectorClient(connector).PutBlocksAsync(EndAtOnceAsync(), _ => { }, CancellationToken.None));
+        var putting = Task.Run(() => new IpfsConnectorClient(connector).PutBlocksAsync(EndAtOnceAsync(), () => null, _ => { }, CancellationToken.None));
         await connector.Written.Task.WaitAsync(Limit);
 
         connector.End.SetException(new RpcException(new Grpc.Core.Status(StatusCode.Internal, "no space left on device")));
@@ -54,7 +54,7 @@ public sealed class ConnectorClientTests
     {
         var connector = new ScriptedConnectorInvoker();
         // Without a context in which the continuation would wait for its turn.
-        var putting = Task.Run(() => new IpfsConnectorClient(connector).PutBlocksAsync(EndAtOnceAsync(), _ => { }, CancellationToken.None));
+        var putting = Task.Run(() => new IpfsConnectorClient(connector).PutBlocksAsync(EndAtOnceAsync(), () => null, _ => { }, CancellationToken.None));
         await connector.Written.Task.WaitAsync(Limit);
 
         connector.End.SetException(new RpcException(new Grpc.Core.Status(StatusCode.Cancelled, "the connector is away")));
@@ -70,9 +70,11 @@ public sealed class ConnectorClientTests
         var connector = new AcceptingConnector(ImportingDaemon.Id);
         Assert.Equal(3, await PutAsync(daemon, connector));
         Assert.Equal(blocks.Select(static block => block.Cid.ToCid()).ToHashSet(), daemon.Blocks.Keys.ToHashSet());
-        // What garbage collection waits for: the last blocks before the others.
-        Assert.Equal([3u, 0, 0, 0], connector.Reports.Select(static report => report.Blocks));
-        Assert.Equal([blocks[2].Cid, blocks[1].Cid, blocks[0].Cid, ByteString.Empty], connector.Reports.Select(static report => report.UnpinnedRoot));
+        // The sender has named no root: the last blocks are more likely than the others.
+        var end = connector.Reports[0].Claim.End;
+        Assert.Equal(V1.UploadPinning.Candidates, end.Pinning);
+        Assert.Equal([blocks[2].Cid, blocks[1].Cid, blocks[0].Cid], end.Roots);
+        Assert.Equal(3u, connector.Reports[1].Stored.Blocks);
     }
 
     [Fact]
@@ -103,14 +105,14 @@ public sealed class ConnectorClientTests
         foreach (var pause in new[] { TimeSpan.Zero, TimeSpan.FromMinutes(6) })
         {
             time.Advance(pause);
-            var first = local.GetImporterAsync(CancellationToken.None).AsTask();
+            var first = local.CanImportAsync(CancellationToken.None).AsTask();
             Assert.False(first.IsCompleted);
             time.Advance(TimeSpan.FromSeconds(3));
-            Assert.Null(await first.WaitAsync(Limit));
+            Assert.False(await first.WaitAsync(Limit));
             time.Advance(TimeSpan.FromMinutes(4));
-            var next = local.GetImporterAsync(CancellationToken.None);
+            var next = local.CanImportAsync(CancellationToken.None);
             Assert.True(next.IsCompleted);
-            Assert.Null(await next);
+            Assert.False(await next);
         }
     }
 
@@ -128,7 +130,7 @@ public sealed class ConnectorClientTests
         var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Daemon.Port) });
         await using var local = new LocalIpfsDaemon(kubo, new V1.Connector.ConnectorClient(connector), TimeProvider.System, NullLogger.Instance);
         long written = 0;
-        await new IpfsConnectorClient(connector, local).PutBlocksAsync(new[] { blocks }.ToAsyncEnumerable(), count => written += count, CancellationToken.None).WaitAsync(Limit);
+        await new IpfsConnectorClient(connector, local).PutBlocksAsync(new[] { blocks }.ToAsyncEnumerable(), () => null, count => written += count, CancellationToken.None).WaitAsync(Limit);
         return written;
     }
 
@@ -204,19 +206,19 @@ public sealed class ConnectorClientTests
     /// <summary>A connector that knows the id of its daemon, takes all blocks, and keeps the reports of uploads that go past it.</summary>
     private sealed class AcceptingConnector(string daemon) : CallInvoker
     {
-        public List<V1.UploadReport> Reports { get; } = [];
+        public List<V1.KeepUploadRequest> Reports { get; } = [];
 
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => new(
-            Task.FromResult((TResponse)(object)new V1.IpfsId { Id = daemon }), Task.FromResult(new Metadata()),
+            Task.FromResult((TResponse)(object)(method.Name == "Id" ? new V1.IpfsId { Id = daemon } : new V1.Empty())), Task.FromResult(new Metadata()),
             static () => Grpc.Core.Status.DefaultSuccess, static () => [], static () => { });
 
         public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options)
         {
             var exchange = new Exchange<TRequest, TResponse>(Answer<TResponse>);
-            if (method.Name == "TrackUpload")
-                exchange.Push((TResponse)(object)new V1.Empty());
+            if (method.Name == "KeepUpload")
+                exchange.Push((TResponse)(object)new V1.KeepUploadResponse());
             return new(
                 exchange, exchange, Task.FromResult(new Metadata()), static () => Grpc.Core.Status.DefaultSuccess, static () => [], static () => { });
         }
@@ -234,8 +236,8 @@ public sealed class ConnectorClientTests
         {
             if (request is V1.PutBlocksRequest put)
                 return (T)(object)new V1.PutBlocksResponse { Written = (uint)put.Blocks.Count };
-            Reports.Add((V1.UploadReport)request!);
-            return default;
+            Reports.Add((V1.KeepUploadRequest)request!);
+            return (T)(object)new V1.KeepUploadResponse();
         }
     }
 

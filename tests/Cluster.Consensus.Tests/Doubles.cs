@@ -130,7 +130,18 @@ internal sealed class FakeIpfsConnector : IIpfsConnector, IClusterDagReader
     /// <summary>Held until a test lets blocks through; open at first.</summary>
     public Func<CancellationToken, Task> BeforeEachBlock { get; set; } = static _ => Task.CompletedTask;
 
-    public async Task PutBlocksAsync(IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Action<long> written, CancellationToken cancellationToken)
+    /// <summary>The end of the last upload.</summary>
+    public V1.UploadEnd? End { get; private set; }
+
+    public Task AbortUploadAsync(Google.Protobuf.ByteString uploadId, CancellationToken cancellationToken)
+    {
+        if (End?.UploadId == uploadId)
+            End = null;
+        return Task.CompletedTask;
+    }
+
+    public async Task<bool> PutBlocksAsync(
+        IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Func<V1.UploadEnd?> getEnd, Action<long> written, CancellationToken cancellationToken)
     {
         if (Error.Length > 0)
             throw new ClusterException(ClusterErrorKind.Unavailable, Error);
@@ -146,6 +157,9 @@ internal sealed class FakeIpfsConnector : IIpfsConnector, IClusterDagReader
 
             written(bunch.Count);
         }
+
+        End = getEnd();
+        return End is not null;
     }
 
     /// <summary>Runs while links are being read.</summary>

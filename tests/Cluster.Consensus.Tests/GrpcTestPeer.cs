@@ -47,7 +47,7 @@ internal sealed class GrpcTestPeer : IAsyncDisposable
 
     public CallInvoker Invoker => _channel.CreateCallInvoker();
 
-    public static async Task<GrpcTestPeer> StartAsync(ClusterOptions? settings = null)
+    public static async Task<GrpcTestPeer> StartAsync(ClusterOptions? settings = null, Action<Grpc.AspNetCore.Server.GrpcServiceOptions>? configure = null)
     {
         var setup = PeeringTestPeer.SettingsFor();
         var network = new ClusterNetwork(setup, TimeProvider.System, NullLoggerFactory.Instance);
@@ -57,8 +57,8 @@ internal sealed class GrpcTestPeer : IAsyncDisposable
         var socket = Path.Combine(Path.GetTempPath(), $"c{Guid.NewGuid():n}.sock");
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.ConfigureKestrel(k => k.ListenUnixSocket(socket, l => l.Protocols = HttpProtocols.Http2));
-        builder.Services.AddGrpc();
         builder.Services.AddSingleton(TimeProvider.System);
+        builder.Services.AddGrpc(options => configure?.Invoke(options));
         builder.Services.AddSingleton(peer.Parts).AddSingleton(peering).AddSingleton<IConsensus>(peer.Consensus).AddSingleton(peer.SelfPeer)
             .AddSingleton<IPinTracker>(peer.Tracker).AddSingleton<IIpfsConnector>(peer.Daemon).AddSingleton<IRemotePeers>(peer.Remote);
         builder.Services.AddSingleton<ClusterService>().AddSingleton<StateService>().AddSingleton<PeerNetworkService>();

@@ -1,4 +1,6 @@
+using System.Text;
 using Cluster.Testing.FakeIpfs;
+using Ipld;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -9,6 +11,9 @@ internal sealed class RecordedKubo : IAsyncDisposable
     private const string Forbidden = "403 - Forbidden\n";
 
     private readonly FakeIpfsDaemon daemon;
+
+    // The parts of all uploads, and what Kubo makes of the recorded nodes in JSON: {"d":1}, {"d":2} and {"hello":"world","n":[1,2,3]}.
+    private readonly List<byte[]> blocks = [.. new[] { "A1616401", "A1616402", "A2616E830102036568656C6C6F65776F726C64" }.Select(Convert.FromHexString)];
 
     public RecordedKubo() => daemon = new FakeIpfsDaemon(Respond);
 
@@ -34,6 +39,16 @@ internal sealed class RecordedKubo : IAsyncDisposable
             return Step.Answer(403, Forbidden, "text/plain; charset=utf-8");
         if (request.Command == "version")
             return [Step.Text("HTTP/1.1 200 OK\r\nAccess-Control-Expose-Headers: X-Stream-Output, X-Chunked-Output, X-Content-Length\r\nContent-Length: 2\r\n\r\n{}")];
+        if (request.Command.StartsWith("block/get", StringComparison.Ordinal))
+        {
+            var hash = Cid.Parse(request.Command.Split('=', '&')[1]).Multihash;
+            var block = blocks.First(data => hash.Code == MultihashCode.Identity
+                ? hash.Digest.SequenceEqual(data)
+                : new CidPrefix(1, hash.Code).Sum(Multicodec.Raw, data).Multihash == hash);
+            return [Step.Text($"HTTP/1.1 200 OK\r\nContent-Length: {block.Length}\r\n\r\n"), new Step.Send(block)];
+        }
+
+        if (request.Body.Length > 0) blocks.AddRange(request.Parts.Select(part => Encoding.Latin1.GetBytes(part.Content)));
         // What is left are blocks to be pinned, whose recorded response holds what Kubo said.
         var text = Current?.BodyText ?? "";
         return Current?.Status == 200 ? Step.Streamed(text.Length == 0 ? [] : [text]) : Step.Answer(Current?.Status ?? 500, text, text.StartsWith('{') ? "application/json" : "text/plain; charset=utf-8");

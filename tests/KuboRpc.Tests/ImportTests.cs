@@ -19,7 +19,7 @@ public sealed class ImportTests
         var observer = new SentBytes();
         await using var client = Client(daemon, observer);
         var blocks = BlockStreamTests.Blocks(100);
-        var result = await client.ImportAsync(blocks.ToAsyncEnumerable(), () => Root);
+        var result = await client.ImportAsync(blocks.ToAsyncEnumerable(), Pinning(Root));
         Assert.Equal(new KuboImportResult(100, blocks.Sum(block => block.Data.Length)), result);
         Assert.Equal(result.Bytes, observer.Sum);
         var request = Assert.Single(daemon.Received);
@@ -44,11 +44,11 @@ public sealed class ImportTests
             new(Cid.CreateV1(Multicodec.Raw, Multihash.Create(MultihashCode.Sha2_256, SHA256.HashData(large))), large),
             .. BlockStreamTests.Blocks(10, "more"),
         ];
-        Assert.Equal([111], await client.StoreBlocksAsync(InReusedMemoryAsync(blocks)).ToListAsync());
+        Assert.Equal([111], await client.StoreBlocksAsync(InReusedMemoryAsync(blocks), Pinning()).ToListAsync());
         AssertStored(blocks, daemon);
         // The check that it can, the import, and the large block.
         Assert.Equal(["block/put", "dag/import", "dag/import"], daemon.Daemon.Received.Select(static request => request.Command.Split('?')[0]).Order());
-        await Assert.ThrowsAsync<EmptyBlockStreamException>(async () => await client.StoreBlocksAsync(AsyncEnumerable.Empty<KuboBlock>()).ToListAsync());
+        await Assert.ThrowsAsync<EmptyBlockStreamException>(async () => await client.StoreBlocksAsync(AsyncEnumerable.Empty<KuboBlock>(), Pinning()).ToListAsync());
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class ImportTests
         await using var daemon = new ImportingDaemon { Imports = false };
         await using var client = Client(daemon.Daemon);
         var blocks = BlockStreamTests.Blocks(1000);
-        Assert.Equal(1000, await client.StoreBlocksAsync(InReusedMemoryAsync(blocks)).SumAsync());
+        Assert.Equal(1000, await client.StoreBlocksAsync(InReusedMemoryAsync(blocks), Pinning()).SumAsync());
         AssertStored(blocks, daemon);
     }
 
@@ -80,25 +80,18 @@ public sealed class ImportTests
     }
 
     [Fact]
-    public async Task Blocks_of_an_upload_that_pauses_are_pinned_until_it_ends()
+    public async Task Blocks_of_an_upload_that_pauses_are_pinned_by_an_anchor()
     {
         // Leaves, a pause in which the request ends, the node that links them, and another leaf.
         var leaves = BlockStreamTests.Blocks(3);
         var parent = Node(leaves);
         var last = BlockStreamTests.Blocks(1, "last")[0];
-        var released = new TaskCompletionSource<string>();
         var stored = new Queue<int>([4, 2]);
-        await using var daemon = new FakeIpfsDaemon(request =>
-        {
-            if (request.Command.StartsWith("dag/import", StringComparison.Ordinal))
-                return Step.Streamed([Stats(stored.Dequeue())]);
-            released.SetResult(request.Command);
-            return Step.Answer(200, "{\"Pins\":[]}");
-        });
+        await using var daemon = new FakeIpfsDaemon(_ => Step.Streamed([Stats(stored.Dequeue())]));
         var time = new RecordingTimeProvider();
         await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port) }, null, time);
         var pause = new TaskCompletionSource();
-        var import = client.ImportAsync(BlocksAsync(), () => Root);
+        var import = client.ImportAsync(BlocksAsync(), Pinning(Root));
         for (var end = DateTime.UtcNow + TimeSpan.FromMinutes(1); time.TimersIn(TimeSpan.FromSeconds(30)) == 0 && DateTime.UtcNow < end;)
             await Task.Delay(10);
         time.Advance(TimeSpan.FromSeconds(30));
@@ -112,7 +105,6 @@ public sealed class ImportTests
         var links = DagPbNode.Decode(Convert.FromHexString(Assert.Single(nodes).Item2)).Links.Select(static link => link.Cid);
         Assert.Equal(leaves.Select(static leaf => leaf.Cid).ToHashSet(), links.ToHashSet());
         Assert.Equal([Root], (await ReadAsync(daemon.Received.ElementAt(1), 1)).Roots);
-        Assert.Equal($"pin/rm?arg={roots[0]}", await released.Task.WaitAsync(TimeSpan.FromMinutes(1)));
 
         async IAsyncEnumerable<KuboBlock> BlocksAsync()
         {
@@ -129,9 +121,8 @@ public sealed class ImportTests
     {
         await using var daemon = new FakeIpfsDaemon(_ => Step.Streamed([Stats(3)]));
         await using var client = Client(daemon);
-        await client.ImportAsync(BlockStreamTests.Blocks(3).ToAsyncEnumerable(), null);
+        await client.ImportAsync(BlockStreamTests.Blocks(3).ToAsyncEnumerable(), Pinning());
         var request = Assert.Single(daemon.Received);
-        Assert.Contains("pin-roots=false", request.Target, StringComparison.Ordinal);
         Assert.Single(request.Parts);
     }
 
@@ -145,7 +136,7 @@ public sealed class ImportTests
     {
         await using var daemon = new FakeIpfsDaemon(_ => Step.Streamed(line.Length == 0 ? [] : [line], trailer));
         await using var client = Client(daemon);
-        var failure = await Assert.ThrowsAsync<InvalidKuboResponseException>(() => client.ImportAsync(BlockStreamTests.Blocks(3).ToAsyncEnumerable(), () => Root));
+        var failure = await Assert.ThrowsAsync<InvalidKuboResponseException>(() => client.ImportAsync(BlockStreamTests.Blocks(3).ToAsyncEnumerable(), Pinning(Root)));
         Assert.Contains(message, failure.Message, StringComparison.Ordinal);
     }
 
@@ -157,7 +148,7 @@ public sealed class ImportTests
             _ => [.. Step.Answer(500, $"{{\"Message\":\"{full}\",\"Code\":0,\"Type\":\"error\"}}"), new Step.Close()], early: true);
         await using var client = Client(daemon);
         var sent = 0;
-        var failure = await Assert.ThrowsAsync<KuboResponseException>(() => client.ImportAsync(Endless(() => sent++), null)).WaitAsync(TimeSpan.FromSeconds(60));
+        var failure = await Assert.ThrowsAsync<KuboResponseException>(() => client.ImportAsync(Endless(() => sent++), Pinning())).WaitAsync(TimeSpan.FromSeconds(60));
         Assert.EndsWith("no space left on device", failure.DaemonMessage, StringComparison.Ordinal);
         Assert.True(sent > 0);
     }
@@ -183,7 +174,7 @@ public sealed class ImportTests
     {
         await using var daemon = new FakeIpfsDaemon(request => request.Command.StartsWith("dag", StringComparison.Ordinal) ? Step.Streamed([Stats(1)]) : Step.Answer(200, "{}"));
         await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port), Credentials = KuboCredentials.Parse(secret) });
-        await client.ImportAsync(BlockStreamTests.Blocks(1).ToAsyncEnumerable(), null);
+        await client.ImportAsync(BlockStreamTests.Blocks(1).ToAsyncEnumerable(), Pinning());
         await client.RepoStatAsync();
         Assert.Equal([header, header], daemon.Received.Select(request => request.Header("Authorization")));
     }
@@ -193,6 +184,9 @@ public sealed class ImportTests
     [InlineData("bearer:a\nb")]
     public void Invalid_credentials_are_refused_without_repeating_them(string secret) =>
         Assert.DoesNotContain(secret, Assert.Throws<FormatException>(() => KuboCredentials.Parse(secret)).Message, StringComparison.Ordinal);
+
+    /// <summary>Pins the anchors, and at the end the roots.</summary>
+    internal static PinSelector Pinning(params Cid[] roots) => (anchor, isLast, _) => Task.FromResult<IReadOnlyList<Cid>>(isLast ? roots : [anchor]);
 
     private static KuboClient Client(FakeIpfsDaemon daemon, KuboObserver? observer = null) =>
         new(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port) }, observer);

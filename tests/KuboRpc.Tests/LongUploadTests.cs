@@ -31,15 +31,17 @@ public sealed class LongUploadTests : IAsyncLifetime
         await using var client = new KuboClient(options, null, time);
 
         var pause = new TaskCompletionSource();
-        var import = client.ImportAsync(BlocksAsync(), () => root.Cid);
+        var before = await other.ListPinsAsync("recursive").ToListAsync();
+        var import = client.ImportAsync(BlocksAsync(), ImportTests.Pinning(root.Cid));
         await UntilAsync(() => Task.FromResult(time.TimersIn(TimeSpan.FromSeconds(30)) > 0));
         time.Advance(TimeSpan.FromSeconds(30));
         await UntilAsync(async () => await CountPinsAsync(other) == 1);
         await other.RepoGcAsync().ToListAsync();
+        var anchor = await other.ListPinsAsync("recursive").SingleAsync(pin => !before.Contains(pin));
         pause.SetResult();
         await import.WaitAsync(Patience);
 
-        await UntilAsync(async () => await CountPinsAsync(other) == 1);
+        Assert.True(await other.TryRemovePinAsync(anchor.Cid));
         Assert.Equal(KuboPinStatus.Recursive, await other.CheckPinAsync(root.Cid, direct: false));
         var removed = (await other.RepoGcAsync().ToListAsync()).Select(static item => Convert.ToHexString(item.Key!.Value.Multihash.Bytes)).ToHashSet();
         Assert.Contains(Convert.ToHexString(stray.Cid.Multihash.Bytes), removed);

@@ -44,7 +44,7 @@ public abstract class RealDaemonTests(IpfsDaemonFixture fixture)
         if (!await client.CanImportAsync())
             return;
         var blocks = BlockStreamTests.Blocks(300, Guid.NewGuid().ToString());
-        await client.ImportAsync(blocks.ToAsyncEnumerable(), () => blocks[^1].Cid);
+        await client.ImportAsync(blocks.ToAsyncEnumerable(), ImportTests.Pinning(blocks[^1].Cid));
         Assert.Equal(blocks[0].Data.ToArray(), await client.GetBlockAsync(blocks[0].Cid));
         Assert.Equal(KuboPinStatus.Recursive, await client.CheckPinAsync(blocks[^1].Cid, direct: false));
     }

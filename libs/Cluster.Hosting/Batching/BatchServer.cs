@@ -1,5 +1,6 @@
 using Google.Protobuf.Collections;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.Hosting.Batching;
 
@@ -17,6 +18,7 @@ public static class BatchServer
     /// <param name="maxPendingCalls">Maximum number of calls without a result; see <see cref="BatchAdapter{TCall,TCallBatch,TResult,TResultBatch}.Overflow"/>.</param>
     /// <param name="stopping">Cancelled when the service shuts down. Running calls are cancelled, and the stream ends with UNAVAILABLE.</param>
     /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
+    /// <param name="logger">Logs unexpected exceptions of the handler.</param>
     /// <exception cref="RpcException">UNAVAILABLE: the service is shutting down.</exception>
     /// <exception cref="IOException">The client does not receive results any more.</exception>
     public static async Task ServeAsync<TCall, TCallBatch, TResult, TResultBatch>(
@@ -26,7 +28,8 @@ public static class BatchServer
         Func<TCall, Action<TResult>, CancellationToken, ValueTask<TResult>> handler,
         int maxPendingCalls,
         CancellationToken stopping,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        ILogger? logger = null)
         where TCall : class
         where TCallBatch : class, new()
         where TResult : class, new()
@@ -34,7 +37,7 @@ public static class BatchServer
     {
         using var stream = new BatchServerStream<TCall, TCallBatch, TResult, TResultBatch>(adapter, maxPendingCalls, cancellationToken);
         using var dispatcher = new CallDispatcher<TCall, TCallBatch, TResult, TResultBatch>(
-            adapter, handler, stream.Results, maxPendingCalls, stopping, stream.Aborted);
+            adapter, handler, stream.Results, maxPendingCalls, logger, stopping, stream.Aborted);
         await stream.RunAsync(requests, responses, dispatcher.HandleAsync, stopping);
         if (stopping.IsCancellationRequested)
             throw new RpcException(new Status(StatusCode.Unavailable, "the service is shutting down"));

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Server;
 using Cluster.Hosting.Telemetry;
 using Google.Protobuf.Collections;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.Hosting.Batching;
 
@@ -18,6 +20,7 @@ internal sealed class CallDispatcher<TCall, TCallBatch, TResult, TResultBatch> :
     private readonly BatchResultQueue<TResult> _results;
     private readonly Action<TResult> _sendInterim;
     private readonly int _maxRunningCalls;
+    private readonly ILogger? _logger;
     private readonly CancellationToken _stopping;
     private readonly CancellationToken _aborted;
     private readonly ConcurrentDictionary<ulong, CancellationTokenSource> _calls = new();
@@ -29,6 +32,7 @@ internal sealed class CallDispatcher<TCall, TCallBatch, TResult, TResultBatch> :
     /// <param name="handler">Handles a call.</param>
     /// <param name="results">Takes the results.</param>
     /// <param name="maxRunningCalls">Maximum number of calls at the same time, where the contract rejects further ones.</param>
+    /// <param name="logger">Logs unexpected exceptions of the handler.</param>
     /// <param name="stopping">Cancelled when the service shuts down.</param>
     /// <param name="aborted">Cancelled when results cannot be sent any more.</param>
     public CallDispatcher(
@@ -36,6 +40,7 @@ internal sealed class CallDispatcher<TCall, TCallBatch, TResult, TResultBatch> :
         Func<TCall, Action<TResult>, CancellationToken, ValueTask<TResult>> handler,
         BatchResultQueue<TResult> results,
         int maxRunningCalls,
+        ILogger? logger,
         CancellationToken stopping,
         CancellationToken aborted)
     {
@@ -44,6 +49,7 @@ internal sealed class CallDispatcher<TCall, TCallBatch, TResult, TResultBatch> :
         _results = results;
         _sendInterim = results.AddInterim;
         _maxRunningCalls = maxRunningCalls;
+        _logger = logger;
         _stopping = stopping;
         _aborted = aborted;
 
@@ -134,6 +140,8 @@ internal sealed class CallDispatcher<TCall, TCallBatch, TResult, TResultBatch> :
         }
         catch (Exception e)
         {
+            if (_logger is not null && !cancellation.IsCancellationRequested)
+                CallLog.Failed(_logger, e, _adapter.GetSpanName(call));
             result = CreateError(StatusCode.Internal, e.Message);
         }
 

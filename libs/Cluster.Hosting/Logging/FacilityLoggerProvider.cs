@@ -47,14 +47,15 @@ public sealed class FacilityLoggerProvider : ILoggerProvider
         {
             if (!IsEnabled(logLevel))
                 return;
-            output.Write(logLevel, facility, LogPlaces.Find(eventId), formatter(state, exception), Fields(exception));
+            output.Write(logLevel, facility, LogPlaces.Find(eventId), formatter(state, exception), Fields(exception, logLevel));
         }
 
-        private IReadOnlyList<KeyValuePair<string, string>> Fields(Exception? exception)
+        private IReadOnlyList<KeyValuePair<string, string>> Fields(Exception? exception, LogLevel logLevel)
         {
             if (exception is null)
                 return [];
-            return level.Minimum <= LogLevel.Debug
+            // An exception in an error is unexpected and may not recur, and its message alone does not say where it came from.
+            return logLevel == LogLevel.Error || level.Minimum <= LogLevel.Debug
                 ? [KeyValuePair.Create("error", exception.Message), KeyValuePair.Create("stacktrace", exception.ToString())]
                 : [KeyValuePair.Create("error", exception.Message)];
         }

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Ipld;
 
 /// <summary>Imports the blocks of a CAR unchanged.</summary>
-internal sealed class CarImporter(IBlockSink blocks, IImportOutput output)
+internal sealed class CarImporter(IBlockSink blocks, IImportOutput output, List<Cid> roots)
 {
     public async ValueTask<Cid> AddAsync(string name, Stream content, CancellationToken cancellationToken)
     {
@@ -17,6 +17,7 @@ internal sealed class CarImporter(IBlockSink blocks, IImportOutput output)
         }
 
         var root = car.Roots[0];
+        roots.Add(root);
         ulong bytes = 0;
         ulong size = 0;
         var count = 0;

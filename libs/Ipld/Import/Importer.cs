@@ -5,9 +5,13 @@ namespace Ipld;
 /// <summary>Converts an upload into blocks. Parts are read as they arrive, and output objects are written in v1.1.6's order. For one import only.</summary>
 public sealed class Importer(ImportOptions options, IBlockSink blocks, IImportOutput output)
 {
+    private readonly List<Cid> _roots = [];
     private bool _used;
 
-    /// <summary>Runs the import and returns the root of the last top-level entry, which is the one to pin.</summary>
+    /// <summary>The roots of the top-level entries so far. That of a CAR file is known before its first block is written.</summary>
+    public IReadOnlyList<Cid> Roots => _roots;
+
+    /// <summary>Runs the import and returns the root of the last top-level entry.</summary>
     /// <param name="parts">The parts in order of arrival. Exceptions of the source are rethrown unchanged.</param>
     /// <param name="cancellationToken">Cancels the import, for example when the client disconnects.</param>
     /// <exception cref="ImportException">The upload or its parameters are invalid; the message is v1.1.6's.</exception>
@@ -40,19 +44,19 @@ public sealed class Importer(ImportOptions options, IBlockSink blocks, IImportOu
         var import = new UnixFsImporter(options, sink, output, cursor);
         if (options.WrapWithDirectory)
         {
-            return await import.AddAsync("", new UploadNode(null, "/"), cancellationToken).ConfigureAwait(false);
+            _roots.Add(await import.AddAsync("", new UploadNode(null, "/"), cancellationToken).ConfigureAwait(false));
+            return _roots[0];
         }
 
-        Cid? root = null;
         var entries = new UploadEntries(cursor, "/");
         while (await entries.MoveNextAsync().ConfigureAwait(false))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            root = await import.AddAsync(entries.Name, entries.Node, cancellationToken).ConfigureAwait(false);
+            _roots.Add(await import.AddAsync(entries.Name, entries.Node, cancellationToken).ConfigureAwait(false));
         }
 
         // v1.1.6 crashes here.
-        return root ?? throw new ImportException("no files to add: the request has no file part");
+        return _roots.Count > 0 ? _roots[^1] : throw new ImportException("no files to add: the request has no file part");
     }
 
     private async ValueTask<Cid> ImportCarAsync(PartCursor cursor, IBlockSink sink, CancellationToken cancellationToken)
@@ -69,7 +73,7 @@ public sealed class Importer(ImportOptions options, IBlockSink blocks, IImportOu
         }
 
         return entries.Node is { Directory: null, Part: { Kind: ImportPartKind.File } part }
-            ? await new CarImporter(sink, output).AddAsync(entries.Name, part.Content, cancellationToken).ConfigureAwait(false)
+            ? await new CarImporter(sink, output, _roots).AddAsync(entries.Name, part.Content, cancellationToken).ConfigureAwait(false)
             : throw new ImportException("expected CAR file is not of type file");
     }
 }

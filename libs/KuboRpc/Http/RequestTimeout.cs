@@ -37,10 +37,10 @@ internal sealed class RequestTimeout : IDisposable
 
     public CancellationToken Caller => _caller;
 
-    public void Restart()
+    public void Restart(TimeSpan extra = default)
     {
         if (_limit is { } span)
-            _expired.CancelAfter(span);
+            _expired.CancelAfter(span + extra);
     }
 
     /// <summary>Stops the clock until the next <see cref="Restart"/>: the IPFS daemon is not to blame for the current delay.</summary>

@@ -38,6 +38,9 @@ public sealed record KuboPinRequest
 
     /// <summary>A CID pinned before that shares much with this one, or null.</summary>
     public Cid? UpdateFrom { get; init; }
+
+    /// <summary>Name of the pin in the IPFS daemon; empty for none.</summary>
+    public string Name { get; init; } = "";
 }
 
 /// <summary>Progress of a pin.</summary>

@@ -1,4 +1,5 @@
 using Cluster.Connector.Clients;
+using Cluster.Connector.Uploads;
 using Cluster.Hosting.Lifetime;
 using Grpc.Core;
 using KuboRpc;
@@ -11,13 +12,15 @@ namespace Cluster.Connector.HostedServices;
 public sealed class ConnectorWorker : BackgroundService
 {
     private readonly IpfsHealthWatcher _health;
+    private readonly PinKeeper _pins;
     private readonly InformerTrigger _trigger;
 
-    public ConnectorWorker(KuboClient client, IpfsHealthWatcher health, InformerTrigger trigger, ILogger logger)
+    public ConnectorWorker(KuboClient client, IpfsHealthWatcher health, PinKeeper pins, InformerTrigger trigger, ILogger logger)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(health);
         _health = health;
+        _pins = pins;
         _trigger = trigger;
         client.Gate.LimitChanged += limiting =>
         {
@@ -35,7 +38,7 @@ public sealed class ConnectorWorker : BackgroundService
     {
         try
         {
-            await TaskGroup.RunAsync([_health.RunAsync, _trigger.RunAsync], stoppingToken);
+            await TaskGroup.RunAsync([_health.RunAsync, _pins.RunAsync, _trigger.RunAsync], stoppingToken);
         }
         catch (Exception e) when (stoppingToken.IsCancellationRequested && e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled })
         {

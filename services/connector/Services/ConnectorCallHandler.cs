@@ -1,4 +1,5 @@
 using Cluster.Connector.HostedServices;
+using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
@@ -8,8 +9,9 @@ namespace Cluster.Connector.Services;
 
 /// <summary>Handles the pins, unpins and checks of one stream of batched calls.</summary>
 /// <param name="client">The IPFS daemon.</param>
+/// <param name="pins">Changes its pins.</param>
 /// <param name="health">Decides whether a request failed because the IPFS daemon is away.</param>
-internal sealed class ConnectorCallHandler(KuboClient client, IpfsHealthWatcher health) : IDisposable
+internal sealed class ConnectorCallHandler(KuboClient client, PinKeeper pins, IpfsHealthWatcher health) : IDisposable
 {
     /// <summary>Maximum number of calls of a stream without a result; further ones are rejected with RESOURCE_EXHAUSTED.</summary>
     public const int MaxPendingCalls = 65_536;
@@ -42,10 +44,10 @@ internal sealed class ConnectorCallHandler(KuboClient client, IpfsHealthWatcher 
             switch (call.CallCase)
             {
                 case ConnectorCall.CallOneofCase.Pin:
-                    await client.PinAsync(ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim), cancellationToken);
+                    await pins.PinAsync(ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim), cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
                 case ConnectorCall.CallOneofCase.Unpin:
-                    await client.UnpinAsync(call.Unpin.Cid.ToCid(), cancellationToken);
+                    await pins.UnpinAsync(call.Unpin.Cid.ToCid(), cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
                 case ConnectorCall.CallOneofCase.Status:
                     var status = await client.FindPinAsync(call.Status.Cid.ToCid(), call.Status.MaxDepth, cancellationToken);

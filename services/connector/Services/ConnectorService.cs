@@ -3,6 +3,7 @@ using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
+using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -13,7 +14,8 @@ namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>Connector</c>.</summary>
 /// <param name="stopping">Cancelled when the process stops: streams end then with UNAVAILABLE instead of holding the stop up.</param>
-public sealed class ConnectorService(KuboClient client, IpfsHealthWatcher health, ConnectorObserver observer, UploadTracker uploads, CancellationToken stopping)
+public sealed class ConnectorService(
+    KuboClient client, IpfsHealthWatcher health, ConnectorObserver observer, UploadTracker uploads, PinKeeper pins, ILogger logger, CancellationToken stopping)
     : Contract.ConnectorBase
 {
     private const int PinsOfOneMessage = 512;
@@ -41,7 +43,7 @@ public sealed class ConnectorService(KuboClient client, IpfsHealthWatcher health
     public override Task Pin(ConnectorPinRequest request, IServerStreamWriter<PinProgress> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         var progress = new LatestProgressReporter();
-        var pinning = client.PinAsync(ConnectorMapper.Pin(request), progress, cancelled);
+        var pinning = pins.PinAsync(ConnectorMapper.Pin(request), progress, cancelled);
         try
         {
             await progress.SendUntilAsync(pinning, reached => responseStream.WriteAsync(ConnectorMapper.Progress(reached), CancellationToken.None));
@@ -57,7 +59,7 @@ public sealed class ConnectorService(KuboClient client, IpfsHealthWatcher health
     /// <inheritdoc/>
     public override Task<Empty> Unpin(ConnectorUnpinRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        await client.UnpinAsync(request.Cid.ToCid(), cancelled);
+        await pins.UnpinAsync(request.Cid.ToCid(), cancelled);
         return EmptyResponse;
     });
 
@@ -107,8 +109,62 @@ public sealed class ConnectorService(KuboClient client, IpfsHealthWatcher health
         IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         using var upload = await uploads.BeginAsync(cancelled);
-        await foreach (var written in client.StoreBlocksAsync(ReadBlocksAsync(requestStream, upload, cancelled), cancelled))
-            await responseStream.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
+        using var session = pins.BeginUpload();
+        UploadEnd? end = null;
+        var claims = new UploadClaims(() => end);
+        try
+        {
+            var storing = client.StoreBlocksAsync(
+                claims.ObserveAsync(ReadBlocksAsync(requestStream, received => end = received, cancelled), cancelled),
+                (anchor, isLast, token) => session.ClaimAsync(claims.Create(anchor, isLast), token),
+                cancelled);
+            await foreach (var written in storing)
+                await responseStream.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
+        }
+        catch
+        {
+            await pins.FailAsync(session, stopping);
+            throw;
+        }
+        if (end is not null)
+            await responseStream.WriteAsync(new PutBlocksResponse { Pinned = true }, CancellationToken.None);
+        return EmptyResponse;
+    });
+
+    /// <inheritdoc/>
+    public override Task KeepUpload(
+        IAsyncStreamReader<KeepUploadRequest> requestStream, IServerStreamWriter<KeepUploadResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        // A call that breaks removes no pin: the upload goes on without it.
+        using var upload = await uploads.BeginAsync(cancelled);
+        using var session = pins.BeginUpload();
+        observer.BlockStreamOpened();
+        try
+        {
+            await responseStream.WriteAsync(new KeepUploadResponse(), CancellationToken.None);
+            await foreach (var request in requestStream.ReadAllAsync(cancelled))
+            {
+                var response = new KeepUploadResponse();
+                if (request.Claim is { } claim)
+                    response.Pins.Add((await session.ClaimAsync(claim, cancelled)).Select(static pin => pin.ToByteString()));
+                else if (request.Stored is { } stored)
+                    observer.BlocksWritten(stored.Blocks, (long)stored.Bytes);
+                else if (request.Failed is not null)
+                    await pins.FailAsync(session, cancelled);
+                await responseStream.WriteAsync(response, CancellationToken.None);
+            }
+        }
+        finally
+        {
+            observer.BlockStreamEnded();
+        }
+        return EmptyResponse;
+    });
+
+    /// <inheritdoc/>
+    public override Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        await pins.AbortAsync(request.UploadId, cancelled);
         return EmptyResponse;
     });
 
@@ -185,7 +241,7 @@ public sealed class ConnectorService(KuboClient client, IpfsHealthWatcher health
     {
         using var collection = await uploads.BeginCollectionAsync(cancelled);
         var response = new RepoGcResponse();
-        await foreach (var item in health.ReportCollectionAsync(client.RepoGcAsync(cancelled)))
+        await foreach (var item in health.ReportCollectionAsync(pins.CollectGarbageAsync(cancelled)))
         {
             response.Keys.Add(new RepoGcKey { Key = item.Key is { } key ? key.ToByteString() : ByteString.Empty, Error = item.Error });
             if (response.Keys.Count < MaxKeysPerMessage)
@@ -201,24 +257,22 @@ public sealed class ConnectorService(KuboClient client, IpfsHealthWatcher health
     private async Task ServeCallsAsync(
         IAsyncStreamReader<ConnectorCallBatch> requests, IServerStreamWriter<ConnectorCallResultBatch> responses, CancellationToken cancellationToken)
     {
-        using var handler = new ConnectorCallHandler(client, health);
+        using var handler = new ConnectorCallHandler(client, pins, health);
         await BatchServer.ServeAsync(
-            BatchAdapters.Connector, requests, responses, handler.HandleAsync, ConnectorCallHandler.MaxPendingCalls, stopping, cancellationToken);
+            BatchAdapters.Connector, requests, responses, handler.HandleAsync, ConnectorCallHandler.MaxPendingCalls, stopping, cancellationToken, logger);
     }
 
     private static async IAsyncEnumerable<KuboBlock> ReadBlocksAsync(
         IAsyncStreamReader<PutBlocksRequest> requests,
-        UploadTracker.Upload upload,
+        Action<UploadEnd> ended,
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var request in requests.ReadAllAsync(cancellationToken))
         {
             foreach (var block in request.Blocks)
-            {
-                var cid = block.Cid.ToCid();
-                upload.Add(cid);
-                yield return new KuboBlock(cid, block.Data.Memory);
-            }
+                yield return new KuboBlock(block.Cid.ToCid(), block.Data.Memory);
+            if (request.End is { } end)
+                ended(end);
         }
     }
 

@@ -1,4 +1,3 @@
-using Cluster.IpfsUploads;
 using Ipld;
 using KuboRpc;
 
@@ -22,8 +21,9 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
 
     // The oldest are forgotten first. They have been pinned long ago, unless thousands of uploads a minute are never pinned.
     private const int MaxUnpinned = 16 * 1024;
+    private const int MaxRoots = 16;
 
-    private sealed record UnpinnedUpload(IReadOnlyCollection<Cid> Candidates, long Ended);
+    private sealed record UnpinnedUpload(IReadOnlyCollection<Cid> Roots, long Ended);
 
     private readonly Lock _lock = new();
     private readonly Queue<UnpinnedUpload> _unpinned = new();
@@ -81,12 +81,12 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     {
         try
         {
-            foreach (var candidate in upload.Candidates)
+            foreach (var root in upload.Roots)
             {
-                if (await isPinnedAsync(candidate, cancellationToken))
-                    return true;
+                if (!await isPinnedAsync(root, cancellationToken))
+                    return false;
             }
-            return false;
+            return true;
         }
         catch (KuboUnreachableException)
         {
@@ -116,14 +116,14 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         changed.SetResult();
     }
 
-    private void End(IReadOnlyCollection<Cid> candidates) => Change(() =>
+    private void End(IReadOnlyCollection<Cid> roots) => Change(() =>
     {
         _open--;
-        if (candidates.Count == 0)
+        if (roots.Count == 0)
             return;
         if (_unpinned.Count == MaxUnpinned)
             _unpinned.Dequeue();
-        _unpinned.Enqueue(new UnpinnedUpload(candidates, time.GetTimestamp()));
+        _unpinned.Enqueue(new UnpinnedUpload(roots, time.GetTimestamp()));
     });
 
     private sealed class Collection(UploadTracker owner) : IDisposable
@@ -141,13 +141,18 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     public sealed class Upload : IDisposable
     {
         private readonly UploadTracker _owner;
-        private readonly RootCandidates _roots = new();
+        private readonly Queue<Cid> _roots = new();
         private bool _disposed;
 
         internal Upload(UploadTracker owner) => _owner = owner;
 
-        /// <summary>Notes a block, which may be the root.</summary>
-        public void Add(Cid cid) => _roots.Add(cid);
+        /// <summary>Notes a root that the upload does not pin itself. Only the last ones count.</summary>
+        public void Add(Cid cid)
+        {
+            if (_roots.Count == MaxRoots)
+                _roots.Dequeue();
+            _roots.Enqueue(cid);
+        }
 
         /// <inheritdoc/>
         public void Dispose()
@@ -155,7 +160,7 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
             if (_disposed)
                 return;
             _disposed = true;
-            _owner.End(_roots.ToList());
+            _owner.End(_roots);
         }
     }
 }

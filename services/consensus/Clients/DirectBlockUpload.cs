@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.IpfsUploads;
-using Ipld;
+using Grpc.Core;
 using KuboRpc;
 using V1 = Cluster.Contracts.V1;
 
@@ -12,22 +12,14 @@ internal sealed class DirectBlockUpload(LocalIpfsDaemon daemon)
 {
     /// <summary>Stores blocks; returns false, with none read, if the IPFS daemon cannot be reached from here.</summary>
     /// <exception cref="ClusterException">The IPFS daemon failed.</exception>
-    internal async Task<bool> TryPutAsync(IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Action<long> written, CancellationToken cancellationToken)
+    internal async Task<bool> TryPutAsync(
+        IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Func<V1.UploadEnd?> getEnd, Action<long> written, CancellationToken cancellationToken)
     {
-        if (await daemon.GetImporterAsync(cancellationToken) is not { } client)
+        if (!await daemon.CanImportAsync(cancellationToken))
             return false;
         try
         {
-            await using var upload = await daemon.BeginUploadAsync(cancellationToken);
-            var roots = new RootCandidates();
-            long bytes = 0, stored = 0;
-            await foreach (var count in client.StoreBlocksAsync(ReadAsync(cancellationToken), cancellationToken))
-            {
-                written(count);
-                stored += count;
-            }
-
-            await upload.EndAsync(new KuboImportResult(stored, bytes), roots.ToList());
+            written(await daemon.ImportAsync(ReadAsync(cancellationToken), getEnd, cancellationToken));
             return true;
 
             async IAsyncEnumerable<KuboBlock> ReadAsync([EnumeratorCancellation] CancellationToken stopped)
@@ -35,18 +27,17 @@ internal sealed class DirectBlockUpload(LocalIpfsDaemon daemon)
                 await foreach (var bunch in blocks.WithCancellation(stopped))
                 {
                     foreach (var block in bunch)
-                    {
-                        var cid = block.Cid.ToCid();
-                        roots.Add(cid);
-                        bytes += block.Data.Length;
-                        yield return new KuboBlock(cid, block.Data.Memory);
-                    }
+                        yield return new KuboBlock(block.Cid.ToCid(), block.Data.Memory);
                 }
             }
         }
+        catch (RpcException e)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw GrpcErrors.ToCluster(e, "connector");
+        }
         catch (KuboException e)
         {
-            daemon.Forget();
             throw new ClusterException(
                 e switch
                 {

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Cluster.IpfsUploads;
+using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
@@ -80,14 +81,20 @@ public sealed class IpfsConnectorClient(CallInvoker invoker, LocalIpfsDaemon? da
         AskAsync(() => _client.RepoStatAsync(new V1.Empty(), cancellationToken: cancellationToken));
 
     /// <inheritdoc/>
-    public async Task PutBlocksAsync(IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Action<long> written, CancellationToken cancellationToken)
+    public async Task AbortUploadAsync(ByteString uploadId, CancellationToken cancellationToken) =>
+        await AskAsync(() => _client.AbortUploadAsync(new V1.AbortUploadRequest { UploadId = uploadId }, cancellationToken: cancellationToken));
+
+    /// <inheritdoc/>
+    public async Task<bool> PutBlocksAsync(
+        IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Func<V1.UploadEnd?> getEnd, Action<long> written, CancellationToken cancellationToken)
     {
-        if (_direct is not null && await _direct.TryPutAsync(blocks, written, cancellationToken))
-            return;
+        if (_direct is not null && await _direct.TryPutAsync(blocks, getEnd, written, cancellationToken))
+            return getEnd() is not null;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var call = _client.PutBlocks(cancellationToken: ending.Token);
         long sent = 0, taken = 0;
         var endedByConnector = false;
+        var pinned = false;
         var reading = ReadAsync();
         try
         {
@@ -99,6 +106,8 @@ public sealed class IpfsConnectorClient(CallInvoker invoker, LocalIpfsDaemon? da
                 await call.RequestStream.WriteAsync(request, ending.Token);
             }
 
+            if (getEnd() is { } end)
+                await call.RequestStream.WriteAsync(new V1.PutBlocksRequest { End = end }, ending.Token);
             await call.RequestStream.CompleteAsync();
             await reading;
         }
@@ -129,6 +138,7 @@ public sealed class IpfsConnectorClient(CallInvoker invoker, LocalIpfsDaemon? da
 
         if (taken < sent)
             throw new ClusterException(ClusterErrorKind.Internal, $"IPFS stored {taken} of {sent} blocks");
+        return pinned;
 
         async Task ReadAsync()
         {
@@ -136,6 +146,7 @@ public sealed class IpfsConnectorClient(CallInvoker invoker, LocalIpfsDaemon? da
             {
                 while (await call.ResponseStream.MoveNext(ending.Token))
                 {
+                    pinned |= call.ResponseStream.Current.Pinned;
                     taken += call.ResponseStream.Current.Written;
                     written(call.ResponseStream.Current.Written);
                 }

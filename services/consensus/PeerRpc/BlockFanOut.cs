@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Cluster.Consensus.Clients;
 using Cluster.Contracts;
 using Grpc.Core;
+using KuboRpc;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
@@ -24,14 +25,12 @@ internal sealed class BlockFanOut : IAsyncDisposable
     /// <summary>Time that a destination gets at the end, after another one has stored everything.</summary>
     internal static readonly TimeSpan LagTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>At the end a destination may still have to write all blocks: it gets more time for many.</summary>
-    private const long SlowBytesPerSecond = 20_000_000;
-
     private readonly CancellationTokenSource _stopping;
     private readonly List<Destination> _destinations;
     private readonly SemaphoreSlim _news = new(0);
     private readonly TimeProvider _time;
     private long _bytes;
+    private V1.UploadEnd? _end;
     private Task _waitingForLast = Task.CompletedTask;
 
     /// <param name="peers">The peers and clients of their IPFS daemons.</param>
@@ -44,7 +43,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _destinations = [.. peers.Select(peer => new Destination(peer.Peer))];
         foreach (var (destination, (_, daemon)) in _destinations.Zip(peers))
-            destination.Sending = destination.RunAsync(daemon, logger, () => _news.Release(), _stopping.Token);
+            destination.Sending = destination.RunAsync(daemon, () => _end, logger, () => _news.Release(), _stopping.Token);
     }
 
     /// <summary>Gives blocks to all destinations that have not failed, and releases them; waits while one of them is busy.</summary>
@@ -91,16 +90,18 @@ internal sealed class BlockFanOut : IAsyncDisposable
 
     private async Task WaitAsync(Destination destination, Task writing, CancellationToken cancellationToken)
     {
+        // A long upload pins its blocks every few minutes.
+        var limit = StallTimeout + KuboClient.GetPinningTime(_bytes);
         while (!writing.IsCompleted)
         {
             try
             {
-                await writing.WaitAsync(StallTimeout, _time, cancellationToken);
+                await writing.WaitAsync(limit, _time, cancellationToken);
             }
             catch (TimeoutException) when (!writing.IsCompleted)
             {
                 if (_destinations.Exists(other => other != destination && other.Failure is null))
-                    await destination.AbandonAsync($"no progress for {StallTimeout.TotalSeconds:0} s");
+                    await destination.AbandonAsync($"no progress for {limit.TotalSeconds:0} s");
             }
         }
 
@@ -108,8 +109,9 @@ internal sealed class BlockFanOut : IAsyncDisposable
     }
 
     /// <summary>Marks the end of the blocks.</summary>
-    internal void Complete()
+    internal void Complete(V1.UploadEnd? end = null)
     {
+        _end = end;
         foreach (var destination in _destinations)
             destination.Batches.Writer.TryComplete();
         _waitingForLast = AbandonLastAsync();
@@ -129,7 +131,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
                 await Task.WhenAny(open.Select(static d => d.Sending)).WaitAsync(_stopping.Token);
             }
 
-            var limit = LagTimeout + TimeSpan.FromSeconds(_bytes / SlowBytesPerSecond);
+            var limit = LagTimeout + KuboClient.GetPinningTime(_bytes, _end?.Roots.Count ?? 0);
             try
             {
                 await Task.WhenAll(_destinations.Select(static d => d.Sending)).WaitAsync(limit, _time, _stopping.Token);
@@ -194,6 +196,7 @@ internal sealed class BlockFanOut : IAsyncDisposable
         private readonly CancellationTokenSource _abandoned = new();
         private long _written;
         private bool _failureTold;
+        private bool _pinnedUntold;
 
         internal Channel<SharedBlocks> Batches { get; } = Channel.CreateBounded<SharedBlocks>(
             new BoundedChannelOptions(MaxQueuedBatches) { FullMode = BoundedChannelFullMode.Wait, SingleReader = true, SingleWriter = true });
@@ -205,20 +208,23 @@ internal sealed class BlockFanOut : IAsyncDisposable
         internal bool HasSucceeded => Sending.IsCompleted && Failure is null;
 
         /// <summary>Sends blocks to one destination. Never throws: an error is recorded and reported.</summary>
-        internal async Task RunAsync(IIpfsConnector daemon, ILogger logger, Action tell, CancellationToken cancellationToken)
+        internal async Task RunAsync(IIpfsConnector daemon, Func<V1.UploadEnd?> getEnd, ILogger logger, Action tell, CancellationToken cancellationToken)
         {
             await Task.Yield();
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _abandoned.Token);
             try
             {
-                await daemon.PutBlocksAsync(
+                var pinned = await daemon.PutBlocksAsync(
                     ReadAsync(ending.Token),
+                    getEnd,
                     count =>
                     {
                         Interlocked.Add(ref _written, count);
                         tell();
                     },
                     ending.Token);
+                lock (_lock)
+                    _pinnedUntold = pinned;
             }
             catch (Exception e)
             {
@@ -266,13 +272,15 @@ internal sealed class BlockFanOut : IAsyncDisposable
             {
                 var written = Interlocked.Exchange(ref _written, 0);
                 var failed = Failure is not null && !_failureTold;
-                if (written == 0 && !failed)
+                var pinned = Interlocked.Exchange(ref _pinnedUntold, false);
+                if (written == 0 && !failed && !pinned)
                     return null;
                 _failureTold |= failed;
                 return new V1.NetworkPutBlocksResponse.Types.Destination
                 {
                     Peer = peer.ToByteString(),
                     Written = (uint)written,
+                    Pinned = pinned,
                     Error = failed ? Failure : null,
                 };
             }

@@ -21,6 +21,15 @@ internal static class IpfsConnectorRpcApi
         new DuplexStreamingMethod<NodeWithMeta, bool>(
             Id("BlockStream"), RpcPolicy.Trusted, ReadBlock, static (output, _) => RpcMethodTable.Empty(output),
             (_, blocks, token) => StoreAsync(parts, blocks, token)),
+        new UnaryMethod<ByteString, bool>(
+            Id("AbortUpload"), RpcPolicy.Trusted, static (ref MsgpackReader reader) => ByteString.CopyFrom(reader.Raw()),
+            static (output, _) => RpcMethodTable.Empty(output), RpcMethodTable.Empty,
+            async (_, uploadId, token) =>
+            {
+                await parts.Daemon.AbortUploadAsync(uploadId, token);
+                return true;
+            },
+            CallDeadline),
         new UnaryMethod<bool, IpfsRepoStat>(
             Id("RepoStat"), RpcPolicy.Trusted, RpcMethodTable.ReadEmpty, IpfsCodec.Write, static output => IpfsCodec.Write(output, default(IpfsRepoStat)),
             async (_, _, token) =>
@@ -40,7 +49,19 @@ internal static class IpfsConnectorRpcApi
     private static NodeWithMeta ReadBlock(ref MsgpackReader reader)
     {
         var block = IpfsCodec.ReadBlock(ref reader, ArrayPool<byte>.Shared);
-        return block.Cid.IsDefined ? block : throw new MsgpackException("a block without a CID");
+        return block.Cid.IsDefined || block.End is not null ? block : throw new MsgpackException("a block without a CID");
+    }
+
+    private static V1.UploadEnd ParseEnd(byte[] end)
+    {
+        try
+        {
+            return V1.UploadEnd.Parser.ParseFrom(end);
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            throw new MsgpackException($"the end of the blocks is invalid: {e.Message}");
+        }
     }
 
     private static PeerId[] ToPeers(IReadOnlyList<string> daemons)
@@ -56,21 +77,28 @@ internal static class IpfsConnectorRpcApi
         return [.. peers];
     }
 
-    /// <summary>Stores blocks as they arrive; reads the next when the IPFS daemon accepts it. Responds only at the end.</summary>
+    /// <summary>Stores blocks as they arrive; reads the next when the IPFS daemon accepts it. Responds only at the end, with a reply if it has pinned them.</summary>
     private static async IAsyncEnumerable<bool> StoreAsync(
         PeerRpcDependencies parts, IAsyncEnumerable<NodeWithMeta> blocks, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await using var source = blocks.GetAsyncEnumerator(cancellationToken);
         if (!await source.MoveNextAsync())
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "BlockStream: no blocks to peek in blocks channel");
-        await parts.Daemon.PutBlocksAsync(OneByOneAsync(source), static _ => { }, cancellationToken);
-        yield break;
+        V1.UploadEnd? end = null;
+        if (await parts.Daemon.PutBlocksAsync(OneByOneAsync(source, received => end = received), () => end, static _ => { }, cancellationToken))
+            yield return true;
     }
 
-    private static async IAsyncEnumerable<IReadOnlyList<V1.Block>> OneByOneAsync(IAsyncEnumerator<NodeWithMeta> source)
+    private static async IAsyncEnumerable<IReadOnlyList<V1.Block>> OneByOneAsync(IAsyncEnumerator<NodeWithMeta> source, Action<V1.UploadEnd> ended)
     {
         do
         {
+            if (source.Current.End is { } end)
+            {
+                ended(ParseEnd(end));
+                continue;
+            }
+
             var (cid, data, _) = source.Current;
             try
             {

@@ -37,7 +37,11 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
     /// <summary>The protocol of all calls.</summary>
     internal const string Protocol = "/ipfscluster/1.0/rpc";
 
+    /// <summary>The same calls, at a peer that takes the roots at the end of a block stream and pins them.</summary>
+    internal const string UploadProtocol = "/cluster-micro/uploads/1.0.0";
+
     private static readonly string[] Protocols = [Protocol];
+    private static readonly string[] UploadProtocols = [UploadProtocol, Protocol];
 
     private readonly ConcurrentDictionary<PeerId, PeerConcurrency> _gates = new();
 
@@ -93,7 +97,7 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var gate = GateOf(peer).Streams;
-        var stream = await OpenAsync(peer, gate, limits.IdleTimeout, cancellationToken);
+        var stream = await OpenAsync(peer, Protocols, gate, limits.IdleTimeout, cancellationToken);
         var ended = false;
         try
         {
@@ -118,15 +122,15 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         }
     }
 
-    /// <summary>Opens a stream for calls by the caller; disposing it frees the slot.</summary>
+    /// <summary>Opens a stream for blocks; disposing it frees the slot.</summary>
     /// <exception cref="ClusterException">The peer cannot be reached.</exception>
-    internal async ValueTask<LeasedStream> OpenAsync(PeerId peer, CancellationToken cancellationToken)
+    internal async ValueTask<LeasedStream> OpenUploadAsync(PeerId peer, CancellationToken cancellationToken)
     {
         var gate = GateOf(peer).Streams;
-        return new LeasedStream(await OpenAsync(peer, gate, limits.IdleTimeout, cancellationToken), gate);
+        return new LeasedStream(await OpenAsync(peer, UploadProtocols, gate, limits.IdleTimeout, cancellationToken), gate);
     }
 
-    private async ValueTask<PeerStream> OpenAsync(PeerId peer, SemaphoreSlim gate, TimeSpan deadline, CancellationToken cancellationToken)
+    private async ValueTask<PeerStream> OpenAsync(PeerId peer, string[] protocols, SemaphoreSlim gate, TimeSpan deadline, CancellationToken cancellationToken)
     {
         using var late = new CancellationTokenSource(deadline, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
@@ -135,7 +139,7 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
         {
             await gate.WaitAsync(either.Token);
             entered = true;
-            return await host.NewStreamAsync(peer, Protocols, either.Token);
+            return await host.NewStreamAsync(peer, protocols, either.Token);
         }
         catch (Exception e)
         {

@@ -43,6 +43,7 @@ public sealed class PeerRpcServer : IDisposable
         _limits = limits ?? new PeerRpcServerOptions();
         _server = new RpcServer(RpcMethodTable.MethodsOf(parts), parts.Consensus.IsTrusted, _limits.Times);
         host.Handle(PeerRpcClient.Protocol, ServeAsync, _limits.PerPeer + MaxRejections);
+        host.Handle(PeerRpcClient.UploadProtocol, ServeAsync, _limits.PerPeer + MaxRejections);
         _statuses = new StatusStreamServer(host, parts, _limits.Times.WriteTimeout);
     }
 
@@ -53,6 +54,7 @@ public sealed class PeerRpcServer : IDisposable
     public void Dispose()
     {
         _host.RemoveHandler(PeerRpcClient.Protocol);
+        _host.RemoveHandler(PeerRpcClient.UploadProtocol);
         _statuses.Dispose();
     }
 

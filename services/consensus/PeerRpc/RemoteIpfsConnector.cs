@@ -5,7 +5,9 @@ using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Contracts;
 using Cluster.Model;
+using Google.Protobuf;
 using Ipld;
+using KuboRpc;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -56,11 +58,18 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
         return new V1.RepoStatResponse { RepoSize = stat.RepoSize, StorageMax = stat.StorageMax };
     }
 
+    /// <inheritdoc/>
+    public async Task AbortUploadAsync(ByteString uploadId, CancellationToken cancellationToken) =>
+        await calls.CallAsync(peer, new ServiceId("IPFSConnector", "AbortUpload"), writer => writer.Raw(uploadId.Span), ReadEmpty, null, cancellationToken);
+
     /// <summary>Stores blocks. The peer does not report single blocks: all are stored when its response ends without an error.</summary>
-    public async Task PutBlocksAsync(IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Action<long> written, CancellationToken cancellationToken)
+    public async Task<bool> PutBlocksAsync(
+        IAsyncEnumerable<IReadOnlyList<V1.Block>> blocks, Func<V1.UploadEnd?> getEnd, Action<long> written, CancellationToken cancellationToken)
     {
-        await using var place = await calls.OpenAsync(peer, cancellationToken);
-        long sent = 0;
+        await using var place = await calls.OpenUploadAsync(peer, cancellationToken);
+        long sent = 0, bytes = 0;
+        var takesEnd = place.Stream.Protocol == PeerRpcClient.UploadProtocol;
+        var pinned = false;
         using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stalled.Token, cancellationToken);
         var ended = false;
@@ -69,7 +78,8 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
             var replies = RpcClient.StreamAsync(place.Stream, BlockStream, ArgumentsAsync(either.Token), ReadEmpty, either.Token);
             await foreach (var _ in replies)
             {
-                // The method has no replies; some peer may send empty ones all the same.
+                // A reply confirms the pins. In v1.1.6 the method has none; some peer may send empty ones all the same.
+                pinned = takesEnd;
             }
 
             ended = true;
@@ -86,6 +96,7 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
         }
 
         written(sent);
+        return pinned;
 
         async IAsyncEnumerable<Action<MsgpackWriter>> ArgumentsAsync([EnumeratorCancellation] CancellationToken token)
         {
@@ -97,16 +108,20 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
                         throw new ClusterException(ClusterErrorKind.InvalidArgument, $"invalid CID of a block: {error}");
                     var value = new NodeWithMeta(cid, block.Data.Memory, (ulong)block.Data.Length);
                     sent++;
+                    bytes += block.Data.Length;
 
                     // Requesting the next argument means that this one is sent: restart the timeout for the IPFS daemon.
-                    stalled.CancelAfter(calls.Limits.BlockStall);
+                    stalled.CancelAfter(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes));
                     yield return writer => IpfsCodec.Write(writer, value);
                     stalled.CancelAfter(Timeout.InfiniteTimeSpan);
                 }
             }
 
             // The remaining blocks are being stored; the peer responds when that is done.
-            stalled.CancelAfter(calls.Limits.BlockStall);
+            var end = getEnd();
+            stalled.CancelAfter(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes, end?.Roots.Count ?? 0));
+            if (takesEnd && end is not null)
+                yield return writer => IpfsCodec.WriteEnd(writer, end.ToByteArray());
         }
     }
 

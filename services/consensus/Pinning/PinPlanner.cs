@@ -68,7 +68,8 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     /// <summary>Returns the destinations for the blocks of an add: the peers that <see cref="PlanPin"/> would allocate.</summary>
     /// <param name="requested">The pin that will follow; its CID is undefined for the first blocks.</param>
     /// <param name="everybody">Returns the destinations of a pin that is pinned everywhere.</param>
-    public IReadOnlyList<PeerId> PlanBlocks(Pin requested, Func<IReadOnlyList<PeerId>> everybody)
+    /// <param name="excluded">Peers that have failed to store the blocks.</param>
+    public IReadOnlyList<PeerId> PlanBlocks(Pin requested, Func<IReadOnlyList<PeerId>> everybody, IReadOnlyCollection<PeerId>? excluded = null)
     {
         ThrowIfFollower();
         var existing = requested.Cid.IsDefined ? state.Find(requested.Cid) : null;
@@ -77,8 +78,11 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var wrong = pin.Cid.IsDefined ? PinValidation.Check(pin, existing, now) : CheckWithoutCid(pin, now);
         if (wrong is not null)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
-        return pin.Options.Replication.Minimum < 0 ? everybody() : allocator.Allocate(pin, existing, NoPeers);
+        return pin.Options.Replication.Minimum < 0 ? everybody() : allocator.Allocate(pin, existing, excluded ?? NoPeers);
     }
+
+    /// <summary>Returns the minimum replication factor that a requested pin gets.</summary>
+    public int GetMinCopies(Pin requested) => WithDefaults(requested).Options.Replication.Minimum;
 
     /// <summary>Refuses a write when this peer follows only.</summary>
     public void ThrowIfFollower()

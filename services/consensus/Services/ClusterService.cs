@@ -196,8 +196,8 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         _logger.WithErrorHandlingAsync(() =>
         {
             var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
-            var response = new V1.BlockAllocateResponse();
-            foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers))
+            var response = new V1.BlockAllocateResponse { ReplicationFactorMin = parts.Planner.GetMinCopies(pin) };
+            foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, [.. request.Excluded.Select(IdentifierMapper.ToPeerId)]))
                 response.Peers.Add(peer.ToByteString());
             return Task.FromResult(response);
         });

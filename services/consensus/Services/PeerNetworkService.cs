@@ -98,26 +98,28 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "the first message must contain at least one peer");
         var peers = requestStream.Current.Peers.Select(peer => (peer.ToPeerId(), DaemonOf(peer))).Distinct().ToList();
         await using var fan = new BlockFanOut(peers, TimeProvider.System, _logger, context.CancellationToken);
-        var reporting = fan.ReportAsync(response => responseStream.WriteAsync(response, context.CancellationToken), context.CancellationToken);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        var reporting = fan.ReportAsync(response => responseStream.WriteAsync(response, context.CancellationToken), ending.Token);
+        var forwarding = ForwardAsync(requestStream, fan, ending.Token);
         try
         {
-            Task<bool> moving;
-            do
-            {
-                await fan.PutAsync(requestStream.Current.Blocks, context.CancellationToken);
-                moving = requestStream.MoveNext(context.CancellationToken);
-            }
-            while (await Task.WhenAny(moving, reporting) == moving && await moving);
-
-            // All destinations have ended before the blocks did. The read ends with the call.
-            if (!moving.IsCompleted)
-                _ = moving.ContinueWith(static t => t.Exception, TaskScheduler.Default);
+            // The reports end first if all destinations have failed.
+            await await Task.WhenAny(forwarding, reporting);
+            await reporting;
         }
         finally
         {
-            fan.Complete();
-            await reporting;
+            // The server gives the HTTP/2 stream to the next call, whose request a read that is still waiting would take.
+            await ending.CancelAsync();
+            await Task.WhenAll(forwarding, reporting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    });
+
+    /// <summary>See the contract.</summary>
+    public virtual Task<V1.Empty> AbortUpload(V1.PeerAbortUploadRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    {
+        await DaemonOf(request.Peer).AbortUploadAsync(request.UploadId, context.CancellationToken);
+        return new V1.Empty();
     });
 
     /// <summary>See the contract.</summary>
@@ -140,6 +142,18 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
             throw new ClusterException(ClusterErrorKind.Unavailable, DialErrorMessages.GetMessage(e), e);
         }
     });
+
+    private static async Task ForwardAsync(IAsyncStreamReader<PutBlocksMessage> requests, BlockFanOut fan, CancellationToken cancellationToken)
+    {
+        V1.UploadEnd? end;
+        do
+        {
+            end = requests.Current.End;
+            await fan.PutAsync(requests.Current.Blocks, cancellationToken);
+        }
+        while (await requests.MoveNext(cancellationToken));
+        fan.Complete(end);
+    }
 
     private static V1.ConnectedResponse Describe(Libp2pHost host)
     {

@@ -11,7 +11,7 @@ namespace Cluster.Gateway.Adder;
 
 /// <summary>
 /// Serves <c>POST /add</c>: converts an upload to blocks while it is received, sends the blocks to the IPFS daemons of the allocated peers,
-/// and pins the root.
+/// and pins the roots.
 /// </summary>
 internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
 {
@@ -52,9 +52,10 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
             {
                 using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary);
                 var importer = new Importer(Options(parameters), session, new Outputs(session, response));
-                Cid root = await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken).ConfigureAwait(false);
-                await session.FinishAsync(root, cancellationToken).ConfigureAwait(false);
-                GatewayLog.Added(logger, root);
+                session.Roots = importer.Roots;
+                await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken).ConfigureAwait(false);
+                await session.FinishAsync(cancellationToken).ConfigureAwait(false);
+                foreach (Cid root in importer.Roots) GatewayLog.Added(logger, root);
                 return null;
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested && GetErrorMessage(error) is not null)

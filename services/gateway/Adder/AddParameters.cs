@@ -9,7 +9,7 @@ public sealed record AddParameters
     /// <summary>Options of the pin. The mode and the update of the query are ignored.</summary>
     public required PinOptions Options { get; init; }
 
-    /// <summary>Whether the upload is a CAR file.</summary>
+    /// <summary>Whether the upload consists of blocks that the client has made, as in a CAR file.</summary>
     public bool Car { get; init; }
 
     /// <summary>Whether files become trickle DAGs.</summary>

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Cluster.Contracts.V1;
 using Google.Protobuf;
-using Ipld;
 
 namespace Cluster.Gateway.Adder;
 
@@ -10,11 +10,15 @@ namespace Cluster.Gateway.Adder;
 internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<ByteString, string> _failures = new();
+    private readonly ConcurrentQueue<ByteString> _pinned = new();
     private readonly CancellationTokenSource _stopping = new();
     private Task _sendTask = Task.CompletedTask;
 
     /// <summary>Peers that have failed, with the reason.</summary>
     public IEnumerable<(ByteString Peer, string Reason)> Failures => _failures.Select(failure => (failure.Key, failure.Value));
+
+    /// <summary>Peers that have pinned the blocks.</summary>
+    public IEnumerable<ByteString> PinnedPeers => _pinned;
 
     /// <summary>Whether at least one peer has not failed.</summary>
     public bool HasActivePeer => _failures.Count < peers.Count;
@@ -28,11 +32,11 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     public abstract ValueTask PutAsync(SharedBlock block, CancellationToken cancellationToken);
 
     /// <summary>Waits until all blocks are stored, or all peers have failed.</summary>
-    /// <param name="root">The CID that will be pinned on the peers, if any.</param>
+    /// <param name="end">Tells the peers what to pin.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task FinishAsync(Cid? root, CancellationToken cancellationToken)
+    public async Task FinishAsync(UploadEnd end, CancellationToken cancellationToken)
     {
-        await CompleteAsync(root, cancellationToken).ConfigureAwait(false);
+        await CompleteAsync(end, cancellationToken).ConfigureAwait(false);
         await _sendTask.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -56,7 +60,7 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     protected abstract Task<string?> SendAllAsync(CancellationToken cancellationToken);
 
     /// <summary>Marks the end of the blocks.</summary>
-    protected abstract ValueTask CompleteAsync(Cid? root, CancellationToken cancellationToken);
+    protected abstract ValueTask CompleteAsync(UploadEnd end, CancellationToken cancellationToken);
 
     /// <summary>Ends the queue, releases what is in it, and refuses further blocks.</summary>
     protected abstract void Close();
@@ -66,6 +70,9 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
 
     /// <summary>Records that a peer has failed. The first reason counts.</summary>
     protected void Failed(ByteString peer, string reason) => _failures.TryAdd(peer, reason);
+
+    /// <summary>Records that a peer has pinned the blocks.</summary>
+    protected void MarkPinned(ByteString peer) => _pinned.Enqueue(peer);
 
     private void FailAll(string reason)
     {

@@ -5,7 +5,6 @@ using Cluster.Gateway.Clients;
 using Cluster.Hosting.Clients;
 using Google.Protobuf;
 using Grpc.Core;
-using Ipld;
 
 namespace Cluster.Gateway.Adder;
 
@@ -26,6 +25,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     private List<SharedBlock> _pending = [];
     private int _pendingBytes;
     private long _sent;
+    private UploadEnd? _end;
 
     protected ServiceClients Client => client;
 
@@ -40,8 +40,9 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     }
 
     /// <inheritdoc/>
-    protected override async ValueTask CompleteAsync(Cid? root, CancellationToken cancellationToken)
+    protected override async ValueTask CompleteAsync(UploadEnd end, CancellationToken cancellationToken)
     {
+        _end = end;
         if (_pending.Count > 0) await QueueAsync(cancellationToken).ConfigureAwait(false);
         _messages.Writer.TryComplete();
     }
@@ -60,7 +61,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     /// <inheritdoc/>
     public override async ValueTask DisposeAsync()
     {
-        _messages.Writer.TryComplete();
+        // The queue is not completed: the peers would take a part of the blocks for all, and pin it.
         await base.DisposeAsync().ConfigureAwait(false);
         Release(_pending);
         _pending = [];
@@ -94,7 +95,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     }
 
     protected async Task DuplexAsync<TRequest, TResponse>(
-        AsyncDuplexStreamingCall<TRequest, TResponse> call, Func<IEnumerable<Block>, TRequest> request, Action<TResponse> onResponse, CancellationTokenSource ending)
+        AsyncDuplexStreamingCall<TRequest, TResponse> call, Func<IEnumerable<Block>, UploadEnd?, TRequest> request, Action<TResponse> onResponse, CancellationTokenSource ending)
     {
         Task reading = ReadAsync();
         try
@@ -104,7 +105,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
                 _sent += blocks.Count;
                 try
                 {
-                    await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage)), ending.Token).ConfigureAwait(false);
+                    await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), null), ending.Token).ConfigureAwait(false);
                 }
                 finally
                 {
@@ -112,6 +113,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
                 }
             }
 
+            await call.RequestStream.WriteAsync(request([], _end), ending.Token).ConfigureAwait(false);
             await call.RequestStream.CompleteAsync().ConfigureAwait(false);
             await reading.ConfigureAwait(false);
         }
@@ -166,13 +168,17 @@ internal sealed class LocalBlockStream(ServiceClients client, ByteString localPe
         using AsyncDuplexStreamingCall<PutBlocksRequest, PutBlocksResponse> call = Client.Connector.PutBlocks(deadline: Deadline, cancellationToken: ending.Token);
         await DuplexAsync(
             call,
-            static blocks =>
+            static (blocks, end) =>
             {
-                var request = new PutBlocksRequest();
+                var request = new PutBlocksRequest { End = end };
                 request.Blocks.Add(blocks);
                 return request;
             },
-            response => AddStored(Peers[0], response.Written),
+            response =>
+            {
+                AddStored(Peers[0], response.Written);
+                if (response.Pinned) MarkPinned(Peers[0]);
+            },
             ending).ConfigureAwait(false);
     }
 }
@@ -187,9 +193,9 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
         bool first = true;
         await DuplexAsync(
             call,
-            blocks =>
+            (blocks, end) =>
             {
-                var request = new NetworkPutBlocksRequest();
+                var request = new NetworkPutBlocksRequest { End = end };
                 if (first) request.Peers.Add(Peers);
                 first = false;
                 request.Blocks.Add(blocks);
@@ -200,6 +206,7 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
                 foreach (NetworkPutBlocksResponse.Types.Destination destination in response.Destinations)
                 {
                     AddStored(destination.Peer, destination.Written);
+                    if (destination.Pinned) MarkPinned(destination.Peer);
                     if (destination.Error is { } error) Failed(destination.Peer, error.Message);
                 }
             },

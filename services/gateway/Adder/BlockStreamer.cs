@@ -1,8 +1,12 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Model;
 using Google.Protobuf;
+using Grpc.Core;
 using Ipld;
+using KuboRpc;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Adder;
@@ -25,35 +29,48 @@ internal sealed class BlockStreamer : IAsyncDisposable
     // A small add reports the failure of all peers at its end, a larger one immediately.
     private const long EarlyFailureBytes = 4 * 1024 * 1024;
 
-    // At its end a peer may still have to read or write all blocks: it gets more time for large adds.
-    private const long SlowBytesPerSecond = 20_000_000;
+    private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
 
     private readonly List<BlockDestination> _destinations = [];
-    private readonly TimeProvider _time;
+    private readonly ByteString _uploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray());
+    private readonly ServiceClients _client;
+    private readonly ByteString _localPeer;
     private readonly ILogger _logger;
     private long _sentBytes;
+    private bool _isCommitted;
 
-    private BlockStreamer(TimeProvider time, ILogger logger)
+    private BlockStreamer(ServiceClients client, ByteString localPeer, IReadOnlyList<ByteString> peers, ILogger logger)
     {
-        _time = time;
+        _client = client;
+        _localPeer = localPeer;
         _logger = logger;
+        Peers = peers;
     }
+
+    /// <summary>Peers to which the blocks are sent.</summary>
+    public IReadOnlyList<ByteString> Peers { get; }
+
+    /// <summary>Peers that have pinned the blocks.</summary>
+    public IReadOnlyList<ByteString> PinnedPeers => [.. _destinations.SelectMany(stream => stream.PinnedPeers).Except(Failures.Select(failure => failure.Peer))];
+
+    /// <summary>Peers that have failed, with the reason.</summary>
+    public IReadOnlyList<(ByteString Peer, string Reason)> Failures => [.. _destinations.SelectMany(stream => stream.Failures)];
 
     /// <summary>Opens one stream to the local IPFS daemon and one for all other peers.</summary>
     /// <param name="peer">Clients of the services.</param>
     /// <param name="localPeer">ID of the local peer.</param>
     /// <param name="peers">Peers that receive the blocks.</param>
-    /// <param name="pinsRoot">Whether the root will be pinned on the local IPFS daemon.</param>
     /// <param name="logger">Logger of the facility <c>adder</c>.</param>
     /// <param name="cancellationToken">Cancels the streams when the client disconnects.</param>
     public static async ValueTask<BlockStreamer> OpenAsync(
-        ServiceClients peer, ByteString localPeer, IReadOnlyList<ByteString> peers, bool pinsRoot, ILogger logger, CancellationToken cancellationToken)
+        ServiceClients peer, ByteString localPeer, IReadOnlyList<ByteString> peers, ILogger logger, CancellationToken cancellationToken)
     {
-        var streamer = new BlockStreamer(peer.Time, logger);
+        var streamer = new BlockStreamer(peer, localPeer, [.. peers.Distinct()], logger);
         if (peers.Contains(localPeer))
         {
-            KuboRpc.KuboClient? daemon = peer.LocalIpfs is null ? null : await peer.LocalIpfs.GetImporterAsync(cancellationToken).ConfigureAwait(false);
-            streamer._destinations.Add(daemon is null ? new LocalBlockStream(peer, localPeer) : new ImportStream(peer, daemon, localPeer, pinsRoot));
+            streamer._destinations.Add(peer.LocalIpfs is { } daemon && await daemon.CanImportAsync(cancellationToken).ConfigureAwait(false)
+                ? new ImportStream(daemon, localPeer)
+                : new LocalBlockStream(peer, localPeer));
         }
 
         ByteString[] others = [.. peers.Where(id => id != localPeer).Distinct()];
@@ -73,7 +90,8 @@ internal sealed class BlockStreamer : IAsyncDisposable
                 block.Retain();
                 ValueTask putting = destination.PutAsync(block, cancellationToken);
                 if (putting.IsCompletedSuccessfully) continue;
-                await WaitAsync(destination, putting.AsTask(), StallTimeout, IsActive, cancellationToken).ConfigureAwait(false);
+                // A long upload pins its blocks every few minutes.
+                await WaitAsync(destination, putting.AsTask(), StallTimeout + KuboClient.GetPinningTime(_sentBytes), IsActive, cancellationToken).ConfigureAwait(false);
             }
 
             _sentBytes += block.Data.Length;
@@ -86,25 +104,47 @@ internal sealed class BlockStreamer : IAsyncDisposable
         if (_sentBytes > EarlyFailureBytes) ThrowIfAllFailed();
     }
 
-    /// <summary>Waits until all blocks are stored. Failed peers are logged.</summary>
-    /// <param name="root">The CID that will be pinned on the peers, if any.</param>
+    /// <summary>Waits until all blocks are stored and pinned. Failed peers are logged.</summary>
+    /// <param name="roots">The roots of the blocks.</param>
+    /// <param name="pinning">The way in which the peers keep them.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="AddException">All peers have failed.</exception>
-    public async ValueTask FinishAsync(Cid? root, CancellationToken cancellationToken)
+    public async ValueTask FinishAsync(IReadOnlyList<Cid> roots, UploadPinning pinning, CancellationToken cancellationToken)
     {
-        (BlockDestination Destination, Task Task)[] finishing = [.. _destinations.Select(destination => (destination, destination.FinishAsync(root, cancellationToken)))];
-        TimeSpan limit = LagTimeout + TimeSpan.FromSeconds(_sentBytes / SlowBytesPerSecond);
+        var end = new UploadEnd { UploadId = _uploadId, Pinning = pinning, Roots = { roots.Select(root => root.ToByteString()) } };
+        (BlockDestination Destination, Task Task)[] finishing = [.. _destinations.Select(destination => (destination, destination.FinishAsync(end, cancellationToken)))];
+        TimeSpan limit = LagTimeout + KuboClient.GetPinningTime(_sentBytes, roots.Count);
         foreach ((BlockDestination destination, Task task) in finishing)
             await WaitAsync(destination, task, limit, other => finishing.Any(f => f.Destination == other && f.Task.IsCompletedSuccessfully) && other.HasActivePeer, cancellationToken).ConfigureAwait(false);
-        foreach ((ByteString failed, string reason) in _destinations.SelectMany(stream => stream.Failures))
+        foreach ((ByteString failed, string reason) in Failures)
             GatewayLog.DestinationFailed(_logger, System.Text.Encoding.ASCII.GetString(PeerIdTextCache.GetText(failed.Span)), reason);
         ThrowIfAllFailed();
     }
 
-    /// <inheritdoc/>
+    /// <summary>Lets the peers keep their pins.</summary>
+    public void MarkCommitted() => _isCommitted = true;
+
+    /// <summary>Ends the streams, and has the peers remove their pins unless the upload was committed.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (BlockDestination destination in _destinations) await destination.DisposeAsync().ConfigureAwait(false);
+        if (!_isCommitted) await Task.WhenAll(_destinations.SelectMany(stream => stream.PinnedPeers).Select(AbortAsync)).ConfigureAwait(false);
+    }
+
+    private async Task AbortAsync(ByteString destination)
+    {
+        // Without the client's token: its leaving may be the reason.
+        var options = new CallOptions(deadline: _client.Time.GetUtcNow().UtcDateTime + AbortTimeout);
+        try
+        {
+            await (destination == _localPeer
+                ? _client.Connector.AbortUploadAsync(new AbortUploadRequest { UploadId = _uploadId }, options)
+                : _client.Network.AbortUploadAsync(new PeerAbortUploadRequest { Peer = destination, UploadId = _uploadId }, options)).ConfigureAwait(false);
+        }
+        catch (RpcException error)
+        {
+            GatewayLog.AbortFailed(_logger, destination.ToPeerId().ToString(), error.Status.Detail);
+        }
     }
 
     private static bool IsActive(BlockDestination destination) => destination.HasActivePeer;
@@ -116,7 +156,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
         {
             try
             {
-                await task.WaitAsync(limit, _time, cancellationToken).ConfigureAwait(false);
+                await task.WaitAsync(limit, _client.Time, cancellationToken).ConfigureAwait(false);
             }
             catch (TimeoutException) when (!task.IsCompleted)
             {
@@ -132,7 +172,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     {
         if (_destinations.Exists(destination => destination.HasActivePeer)) return;
         // A full disk is the one reason that the user can do something about.
-        string? full = _destinations.SelectMany(stream => stream.Failures).Select(failure => failure.Reason).FirstOrDefault(IsDiskFull);
+        string? full = Failures.Select(failure => failure.Reason).FirstOrDefault(IsDiskFull);
         throw new AddException(full is null ? AllFailed : $"{AllFailed}: the disk of the IPFS daemon is full: {full}");
     }
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Rest;
+using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Ipld;
 using Libp2p;
@@ -13,11 +13,15 @@ using PinOptions = Cluster.Model.PinOptions;
 namespace Cluster.Gateway.Adder;
 
 /// <summary>
-/// Sends the blocks of an add to the allocated peers and pins the root. The peers are allocated when the first block arrives.
+/// Sends the blocks of an add to the allocated peers and pins the roots. The peers are allocated when the first block arrives.
 /// </summary>
 internal abstract class ClusterDagService(ServiceClients peer, AddParameters parameters, ILogger logger) : IBlockSink, IAsyncDisposable
 {
     private ByteString _localPeer = ByteString.Empty;
+    private int _minCopies;
+
+    /// <summary>The roots that are known so far.</summary>
+    public IReadOnlyList<Cid> Roots { get; set; } = [];
 
     /// <summary>Peers that currently receive the blocks, for the response.</summary>
     public IReadOnlyList<PeerId> AllocatedPeers { get; private set; } = [];
@@ -25,58 +29,56 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// <summary>The same peers in binary form.</summary>
     protected IReadOnlyList<ByteString> Allocations { get; private set; } = [];
 
-    protected ServiceClients Peer => peer;
-
     protected AddParameters Parameters => parameters;
 
     /// <inheritdoc/>
     public abstract ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken);
 
     /// <summary>Waits until the blocks are stored, and pins the DAG.</summary>
-    public abstract ValueTask FinishAsync(Cid root, CancellationToken cancellationToken);
+    public abstract ValueTask FinishAsync(CancellationToken cancellationToken);
 
     /// <inheritdoc/>
     public abstract ValueTask DisposeAsync();
 
     /// <summary>Allocates peers and opens streams to them.</summary>
-    /// <param name="pinsRoot">Whether the root is pinned as a whole when the blocks are stored.</param>
+    /// <param name="root">If it is defined and in the pinset, the blocks go to its peers.</param>
     /// <param name="cancellationToken">Cancels the streams too.</param>
-    protected async ValueTask<BlockStreamer> AllocateAsync(bool pinsRoot, CancellationToken cancellationToken)
+    protected async ValueTask<BlockStreamer> AllocateAsync(Cid root, CancellationToken cancellationToken)
     {
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
-        var request = new BlockAllocateRequest { Options = parameters.Options.ToMessage() };
+        var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
         BlockAllocateResponse response = await peer.UnaryAsync("BlockAllocate", o => peer.Cluster.BlockAllocateAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false);
         List<ByteString> allocations = [.. response.Peers];
         // With local=true the contacted peer replaces the last allocated one, unless the user chose the peers.
         if (parameters.Local && allocations.Count > 0 && !allocations.Contains(_localPeer) && parameters.Options.UserAllocations is not { Count: > 0 })
             allocations[^1] = _localPeer;
+        _minCopies = response.ReplicationFactorMin;
         Allocations = allocations;
         AllocatedPeers = [.. allocations.Select(IdentifierMapper.ToPeerId)];
-        return await OpenAsync(parameters.Local ? [_localPeer] : allocations, pinsRoot && allocations.Contains(_localPeer), cancellationToken).ConfigureAwait(false);
+        return await OpenAsync(parameters.Local ? [_localPeer] : allocations, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Opens a stream to the local IPFS daemon only.</summary>
     protected async ValueTask<BlockStreamer> OpenLocalAsync(CancellationToken cancellationToken)
     {
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
-        return await OpenAsync([_localPeer], false, cancellationToken).ConfigureAwait(false);
+        return await OpenAsync([_localPeer], cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Sends a copy of a block, because the importer reuses the memory.</summary>
     protected static ValueTask PutAsync(BlockStreamer destinations, IpldBlock block, CancellationToken cancellationToken) =>
         destinations.PutAsync(new SharedBlock(block.Cid, block.Data.ToArray(), null), cancellationToken);
 
-    /// <summary>Pins a part of this add.</summary>
-    protected async ValueTask PinAsync(Cid cid, PinOptions options, PinType type, int depth, Cid reference, IReadOnlyList<ByteString> allocations, CancellationToken cancellationToken)
-    {
-        var preset = new Pin { Cid = cid.ToByteString(), Type = type, MaxDepth = depth, Reference = reference.ToByteString(), Options = options.ToMessage() };
-        preset.Allocations.Add(allocations);
-        var call = new Call { Pin = new PinRequest { Cid = preset.Cid, Options = preset.Options, Preset = preset } };
-        await peer.CallAsync(call, cancellationToken).ConfigureAwait(false);
-    }
+    /// <summary>Creates the pin of a part of this add.</summary>
+    protected static Pin CreatePin(Cid cid, PinOptions options, PinType type, int depth, Cid reference, IReadOnlyList<ByteString> allocations) =>
+        new() { Cid = cid.ToByteString(), Type = type, MaxDepth = depth, Reference = reference.ToByteString(), Options = options.ToMessage(), Allocations = { allocations } };
 
-    private ValueTask<BlockStreamer> OpenAsync(IReadOnlyList<ByteString> peers, bool pinsRoot, CancellationToken cancellationToken) =>
-        BlockStreamer.OpenAsync(peer, _localPeer, peers, pinsRoot, logger, cancellationToken);
+    /// <summary>Commits the pins of a finished upload, and waits for their copies.</summary>
+    protected Task CommitAsync(BlockStreamer upload, IReadOnlyList<Pin> pins, bool isLocal, bool isWhole, CancellationToken cancellationToken) =>
+        new UploadCommitter(peer, upload, CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum)).CommitAsync(pins, cancellationToken);
+
+    private ValueTask<BlockStreamer> OpenAsync(IReadOnlyList<ByteString> peers, CancellationToken cancellationToken) =>
+        BlockStreamer.OpenAsync(peer, _localPeer, peers, logger, cancellationToken);
 
     private async ValueTask GetLocalPeerIdAsync(CancellationToken cancellationToken)
     {
@@ -84,14 +86,21 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     }
 }
 
-/// <summary>Pins the DAG as a whole.</summary>
+/// <summary>Pins each root with its whole DAG.</summary>
 internal sealed class SingleDagService(ServiceClients peer, AddParameters parameters, ILogger logger) : ClusterDagService(peer, parameters, logger), IBlockOwnerSink
 {
+    // The DAG of files is made here, and is whole.
+    private readonly DagCompleteness? _completeness = parameters is { Car: true, NoPin: false } ? new() : null;
     private BlockStreamer? _destinations;
+
+    // The parts of a DAG must meet on the same peers, unless the user chooses others.
+    private Cid KnownRoot => Roots is [var root] && Parameters.Options.UserAllocations is not { Count: > 0 } ? root : default;
 
     public override async ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
     {
-        _destinations ??= await AllocateAsync(!Parameters.NoPin, cancellationToken).ConfigureAwait(false);
+        ThrowIfTooManyRoots();
+        _completeness?.Add(block);
+        _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
         await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
     }
 
@@ -100,7 +109,8 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         var shared = new SharedBlock(block.Cid, block.Data, memory);
         try
         {
-            _destinations ??= await AllocateAsync(!Parameters.NoPin, cancellationToken).ConfigureAwait(false);
+            _completeness?.Add(block);
+            _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
         }
         catch
         {
@@ -111,16 +121,31 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         await _destinations.PutAsync(shared, cancellationToken).ConfigureAwait(false);
     }
 
-    public override async ValueTask FinishAsync(Cid root, CancellationToken cancellationToken)
+    public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
-        _destinations ??= await AllocateAsync(!Parameters.NoPin, cancellationToken).ConfigureAwait(false);
-        await _destinations.FinishAsync(Parameters.NoPin ? null : root, cancellationToken).ConfigureAwait(false);
-        if (Parameters.NoPin) return;
-        // Consensus applies the default replication factors, and ignores the allocations if the pin is on all peers.
-        await PinAsync(root, Parameters.Options, PinType.Data, -1, default, Allocations, cancellationToken).ConfigureAwait(false);
+        ThrowIfTooManyRoots();
+        _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+        if (Parameters.NoPin)
+        {
+            await _destinations.FinishAsync([Roots[^1]], UploadPinning.Unspecified, cancellationToken).ConfigureAwait(false);
+            _destinations.MarkCommitted();
+            return;
+        }
+
+        Cid[] roots = [.. Roots.Distinct()];
+        bool isWhole = _completeness?.IsWhole(roots) ?? true;
+        await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
+        Pin[] pins = [.. roots.Select(root => CreatePin(root, Parameters.Options, PinType.Data, -1, default, Allocations))];
+        await CommitAsync(_destinations, pins, Parameters.Local, isWhole, cancellationToken).ConfigureAwait(false);
     }
 
     public override ValueTask DisposeAsync() => _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private void ThrowIfTooManyRoots()
+    {
+        if (Roots.Count > UploadClaims.MaxRoots && !Parameters.NoPin)
+            throw new AddException($"an upload can pin at most {UploadClaims.MaxRoots} top-level files: split it, or use wrap-with-directory=true");
+    }
 }
 
 /// <summary>Splits the DAG into shards, which are allocated separately.</summary>
@@ -144,36 +169,37 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
     public override ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken) => _sharding.WriteAsync(block, cancellationToken);
 
     public async ValueTask BeginShardAsync(int index, CancellationToken cancellationToken) =>
-        _destinations = await AllocateAsync(false, cancellationToken).ConfigureAwait(false);
+        _destinations = await AllocateAsync(default, cancellationToken).ConfigureAwait(false);
 
     ValueTask IShardStore.WriteAsync(IpldBlock block, CancellationToken cancellationToken) => PutAsync(_destinations!, block, cancellationToken);
 
     public async ValueTask EndShardAsync(Shard shard, CancellationToken cancellationToken)
     {
-        await _destinations!.FinishAsync(shard.Root, cancellationToken).ConfigureAwait(false);
+        // The blocks of a shard link those of others.
+        await _destinations!.FinishAsync([shard.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
+        PinOptions options = Parameters.Options with { Name = $"{Parameters.Options.Name}-shard-{shard.Index}", ShardSize = shard.Size };
+        Pin pin = CreatePin(shard.Root, options, PinType.Shard, shard.Depth, shard.Previous, Allocations);
+        await CommitAsync(_destinations, [pin], Parameters.Local, isWhole: false, cancellationToken).ConfigureAwait(false);
         await _destinations.DisposeAsync().ConfigureAwait(false);
         _destinations = null;
-        PinOptions options = Parameters.Options with { Name = $"{Parameters.Options.Name}-shard-{shard.Index}", ShardSize = shard.Size };
-        await PinAsync(shard.Root, options, PinType.Shard, shard.Depth, shard.Previous, Allocations, cancellationToken).ConfigureAwait(false);
         await _output.WriteAsync(new AddedOutput { Name = $"shard-{shard.Index}", Cid = shard.Root, Size = shard.Size, Allocations = AllocatedPeers }, cancellationToken).ConfigureAwait(false);
     }
 
-    public override async ValueTask FinishAsync(Cid root, CancellationToken cancellationToken)
+    public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
         ClusterDag dag = await _sharding.FinishAsync(cancellationToken).ConfigureAwait(false);
-        BlockStreamer localStream = await OpenLocalAsync(cancellationToken).ConfigureAwait(false);
-        await using (localStream.ConfigureAwait(false))
-        {
-            foreach (IpldBlock block in dag.Blocks) await PutAsync(localStream, block, cancellationToken).ConfigureAwait(false);
-            await localStream.FinishAsync(dag.Root, cancellationToken).ConfigureAwait(false);
-        }
+        _destinations = await OpenLocalAsync(cancellationToken).ConfigureAwait(false);
+        foreach (IpldBlock block in dag.Blocks) await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
+        await _destinations.FinishAsync([dag.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
 
         string name = $"{Parameters.Options.Name}-clusterDAG";
         await _output.WriteAsync(new AddedOutput { Name = name, Cid = dag.Root, Size = dag.Size }, cancellationToken).ConfigureAwait(false);
         PinOptions options = Parameters.Options with { Mode = Model.PinMode.Direct };
         PinOptions onAllPeers = options with { Name = name, Replication = new Model.ReplicationFactors(-1, -1) };
-        await PinAsync(dag.Root, onAllPeers, PinType.ClusterDag, NoDepth, root, [], cancellationToken).ConfigureAwait(false);
-        await PinAsync(root, options, PinType.Meta, NoDepth, dag.Root, [], cancellationToken).ConfigureAwait(false);
+        // The shards hold all top-level files. They have one meta pin, because unpinning it removes them.
+        Cid root = Roots[^1];
+        Pin[] pins = [CreatePin(dag.Root, onAllPeers, PinType.ClusterDag, NoDepth, root, []), CreatePin(root, options, PinType.Meta, NoDepth, dag.Root, [])];
+        foreach (Pin pin in pins) await CommitAsync(_destinations, [pin], isLocal: true, isWhole: false, cancellationToken).ConfigureAwait(false);
     }
 
     public override ValueTask DisposeAsync() => _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;

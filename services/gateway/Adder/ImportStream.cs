@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Cluster.Gateway.Clients;
+using Cluster.Contracts.V1;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
-using Ipld;
+using Grpc.Core;
 using KuboRpc;
 
 namespace Cluster.Gateway.Adder;
@@ -11,38 +11,19 @@ namespace Cluster.Gateway.Adder;
 /// <summary>
 /// Sends blocks directly to the local IPFS daemon, as one CAR file. The connector is not between them: each byte would be copied and framed twice more.
 /// </summary>
-internal sealed class ImportStream(ServiceClients client, KuboClient daemon, ByteString localPeer, bool pinsRoot) : BlockDestination([localPeer])
+internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer) : BlockDestination([localPeer])
 {
     // Enough to hash while others are sent, and few enough to stay in the processor's caches: a block has 256 KiB by default.
     private const int MaxQueuedBlocks = 4;
 
-    // The IPFS daemon reads the whole DAG before it responds to a request that pins. Above this size the client would wait too long.
-    private const long MaxPinnedBytes = 8L << 30;
-
     private readonly Channel<SharedBlock> _blocks = Channel.CreateBounded<SharedBlock>(
         new BoundedChannelOptions(MaxQueuedBlocks) { FullMode = BoundedChannelFullMode.Wait, SingleReader = false, SingleWriter = true });
 
-    private LocalBlockStream? _tooLarge;
-    private long _bytes;
-    private Cid? _root;
-    private Cid? _lastRoot;
+    private UploadEnd? _end;
 
     /// <inheritdoc/>
     public override async ValueTask PutAsync(SharedBlock block, CancellationToken cancellationToken)
     {
-        _bytes += block.Data.Length;
-        if (block.Cid.Memory.Length + block.Data.Length > KuboClient.MaxImportedSectionSize)
-        {
-            if (_tooLarge is null)
-            {
-                _tooLarge = new LocalBlockStream(client, localPeer);
-                _tooLarge.Start(cancellationToken);
-            }
-
-            await _tooLarge.PutAsync(block, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-
         bool queued = false;
         try
         {
@@ -60,46 +41,26 @@ internal sealed class ImportStream(ServiceClients client, KuboClient daemon, Byt
     }
 
     /// <inheritdoc/>
-    public override async ValueTask DisposeAsync()
-    {
-        if (_tooLarge is not null) await _tooLarge.DisposeAsync().ConfigureAwait(false);
-        await base.DisposeAsync().ConfigureAwait(false);
-    }
-
-    /// <inheritdoc/>
     protected override async Task<string?> SendAllAsync(CancellationToken cancellationToken)
     {
         try
         {
-            UploadReporter reporter = await client.LocalIpfs!.BeginUploadAsync(cancellationToken).ConfigureAwait(false);
-            await using (reporter.ConfigureAwait(false))
-            {
-                KuboImportResult stored = await daemon.ImportAsync(ReadAsync(cancellationToken), pinsRoot ? () => _root : null, cancellationToken).ConfigureAwait(false);
-                await reporter.EndAsync(stored, _root is null && _lastRoot is { } unpinned ? [unpinned] : []).ConfigureAwait(false);
-            }
-
+            await daemon.ImportAsync(ReadAsync(cancellationToken), () => _end, cancellationToken).ConfigureAwait(false);
+            MarkPinned(Peers[0]);
             return null;
         }
-        catch (KuboException error)
+        catch (Exception error) when (error is KuboException or RpcException)
         {
-            client.LocalIpfs?.Forget();
-            return error.Message;
+            return error is RpcException failure ? failure.Status.Detail : error.Message;
         }
     }
 
     /// <inheritdoc/>
-    protected override async ValueTask CompleteAsync(Cid? root, CancellationToken cancellationToken)
+    protected override ValueTask CompleteAsync(UploadEnd end, CancellationToken cancellationToken)
     {
-        if (_tooLarge is not null)
-        {
-            // They must be there when the root is pinned.
-            await _tooLarge.FinishAsync(null, cancellationToken).ConfigureAwait(false);
-            foreach ((ByteString peer, string reason) in _tooLarge.Failures) Failed(peer, reason);
-        }
-
-        if (pinsRoot && _bytes <= MaxPinnedBytes && HasActivePeer) _root = root;
-        _lastRoot = root;
+        _end = end;
         _blocks.Writer.TryComplete();
+        return ValueTask.CompletedTask;
     }
 
     /// <inheritdoc/>

@@ -64,6 +64,9 @@ public sealed class ServiceClients
     /// <summary>The local IPFS daemon without the connector between, for the blocks of adds; null if its address is invalid.</summary>
     public LocalIpfsDaemon? LocalIpfs { get; init; }
 
+    /// <summary>The setting <c>replicas.add_requires_minimum</c>.</summary>
+    public bool AddRequiresMinimum { get; init; } = true;
+
     /// <summary>Source of the current time.</summary>
     public TimeProvider Time => _timeProvider;
 

@@ -30,7 +30,7 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
         var list = new PinListCommand(peer, pins);
         var add = new AddCommand(peer, new AddEndpoint(peer, loggers.CreateLogger("adder")));
         var repo = new RepoCommands(peer, logger);
-        var put = new PutCommands(peer, daemon);
+        var put = new PutCommands(daemon, new StoredBlockAdder(peer, daemon, loggers.CreateLogger("adder")));
         Routes =
         [
             // Open on all APIs; here the IPFS daemon responds.

@@ -2,11 +2,10 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
-using Cluster.Contracts;
-using Cluster.Contracts.V1;
-using Cluster.Gateway.Clients;
+using Cluster.Gateway.Adder;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
+using Cluster.IpfsUploads;
 using Cluster.Model;
 using Grpc.Core;
 using Ipld;
@@ -14,8 +13,8 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Cluster.Gateway.IpfsProxy;
 
-/// <summary><c>block/put</c> and <c>dag/put</c> with <c>pin=true</c>: the IPFS daemon stores the blocks, the cluster pins them.</summary>
-internal sealed class PutCommands(ServiceClients peer, IpfsRpcClient daemon)
+/// <summary><c>block/put</c> and <c>dag/put</c> with <c>pin=true</c>: the IPFS daemon makes the blocks, the cluster adds them.</summary>
+internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
 {
     private const string StreamError = "X-Stream-Error";
 
@@ -24,12 +23,13 @@ internal sealed class PutCommands(ServiceClients peer, IpfsRpcClient daemon)
 
     public static bool Pins(RequestContext exchange) => exchange.Query.Get("pin") == "true";
 
-    public ValueTask PutBlockAsync(RequestContext exchange) => PutAsync(exchange, exchange.Target.Query, isDag: false);
+    public ValueTask PutBlockAsync(RequestContext exchange) => PutAsync(exchange, isDag: false);
 
-    public ValueTask PutDagAsync(RequestContext exchange) => PutAsync(exchange, GoQuery.Parse(exchange.Target.Query).Set("pin", "false").ToString(), isDag: true);
+    public ValueTask PutDagAsync(RequestContext exchange) => PutAsync(exchange, isDag: true);
 
-    private async ValueTask PutAsync(RequestContext exchange, string query, bool isDag)
+    private async ValueTask PutAsync(RequestContext exchange, bool isDag)
     {
+        string query = GoQuery.Parse(exchange.Target.Query).Set("pin", "false").ToString();
         using var request = new HttpRequestMessage(new HttpMethod(exchange.Method), daemon.GetUri($"{exchange.Target.RawPath}?{query}"));
         if (exchange.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != false) request.Content = new StreamContent(exchange.Body.AsStream(leaveOpen: true));
         ForwardedHeaders.Copy(exchange, request);
@@ -70,16 +70,19 @@ internal sealed class PutCommands(ServiceClients peer, IpfsRpcClient daemon)
         exchange.StartStream();
         var errors = new List<KeyValuePair<string, string>>();
         using ChunkedResponseBody body = exchange.PrepareStream();
+        var stored = new List<(Cid Cid, long Size)>();
         PipeReader lines = PipeReader.Create(await response.Content.ReadAsStreamAsync(exchange.Aborted).ConfigureAwait(false));
         try
         {
             while (await ReadLineAsync(lines, exchange.Aborted).ConfigureAwait(false) is { } line)
             {
-                (Cid cid, long size) = Parse(line, isDag);
-                string? failure = await TryPinAsync(cid, exchange.Aborted).ConfigureAwait(false);
-                if (failure is not null) errors.Add(new(StreamError, failure));
-                Write(body.Buffer, cid, size, isDag);
-                await body.FlushAsync(exchange.Aborted).ConfigureAwait(false);
+                if (stored.Count == UploadClaims.MaxRoots)
+                {
+                    errors.Add(new(StreamError, $"a request can pin at most {UploadClaims.MaxRoots} blocks: send the others in another one"));
+                    break;
+                }
+
+                stored.Add(Parse(line, isDag));
             }
 
             if (response.TrailingHeaders.NonValidated.TryGetValues(StreamError, out var reported))
@@ -94,20 +97,30 @@ internal sealed class PutCommands(ServiceClients peer, IpfsRpcClient daemon)
             await lines.CompleteAsync().ConfigureAwait(false);
         }
 
+        // Only now: dag/put reports a CID before it stores the block.
+        if (stored.Count > 0 && await AddAsync(exchange, [.. stored.Select(block => block.Cid)]).ConfigureAwait(false) is { } failure)
+            errors.Insert(0, new(StreamError, failure));
+        foreach ((Cid cid, long size) in stored)
+        {
+            Write(body.Buffer, cid, size, isDag);
+            await body.FlushAsync(exchange.Aborted).ConfigureAwait(false);
+        }
+
         await body.EndAsync(errors, exchange.Aborted).ConfigureAwait(false);
         exchange.Count(body.Sent);
     }
 
-    private async ValueTask<string?> TryPinAsync(Cid cid, CancellationToken cancellationToken)
+    /// <summary>Returns the error text for the client, or null.</summary>
+    private async ValueTask<string?> AddAsync(RequestContext exchange, IReadOnlyList<Cid> cids)
     {
         try
         {
-            await peer.CallAsync(new Call { Pin = new() { Cid = cid.ToByteString(), Options = Model.PinOptions.Default.ToMessage() } }, cancellationToken).ConfigureAwait(false);
+            await adder.AddAsync(exchange, cids).ConfigureAwait(false);
             return null;
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception error) when (error is RpcException or AddException && !exchange.Aborted.IsCancellationRequested)
         {
-            return RestErrors.MessageFor(error);
+            return error is RpcException rpc ? RestErrors.MessageFor(rpc) : error.Message;
         }
     }
 

@@ -85,7 +85,7 @@ public sealed class TrackerService(
         IAsyncStreamReader<TrackerCallBatch> requestStream, IServerStreamWriter<TrackerCallResultBatch> responseStream, ServerCallContext context) =>
         BatchServer.ServeAsync(
             BatchAdapters.Tracker, requestStream, responseStream, (call, _, cancellation) => HandleCallAsync(call, cancellation),
-            MaxPendingCalls, stopping, context.CancellationToken);
+            MaxPendingCalls, stopping, context.CancellationToken, logger);
 
     private async ValueTask<TrackerCallResult> HandleCallAsync(TrackerCall call, CancellationToken cancellation) => new()
     {

@@ -25,7 +25,7 @@ public sealed class BlockTests : IAsyncLifetime
         var sizes = new[] { 0, 1, 1000, 262_158, 2 << 20, 5 };
         var blocks = sizes.Select((size, n) => BlockOf(n, size)).ToList();
         long written = 0;
-        await _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(AsyncOf(blocks), count => written += count, CancellationToken.None).WaitAsync(Limit);
+        await _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(AsyncOf(blocks), () => null, count => written += count, CancellationToken.None).WaitAsync(Limit);
         Assert.Equal(blocks, _cluster[1].Core.Daemon.Stored);
         Assert.Equal(sizes.Length, written);
     }
@@ -34,7 +34,7 @@ public sealed class BlockTests : IAsyncLifetime
     public async Task No_block_at_all_is_the_originals_error()
     {
         var error = await Assert.ThrowsAsync<ClusterException>(() =>
-            _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(AsyncOf([]), _ => { }, CancellationToken.None));
+            _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(AsyncOf([]), () => null, _ => { }, CancellationToken.None));
         Assert.Equal("BlockStream: no blocks to peek in blocks channel", error.Message);
     }
 
@@ -43,7 +43,7 @@ public sealed class BlockTests : IAsyncLifetime
     {
         _cluster[1].Core.Daemon.Error = "Post \"http://127.0.0.1:5001/api/v0/block/put\": connection refused";
         var error = await Assert.ThrowsAsync<ClusterException>(() =>
-            _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(EndlessAsync(), _ => { }, CancellationToken.None)).WaitAsync(Limit);
+            _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(EndlessAsync(), () => null, _ => { }, CancellationToken.None)).WaitAsync(Limit);
         Assert.Equal(_cluster[1].Core.Daemon.Error, error.Message);
         await _cluster.IdleAsync();
     }
@@ -60,7 +60,7 @@ public sealed class BlockTests : IAsyncLifetime
         };
         var first = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var sent = 0;
-        var sending = _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(CountedAsync(), _ => { }, CancellationToken.None);
+        var sending = _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(CountedAsync(), () => null, _ => { }, CancellationToken.None);
         await asked.Task.WaitAsync(Limit);
         await first.Task.WaitAsync(Limit);
         await _cluster[0].RoundTripsAsync(_cluster[1]);
@@ -92,7 +92,7 @@ public sealed class BlockTests : IAsyncLifetime
             asked.TrySetResult();
             return Task.Delay(Timeout.Infinite, token);
         };
-        var sending = cluster[0].Remote.DaemonOf(cluster[1].Id).PutBlocksAsync(EndlessAsync(), _ => { }, CancellationToken.None);
+        var sending = cluster[0].Remote.DaemonOf(cluster[1].Id).PutBlocksAsync(EndlessAsync(), () => null, _ => { }, CancellationToken.None);
         await asked.Task.WaitAsync(Limit);
         await clock.PassUntilAsync(sending, RpcTestPeer.Patient.BlockStall);
         var error = await Assert.ThrowsAsync<ClusterException>(() => sending);
@@ -104,7 +104,7 @@ public sealed class BlockTests : IAsyncLifetime
     public async Task A_source_that_fails_ends_the_stream_and_nothing_counts_as_stored()
     {
         var error = await Assert.ThrowsAsync<ClusterException>(() =>
-            _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(FailingAsync(), _ => Assert.Fail("told of blocks"), CancellationToken.None)).WaitAsync(Limit);
+            _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(FailingAsync(), () => null, _ => Assert.Fail("told of blocks"), CancellationToken.None)).WaitAsync(Limit);
         Assert.Equal("the source broke", error.Message);
         await _cluster.IdleAsync();
 
@@ -233,11 +233,22 @@ public sealed class BlockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_peer_receives_the_roots_confirms_their_pins_and_can_be_told_to_abort()
+    {
+        var end = new V1.UploadEnd { UploadId = ByteString.CopyFrom(7), Roots = { BlockOf(1, 9).Cid }, Pinning = V1.UploadPinning.Roots };
+        var daemon = _cluster[0].Remote.DaemonOf(_cluster[1].Id);
+        Assert.True(await daemon.PutBlocksAsync(AsyncOf([BlockOf(1, 9)]), () => end, _ => { }, CancellationToken.None));
+        Assert.Equal(end, _cluster[1].Core.Daemon.End);
+        await daemon.AbortUploadAsync(end.UploadId, CancellationToken.None);
+        Assert.Null(_cluster[1].Core.Daemon.End);
+    }
+
+    [Fact]
     public async Task Hash_functions_and_codecs_may_change_within_a_stream()
     {
         var cids = new[] { "bafkreicysg23kiwv34eg2d7qweipxwosdo2py4ldv42nbauguluen5v6am", "QmfYbfjP7BNyGvZA6FfrMxk8DzUTM4J7XZJaHzNjbhL3Bz" }.Select(Cid.Parse).ToList();
         await _cluster[0].Remote.DaemonOf(_cluster[1].Id).PutBlocksAsync(
-            AsyncOf([.. cids.Select(c => new V1.Block { Cid = ByteString.CopyFrom(c.Bytes), Data = ByteString.CopyFrom(1) })]), _ => { }, CancellationToken.None);
+            AsyncOf([.. cids.Select(c => new V1.Block { Cid = ByteString.CopyFrom(c.Bytes), Data = ByteString.CopyFrom(1) })]), () => null, _ => { }, CancellationToken.None);
         Assert.Equal(cids, _cluster[1].Core.Daemon.Stored.Select(b => Cid.FromBytes(b.Cid.Span)));
     }
 

@@ -54,7 +54,7 @@ public sealed class GoldenClientTests
                     var pages = await tracker.StatusAllAsync(0, 0, limit.Token).ToListAsync(limit.Token);
                     Assert.Equal(recording.Replies.Count, pages.Sum(p => p.Decode().Items.Count));
                     break;
-                case "IPFSConnector.BlockStream": await daemon.PutBlocksAsync(BlocksOf(recording), _ => { }, limit.Token); break;
+                case "IPFSConnector.BlockStream": Assert.False(await daemon.PutBlocksAsync(BlocksOf(recording), () => new(), _ => { }, limit.Token)); break;
                 default: Assert.Fail($"nothing of ours calls {recording.MethodName}"); break;
             }
 

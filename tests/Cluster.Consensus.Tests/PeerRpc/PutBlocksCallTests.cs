@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.PeerRpc;
@@ -28,9 +29,9 @@ public sealed class PutBlocksCallTests
     }
 
     [Fact]
-    public async Task The_stream_ends_before_the_blocks_when_all_peers_have_failed()
+    public async Task The_stream_ends_early_and_leaves_no_read_behind_when_all_peers_have_failed()
     {
-        await using var served = await GrpcTestPeer.StartAsync();
+        await using var served = await GrpcTestPeer.StartAsync(configure: options => options.Interceptors.Add<PendingReadCheck>());
         using var call = served.Network.PutBlocks(deadline: Soon);
         await call.RequestStream.WriteAsync(new V1.NetworkPutBlocksRequest { Peers = { ByteString.CopyFrom(TestPeer.Id(5).Bytes) }, Blocks = { BlockOf(0) } });
         Assert.True(await call.ResponseStream.MoveNext());
@@ -65,4 +66,26 @@ public sealed class PutBlocksCallTests
     }
 
     private static V1.Block BlockOf(int number) => new() { Cid = ByteString.CopyFrom(TestPeer.Cid(number).Bytes), Data = ByteString.CopyFromUtf8($"block {number}") };
+
+    /// <summary>Fails a call whose handler ends during a read, which would take the request of the next call on the HTTP/2 stream.</summary>
+    private sealed class PendingReadCheck : Interceptor
+    {
+        public override async Task DuplexStreamingServerHandler<TRequest, TResponse>(
+            IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
+            DuplexStreamingServerMethod<TRequest, TResponse> continuation)
+        {
+            var requests = new RecordingReader<TRequest>(requestStream);
+            await continuation(requests, responseStream, context);
+            Assert.True(requests.LastRead!.IsCompleted);
+        }
+    }
+
+    private sealed class RecordingReader<T>(IAsyncStreamReader<T> inner) : IAsyncStreamReader<T>
+    {
+        public Task<bool>? LastRead { get; private set; }
+
+        public T Current => inner.Current;
+
+        public Task<bool> MoveNext(CancellationToken cancellationToken) => LastRead = inner.MoveNext(cancellationToken);
+    }
 }

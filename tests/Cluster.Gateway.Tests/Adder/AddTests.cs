@@ -1,3 +1,4 @@
+using Cluster.Contracts.V1;
 using Cluster.Gateway.Tests.Http;
 using Cluster.Gateway.Tests.Rest;
 
@@ -129,6 +130,33 @@ public sealed class AddTests
         Assert.Empty(answer.Trailers);
         Assert.NotEmpty(peer.Network.Blocks[Others[1]]);
         Assert.Equal(peer.Cluster.BlockPeers, Assert.Single(peer.Cluster.Pins.Values).Allocations);
+    }
+
+    [Fact]
+    public async Task An_add_with_too_few_copies_and_no_substitute_says_how_many_it_has()
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        (peer.Cluster.BlockPeers, peer.Cluster.MinCopies) = ([FakePeer.PeerBytes, Others[0]], 2);
+        peer.Network.Failing[Others[0]] = "failed to dial";
+        Assert.Matches(@"^stored 1 of 2 copies of Qmbvk\w+; 12D\w+: failed to dial$", Assert.Single(peer.Request("POST", "/add", File, Multipart).Trailers).Value);
+        Assert.Empty(peer.Cluster.Pins);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_add_waits_until_a_substitute_or_an_older_peer_has_pinned(bool fails)
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        (peer.Cluster.BlockPeers, peer.Cluster.MinCopies, peer.Cluster.Substitutes) = ([FakePeer.PeerBytes, Others[0]], 2, Others);
+        peer.Network.Pins = false;
+        if (fails) peer.Network.Failing[Others[0]] = "failed to dial";
+        var second = Others[fails ? 1 : 0];
+        var statuses = new Queue<TrackerStatus>([TrackerStatus.Unpinned, TrackerStatus.PinQueued, TrackerStatus.Pinning, TrackerStatus.Pinned]);
+        peer.Cluster.OtherStatuses = () => [new PinInfo { Peer = second, Status = statuses.Dequeue() }];
+        Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
+        Assert.Empty(statuses);
+        Assert.Equal([FakePeer.PeerBytes, second], Assert.Single(peer.Cluster.Pins.Values).Allocations);
     }
 
     [Fact]

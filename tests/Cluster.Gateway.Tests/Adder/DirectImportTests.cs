@@ -78,7 +78,7 @@ public sealed class DirectImportTests
     }
 
     [Fact]
-    public async Task A_block_that_an_import_refuses_goes_through_the_connector()
+    public async Task A_block_that_an_import_refuses_is_put_by_itself()
     {
         await using var daemon = new ImportingDaemon();
         await using FakePeer peer = await FakePeer.StartAsync(daemon.Daemon);
@@ -92,7 +92,20 @@ public sealed class DirectImportTests
         client.Send($"POST /add?format=car&no-pin=true HTTP/1.1\r\nHost: x\r\n{Multipart}\r\nContent-Length: {body.Length}\r\n\r\n");
         client.Send(System.Text.Encoding.Latin1.GetBytes(body));
         Assert.Empty(client.Read().Trailers);
-        Assert.Equal(cid.Bytes.ToArray(), Assert.Single(peer.Connector.Blocks).Key.ToByteArray());
+        Assert.Equal(cid, Assert.Single(daemon.Blocks).Key);
+        Assert.Single(daemon.Daemon.Received, request => request.Command.StartsWith("block/put", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 0)]
+    public async Task An_add_outlives_a_restart_of_the_connector_but_pins_nothing_without_it(int restarts, int pins)
+    {
+        await using var daemon = new ImportingDaemon();
+        await using FakePeer peer = await FakePeer.StartAsync(daemon.Daemon);
+        peer.Connector.Restarts = restarts;
+        Assert.Equal(1 - pins, peer.Request("POST", "/add", File, Multipart).Trailers.Count);
+        Assert.Equal((pins, pins), (daemon.Pins.Count, peer.Cluster.Pins.Count));
     }
 
     private static string Text(byte[] leaf) => System.Text.Encoding.ASCII.GetString(UnixFsNode.Decode(DagPbNode.Decode(leaf).Data!.Value.Span).Data!.Value.Span);

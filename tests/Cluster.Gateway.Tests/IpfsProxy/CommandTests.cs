@@ -210,6 +210,7 @@ public sealed class CommandTests
         await using ProxyFixture proxy = await ProxyFixture.StartAsync(request => request.Command.Split('?')[0] switch
         {
             "block/put" => Step.Streamed([$"{{\"Key\":\"{A}\",\"Size\":4}}\n"], "produced block is over 1MiB"),
+            "block/get" => Step.Answer(200, "data"),
             "dag/put" => Step.Streamed([$"{{\"Cid\":{{\"/\":\"{B}\"}}}}\n"]),
             _ => null,
         });
@@ -220,8 +221,10 @@ public sealed class CommandTests
         Assert.Equal($"{{\"Cid\":{{\"/\":\"{B}\"}}}}\n", node.Body);
         Assert.Empty(node.Trailers);
         Assert.Equal(2, proxy.Peer.Cluster.Pins.Count);
-        Assert.Equal(["block/put?pin=true&format=v0", "dag/put?hash=sha2-512&pin=false&store-codec=dag-json"], proxy.Forwarded.Select(request => request.Command));
-        Assert.All(proxy.Forwarded, request => Assert.Equal("curl add\n", Assert.Single(request.Parts).Content));
+        Assert.Equal(["data", "data"], proxy.Peer.Connector.Blocks.Values.Select(data => data.ToStringUtf8()));
+        var puts = proxy.Forwarded.Where(request => request.Command.Contains("/put", StringComparison.Ordinal)).ToList();
+        Assert.Equal(["block/put?format=v0&pin=false", "dag/put?hash=sha2-512&pin=false&store-codec=dag-json"], puts.Select(request => request.Command));
+        Assert.All(puts, request => Assert.Equal("curl add\n", Assert.Single(request.Parts).Content));
     }
 
     [Fact]

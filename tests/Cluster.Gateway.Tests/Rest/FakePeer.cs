@@ -205,7 +205,16 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
     }
 
     public override Task<BlockAllocateResponse> BlockAllocate(BlockAllocateRequest request, ServerCallContext context) =>
-        Task.FromResult(new BlockAllocateResponse { Peers = { BlockPeers } });
+        Task.FromResult(new BlockAllocateResponse { Peers = { request.Excluded.Count > 0 ? Substitutes : BlockPeers }, ReplicationFactorMin = MinCopies });
+
+    /// <summary>The default of the minimum replication factor.</summary>
+    public int MinCopies { get; set; } = -1;
+
+    /// <summary>The allocator's choice after destinations have failed.</summary>
+    public IReadOnlyList<ByteString> Substitutes { get; set; } = [];
+
+    /// <summary>Returns the statuses of other peers.</summary>
+    public Func<IEnumerable<PinInfo>> OtherStatuses { get; set; } = () => [];
 
     /// <summary>Destinations for the blocks of an add.</summary>
     public IReadOnlyList<ByteString> BlockPeers { get; set; } = [FakePeer.PeerBytes];
@@ -240,7 +249,7 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
             InPinset = pinned,
             Name = pin?.Options.Name ?? "",
             Created = new Time { Seconds = 1_700_000_000 },
-            Peers = { new PinInfo { Peer = FakePeer.PeerBytes, PeerName = "fake", Status = pinned ? TrackerStatus.Pinned : TrackerStatus.Unpinned, Timestamp = new Time { Seconds = 1_700_000_000 } } },
+            Peers = { new PinInfo { Peer = FakePeer.PeerBytes, PeerName = "fake", Status = pinned ? TrackerStatus.Pinned : TrackerStatus.Unpinned, Timestamp = new Time { Seconds = 1_700_000_000 } }, OtherStatuses() },
         };
     }
 }
@@ -273,7 +282,22 @@ internal sealed class FakeConnector : Connector.ConnectorBase
         {
             if (messages == MaxMessages) throw new RpcException(new Status(StatusCode.Internal, "no space left on device"));
             foreach (Block block in requestStream.Current.Blocks) Blocks[block.Cid] = block.Data;
-            await responseStream.WriteAsync(new PutBlocksResponse { Written = (uint)requestStream.Current.Blocks.Count });
+            await responseStream.WriteAsync(new PutBlocksResponse { Written = (uint)requestStream.Current.Blocks.Count, Pinned = requestStream.Current.End is not null });
+        }
+    }
+
+    public override Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context) => Task.FromResult(new Empty());
+
+    /// <summary>Number of calls of <c>KeepUpload</c> that break at their claim.</summary>
+    public int Restarts { get; set; }
+
+    public override async Task KeepUpload(IAsyncStreamReader<KeepUploadRequest> requestStream, IServerStreamWriter<KeepUploadResponse> responseStream, ServerCallContext context)
+    {
+        await responseStream.WriteAsync(new KeepUploadResponse());
+        await foreach (KeepUploadRequest request in requestStream.ReadAllAsync())
+        {
+            if (Restarts-- > 0) throw new RpcException(new Status(StatusCode.Unavailable, "the connector is shutting down"));
+            await responseStream.WriteAsync(new KeepUploadResponse { Pins = { request.Claim?.End is { Pinning: UploadPinning.Roots } end ? end.Roots : [] } });
         }
     }
 }
@@ -285,6 +309,9 @@ internal sealed class FakeNetwork : PeerNetwork.PeerNetworkBase
 
     /// <summary>Peers that fail at their first block, and why.</summary>
     public ConcurrentDictionary<ByteString, string> Failing { get; } = new();
+
+    /// <summary>Whether the peers pin what they receive, unlike those of v1.1.6.</summary>
+    public bool Pins { get; set; } = true;
 
     /// <summary>Streams opened.</summary>
     public int Streams;
@@ -312,7 +339,7 @@ internal sealed class FakeNetwork : PeerNetwork.PeerNetworkBase
             foreach (ByteString peer in left)
             {
                 foreach (Block block in requestStream.Current.Blocks) Blocks[peer][block.Cid] = block.Data;
-                response.Destinations.Add(new NetworkPutBlocksResponse.Types.Destination { Peer = peer, Written = (uint)requestStream.Current.Blocks.Count });
+                response.Destinations.Add(new NetworkPutBlocksResponse.Types.Destination { Peer = peer, Pinned = Pins && requestStream.Current.End is not null, Written = (uint)requestStream.Current.Blocks.Count });
             }
 
             await responseStream.WriteAsync(response);

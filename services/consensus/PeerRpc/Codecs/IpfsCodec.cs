@@ -7,7 +7,11 @@ using Libp2p;
 namespace Cluster.Consensus.PeerRpc.Codecs;
 
 /// <summary>A block on its way to another peer's daemon.</summary>
-public readonly record struct NodeWithMeta(Cid Cid, ReadOnlyMemory<byte>? Data, ulong CumulativeSize);
+public readonly record struct NodeWithMeta(Cid Cid, ReadOnlyMemory<byte>? Data, ulong CumulativeSize)
+{
+    /// <summary>An <c>UploadEnd</c> in place of a block, as the last item. Only sent to peers that understand it.</summary>
+    public byte[]? End { get; init; }
+}
 
 /// <summary>Used and maximum size of an IPFS repository in bytes.</summary>
 public readonly record struct IpfsRepoStat(ulong RepoSize, ulong StorageMax);
@@ -18,7 +22,7 @@ public readonly record struct IpfsPinInfo(Cid Cid, int Status);
 /// <summary>Codec of NodeWithMeta, IPFSRepoStat, IPFSRepoGC, RepoGC and IPFSPinInfo.</summary>
 public static class IpfsCodec
 {
-    private static readonly string[] BlockFields = ["d", "c", "s"];
+    private static readonly string[] BlockFields = ["d", "c", "s", "end"];
     private static readonly string[] RepoStatFields = ["r", "s"];
     private static readonly string[] GcKeyFields = ["k", "e"];
     private static readonly string[] GcFields = ["p", "pn", "k", "e"];
@@ -46,6 +50,14 @@ public static class IpfsCodec
         }
     }
 
+    /// <summary>Writes the item that follows the last block.</summary>
+    public static void WriteEnd(MsgpackWriter output, ReadOnlySpan<byte> end)
+    {
+        output.MapHeader(1);
+        output.Text("end");
+        output.Raw(end);
+    }
+
     /// <summary>Reads a block; its data are in an array of the pool, if there is one, and the caller gives it back.</summary>
     /// <exception cref="MsgpackException">Not one.</exception>
     public static NodeWithMeta ReadBlock(ref MsgpackReader reader, ArrayPool<byte>? pool = null)
@@ -59,6 +71,7 @@ public static class IpfsCodec
                 case 0: block = block with { Data = reader.TryNil() ? (ReadOnlyMemory<byte>?)null : Copy(reader.Raw(), pool) }; break;
                 case 1: block = block with { Cid = reader.Cid() }; break;
                 case 2: block = block with { CumulativeSize = reader.Unsigned() }; break;
+                case 3: block = block with { End = reader.Raw().ToArray() }; break;
                 default: reader.Skip(); break;
             }
         }

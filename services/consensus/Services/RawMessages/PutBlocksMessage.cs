@@ -13,7 +13,8 @@ namespace Cluster.Consensus.Services;
 /// </summary>
 /// <param name="Peers">The peers, in the first message.</param>
 /// <param name="Blocks">The blocks; the receiver releases them.</param>
-public sealed record PutBlocksMessage(IReadOnlyList<ByteString> Peers, SharedBlocks Blocks)
+/// <param name="End">The roots, in the last message.</param>
+public sealed record PutBlocksMessage(IReadOnlyList<ByteString> Peers, SharedBlocks Blocks, V1.UploadEnd? End)
 {
     internal static Marshaller<PutBlocksMessage> Marshaller { get; } = Marshallers.Create(
         static (PutBlocksMessage _, SerializationContext _) => throw new NotSupportedException("requests are only received"),
@@ -28,6 +29,7 @@ public sealed record PutBlocksMessage(IReadOnlyList<ByteString> Peers, SharedBlo
         message.CopyTo(memory);
         List<ByteString> peers = [];
         List<V1.Block> blocks = [];
+        V1.UploadEnd? end = null;
         var fields = new ProtobufReader(memory.AsSpan(0, length));
         while (fields.Next())
         {
@@ -35,9 +37,23 @@ public sealed record PutBlocksMessage(IReadOnlyList<ByteString> Peers, SharedBlo
                 peers.Add(ByteString.CopyFrom(fields.Content));
             else if (fields.Field == V1.NetworkPutBlocksRequest.BlocksFieldNumber)
                 blocks.Add(ReadBlock(memory.AsMemory(fields.ContentStart, fields.Content.Length)));
+            else if (fields.Field == V1.NetworkPutBlocksRequest.EndFieldNumber)
+                end = ReadEnd(fields.Content);
         }
 
-        return new PutBlocksMessage(peers, new SharedBlocks(blocks, memory));
+        return new PutBlocksMessage(peers, new SharedBlocks(blocks, memory), end);
+    }
+
+    private static V1.UploadEnd ReadEnd(ReadOnlySpan<byte> message)
+    {
+        try
+        {
+            return V1.UploadEnd.Parser.ParseFrom(message);
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            throw new FormatException($"the end of the blocks is invalid: {e.Message}", e);
+        }
     }
 
     private static V1.Block ReadBlock(ReadOnlyMemory<byte> message)

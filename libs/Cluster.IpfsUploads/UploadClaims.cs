@@ -1,0 +1,45 @@
+using System.Runtime.CompilerServices;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.IpfsUploads;
+
+/// <summary>Describes an upload to the connector, which decides and journals what is pinned. Not thread-safe.</summary>
+/// <param name="getEnd">Called after the last block; returns null if the sender names no roots, as v1.1.6.</param>
+public sealed class UploadClaims(Func<UploadEnd?> getEnd)
+{
+    /// <summary>Maximum number of roots of an upload; they must fit into the header of a CAR file.</summary>
+    public const int MaxRoots = 20_000;
+
+    private readonly RootCandidates _candidates = new();
+    private readonly KeepUploadRequest.Types.Claim _claim = new();
+
+    /// <summary>Passes the blocks on, and notes those that may be the root.</summary>
+    public async IAsyncEnumerable<KuboBlock> ObserveAsync(
+        IAsyncEnumerable<KuboBlock> blocks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await foreach (var block in blocks.WithCancellation(cancellationToken))
+        {
+            _candidates.Add(block.Cid);
+            yield return block;
+        }
+    }
+
+    /// <summary>Returns the claim at the end of a request to the IPFS daemon.</summary>
+    public KeepUploadRequest.Types.Claim Create(Cid anchor, bool isLast)
+    {
+        _claim.Anchors.Add(anchor.ToByteString());
+        if (isLast)
+        {
+            _claim.End = getEnd() ?? new UploadEnd
+            {
+                Pinning = UploadPinning.Candidates,
+                Roots = { _candidates.ToList().Select(static cid => cid.ToByteString()) },
+            };
+        }
+
+        return _claim.Clone();
+    }
+}

@@ -1,0 +1,41 @@
+using Cluster.Connector.Uploads;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Connector.Clients;
+
+/// <summary>Reads the pinset from the consensus service.</summary>
+internal sealed class PinsetClient(CallInvoker consensus, TimeProvider timeProvider) : IPinsetReader
+{
+    // A status waits up to 15 s for other peers.
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly State.StateClient _state = new(consensus);
+    private readonly Contracts.V1.Cluster.ClusterClient _cluster = new(consensus);
+    private ByteString? _localPeer;
+
+    /// <inheritdoc/>
+    public async Task<PinRecord?> GetAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var found = await _state.GetAsync(new StateGetRequest { Cids = { cid.ToByteString() } }, CreateOptions(cancellationToken));
+        if (found.Pins is not [{ Type: not PinType.Meta } pin])
+            return null;
+        _localPeer ??= (await _cluster.IdAsync(new IdRequest(), CreateOptions(cancellationToken))).Id;
+        var minimum = pin.Options?.ReplicationFactorMin ?? 0;
+        var isLocal = minimum < 0 || pin.Allocations.Contains(_localPeer);
+        return new PinRecord(isLocal, pin.MaxDepth, Math.Max(minimum, 1), pin.Timestamp?.Seconds ?? 0);
+    }
+
+    /// <inheritdoc/>
+    public async Task<int> CountCopiesAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var status = await _cluster.StatusAsync(new StatusRequest { Cid = cid.ToByteString() }, CreateOptions(cancellationToken));
+        return status.Peers.Count(static peer => peer.Status == TrackerStatus.Pinned);
+    }
+
+    private CallOptions CreateOptions(CancellationToken cancellationToken) =>
+        new(deadline: timeProvider.GetUtcNow().UtcDateTime + CallTimeout, cancellationToken: cancellationToken);
+}

@@ -1,0 +1,123 @@
+using Ipld;
+
+namespace Cluster.Connector.Uploads;
+
+/// <summary>
+/// Orders the changes of one pin. While an upload holds a CID nothing else changes its pin, and a <c>pin/add</c> that was running starts
+/// anew afterwards: Kubo does not show imported blocks to a request that waits for them. It is cancelled before the upload pins, because a
+/// cancelled request can drop an existing pin. Thread-safe.
+/// </summary>
+internal sealed class PinGate
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Cid, List<Lease>> _leases = [];
+
+    private enum Purpose
+    {
+        Pin,
+        Removal,
+        Upload,
+        Pause,
+    }
+
+    /// <summary>Pins after the running removals and uploads, and again whenever an upload interrupts.</summary>
+    public async Task PinAsync(Cid cid, Func<CancellationToken, Task> pin, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            using var lease = Enter(cid, Purpose.Pin, out var earlier);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Interruption.Token);
+            try
+            {
+                foreach (var other in earlier.Where(static other => other.Purpose != Purpose.Pin))
+                    await other.Ended.WaitAsync(either.Token);
+                await pin(either.Token);
+                return;
+            }
+            catch (OperationCanceledException) when (either.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            {
+                // The next round waits for the upload.
+            }
+        }
+    }
+
+    /// <summary>Starts a removal, which lasts until the result is disposed. Returns null while an upload holds the CID.</summary>
+    public IDisposable? BeginRemoval(Cid cid)
+    {
+        lock (_lock)
+            return IsHeld(cid) ? null : Enter(cid, Purpose.Removal, out _);
+    }
+
+    /// <summary>Returns whether an upload holds a CID.</summary>
+    public bool IsHeld(Cid cid)
+    {
+        lock (_lock)
+            return _leases.TryGetValue(cid, out var leases) && leases.Exists(static lease => lease.Purpose == Purpose.Upload);
+    }
+
+    /// <summary>Interrupts running pins, then holds a CID until the result is disposed.</summary>
+    /// <returns>The hold, and whether a removal is still running.</returns>
+    public Task<(IDisposable Hold, bool IsBeingRemoved)> HoldAsync(Cid cid, CancellationToken cancellationToken) =>
+        InterruptAsync(cid, Purpose.Upload, cancellationToken);
+
+    /// <summary>Interrupts running pins of a CID until the result is disposed. Removals go on.</summary>
+    public async Task<IDisposable> PauseAsync(Cid cid, CancellationToken cancellationToken) =>
+        (await InterruptAsync(cid, Purpose.Pause, cancellationToken)).Hold;
+
+    private async Task<(IDisposable Hold, bool IsBeingRemoved)> InterruptAsync(
+        Cid cid, Purpose purpose, CancellationToken cancellationToken)
+    {
+        var lease = Enter(cid, purpose, out var earlier);
+        try
+        {
+            // A removal is not awaited: in Kubo it may wait for a garbage collection, which waits for the upload.
+            foreach (var other in earlier.Where(static other => other.Purpose == Purpose.Pin))
+            {
+                await other.Interruption.CancelAsync();
+                await other.Ended.WaitAsync(cancellationToken);
+            }
+
+            return (lease, earlier.Any(static other => other.Purpose == Purpose.Removal));
+        }
+        catch
+        {
+            lease.Dispose();
+            throw;
+        }
+    }
+
+    private Lease Enter(Cid cid, Purpose purpose, out Lease[] earlier)
+    {
+        lock (_lock)
+        {
+            if (!_leases.TryGetValue(cid, out var leases))
+                _leases[cid] = leases = [];
+            earlier = leases.ToArray();
+            leases.Add(new Lease(this, cid, purpose));
+            return leases[^1];
+        }
+    }
+
+    private sealed class Lease(PinGate gate, Cid cid, Purpose purpose) : IDisposable
+    {
+        private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Purpose Purpose => purpose;
+
+        public Task Ended => _ended.Task;
+
+        // Not disposed: it has no timer, and may be cancelled after the end.
+        public CancellationTokenSource Interruption { get; } = new();
+
+        public void Dispose()
+        {
+            lock (gate._lock)
+            {
+                if (gate._leases.TryGetValue(cid, out var leases) && leases.Remove(this) && leases.Count == 0)
+                    gate._leases.Remove(cid);
+            }
+
+            _ended.TrySetResult();
+        }
+    }
+}

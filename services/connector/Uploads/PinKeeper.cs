@@ -1,0 +1,137 @@
+using System.Runtime.CompilerServices;
+using Cluster.Contracts.V1;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Uploads;
+
+/// <summary>Changes the pins of the IPFS daemon for the tracker and for uploads, so that neither undoes the other. Thread-safe.</summary>
+public sealed class PinKeeper
+{
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(20);
+
+    private readonly PinGate _gate = new();
+    private readonly KuboClient _client;
+    private readonly UploadJournal _journal;
+    private readonly UploadPinSweeper _sweeper;
+    private readonly TimeProvider _timeProvider;
+    private readonly ILogger _logger;
+
+    /// <summary>Continues with the pins in a journal.</summary>
+    public PinKeeper(KuboClient client, UploadJournal journal, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
+    {
+        _client = client;
+        _journal = journal;
+        _timeProvider = timeProvider;
+        _logger = logger;
+        _sweeper = new UploadPinSweeper(client, journal, _gate, pinset, timeProvider, logger);
+    }
+
+    /// <summary>Pins a CID. An upload's pin of it is the caller's from now on, and its anchors are removed.</summary>
+    public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+    {
+        await _gate.PinAsync(request.Cid, PinOnceAsync, cancellationToken);
+        await SweepAsync(_journal.GetByRoot(request.Cid), cancellationToken);
+
+        Task PinOnceAsync(CancellationToken interrupted)
+        {
+            _journal.Remove(request.Cid, request.Cid);
+            var named = _journal.GetByRoot(request.Cid).FirstOrDefault(static entry => entry.Name.Length > 0);
+            return _client.PinAsync(named is null ? request : request with { Name = named.Name }, progress, interrupted);
+        }
+    }
+
+    /// <summary>Unpins a CID and, if it has left the pinset, its anchors.</summary>
+    public async Task UnpinAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var entries = _journal.GetByRoot(cid);
+        using (var removal = _gate.BeginRemoval(cid))
+        {
+            if (removal is null && !_client.IsUnpinDisabled)
+            {
+                // The unpin is older than the running upload, which relies on the pin. The pin ends if no record follows.
+                _journal.TryAdd(new UploadPin(cid, cid, _timeProvider.GetUtcNow()) { Pinning = UploadPinning.Roots });
+                return;
+            }
+
+            await _client.UnpinAsync(cid, cancellationToken);
+            _journal.Remove(cid, cid);
+        }
+
+        await AbandonAsync(entries, cancellationToken);
+    }
+
+    /// <summary>Removes the pins of an upload, unless the pinset needs them.</summary>
+    public Task AbortAsync(ByteString uploadId, CancellationToken cancellationToken)
+    {
+        var id = uploadId.ToBase64();
+        return AbandonAsync(uploadId.IsEmpty ? [] : _journal.GetAll().Where(entry => entry.UploadId == id), cancellationToken);
+    }
+
+    /// <summary>
+    /// Collects garbage. Pins that wait for another part of an upload pause meanwhile: Kubo would wait for them, and that part for Kubo.
+    /// </summary>
+    public async IAsyncEnumerable<RepoGcItem> CollectGarbageAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var pauses = new List<IDisposable>();
+        try
+        {
+            foreach (var entry in _journal.GetAll().Where(static entry => entry.IsAnchor))
+                pauses.Add(await _gate.PauseAsync(entry.Root, cancellationToken));
+            await foreach (var item in _client.RepoGcAsync(cancellationToken))
+                yield return item;
+        }
+        finally
+        {
+            pauses.ForEach(static pause => pause.Dispose());
+        }
+    }
+
+    /// <summary>Sweeps the journal at intervals.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await Task.Delay(SweepInterval, _timeProvider, cancellationToken);
+            await SweepAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Ends all entries of the journal whose time has come.</summary>
+    internal Task SweepAsync(CancellationToken cancellationToken) => SweepAsync(_journal.GetAll(), cancellationToken);
+
+    /// <summary>Starts an upload.</summary>
+    internal UploadSession BeginUpload() => new(_client, _journal, _gate, _timeProvider);
+
+    /// <summary>Ends an upload that has failed, and removes its pins.</summary>
+    internal Task FailAsync(UploadSession session, CancellationToken cancellationToken)
+    {
+        session.Dispose();
+        return AbandonAsync(session.Entries, cancellationToken);
+    }
+
+    private Task AbandonAsync(IEnumerable<UploadPin> entries, CancellationToken cancellationToken) =>
+        SweepAsync(_journal.Update(entries, static entry => entry with { IsAbandoned = true }), cancellationToken);
+
+    private async Task SweepAsync(IReadOnlyList<UploadPin> entries, CancellationToken cancellationToken)
+    {
+        foreach (var entry in entries)
+        {
+            try
+            {
+                await _sweeper.SweepAsync(entry, cancellationToken);
+            }
+            catch (Exception error) when (error is KuboException or RpcException)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                ConnectorLog.UploadNotSwept(_logger, entry.Pin, error is RpcException rpc ? rpc.Status.Detail : error.Message);
+
+                // The others would fail alike.
+                if (error is RpcException or KuboException { IsDaemonAway: true })
+                    return;
+            }
+        }
+    }
+}

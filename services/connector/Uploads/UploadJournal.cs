@@ -1,0 +1,113 @@
+using Ipld;
+
+namespace Cluster.Connector.Uploads;
+
+/// <summary>The pins of uploads that the tracker has not taken over. An entry is written before its pin is made. Thread-safe.</summary>
+public sealed class UploadJournal
+{
+    private readonly Lock _lock = new();
+    private readonly UploadPinFolder _folder;
+    private readonly Dictionary<Cid, Dictionary<Cid, UploadPin>> _byRoot = [];
+    private readonly Dictionary<Cid, int> _entriesByPin = [];
+
+    /// <summary>Opens the journal. Its directory is created with the first entry.</summary>
+    public UploadJournal(string folder, ILogger logger)
+    {
+        _folder = new UploadPinFolder(folder, logger);
+        foreach (var entry in _folder.ReadAll())
+            TryIndex(entry);
+    }
+
+    /// <summary>Number of entries.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>Returns all entries.</summary>
+    public IReadOnlyList<UploadPin> GetAll()
+    {
+        lock (_lock)
+            return [.. _byRoot.Values.SelectMany(static entries => entries.Values)];
+    }
+
+    /// <summary>Returns the entries of a root.</summary>
+    public IReadOnlyList<UploadPin> GetByRoot(Cid root)
+    {
+        lock (_lock)
+            return _byRoot.TryGetValue(root, out var entries) ? entries.Values.ToArray() : [];
+    }
+
+    /// <summary>Returns an entry, or null.</summary>
+    public UploadPin? Get(Cid pin, Cid root)
+    {
+        lock (_lock)
+            return _byRoot.GetValueOrDefault(root)?.GetValueOrDefault(pin);
+    }
+
+    /// <summary>Adds an entry, unless there is one with its pin and root.</summary>
+    public bool TryAdd(UploadPin entry)
+    {
+        lock (_lock)
+        {
+            if (!TryIndex(entry))
+                return false;
+            _folder.Write(entry);
+            return true;
+        }
+    }
+
+    /// <summary>Changes those of some entries that still exist, and returns them.</summary>
+    public IReadOnlyList<UploadPin> Update(IEnumerable<UploadPin> entries, Func<UploadPin, UploadPin> change)
+    {
+        var changed = new List<UploadPin>();
+        foreach (var entry in entries)
+        {
+            lock (_lock)
+            {
+                if (Get(entry.Pin, entry.Root) is not { } current || current.UploadId != entry.UploadId)
+                    continue;
+                changed.Add(_byRoot[entry.Root][entry.Pin] = change(current));
+                _folder.Write(changed[^1]);
+            }
+        }
+
+        return changed;
+    }
+
+    /// <summary>Removes an entry, if it exists.</summary>
+    public void Remove(Cid pin, Cid root)
+    {
+        lock (_lock)
+        {
+            if (!_byRoot.TryGetValue(root, out var entries) || !entries.Remove(pin, out var entry))
+                return;
+            if (entries.Count == 0)
+                _byRoot.Remove(root);
+            if (--_entriesByPin[pin] == 0)
+                _entriesByPin.Remove(pin);
+            Count--;
+            _folder.Delete(entry);
+        }
+    }
+
+    /// <summary>Removes an entry, unless it is the last one of its pin: that must outlive the pin.</summary>
+    public bool TryRemoveShared(UploadPin entry)
+    {
+        lock (_lock)
+        {
+            if (Get(entry.Pin, entry.Root) is not null && _entriesByPin[entry.Pin] == 1)
+                return false;
+            Remove(entry.Pin, entry.Root);
+            return true;
+        }
+    }
+
+    private bool TryIndex(UploadPin entry)
+    {
+        if (!_byRoot.TryGetValue(entry.Root, out var entries))
+            _byRoot[entry.Root] = entries = [];
+        if (!entries.TryAdd(entry.Pin, entry))
+            return false;
+        _entriesByPin[entry.Pin] = _entriesByPin.GetValueOrDefault(entry.Pin) + 1;
+        Count++;
+        return true;
+    }
+}

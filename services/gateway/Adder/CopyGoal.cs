@@ -1,0 +1,73 @@
+using Ipld;
+
+namespace Cluster.Gateway.Adder;
+
+/// <summary>The next step of an add.</summary>
+public enum AddStep
+{
+    /// <summary>There are enough copies: the add is acknowledged as soon as its pin is committed.</summary>
+    Acknowledge,
+
+    /// <summary>The pin is committed, and the add waits until more of the allocated peers have pinned.</summary>
+    Wait,
+
+    /// <summary>Failed destinations are replaced; then as <see cref="Wait"/>.</summary>
+    Substitute,
+
+    /// <summary>The add fails.</summary>
+    Fail,
+}
+
+/// <summary>Decides when an add has its copies. Does no I/O.</summary>
+/// <param name="Required">Number of copies that an acknowledgement promises.</param>
+/// <param name="CanWait">Whether peers can pin the root after the commit. They cannot if the upload is a part of a DAG.</param>
+public sealed record CopyGoal(int Required, bool CanWait)
+{
+    /// <summary>Time for which an add waits while no peer is pinning. <c>pin_timeout</c> ends a pin that makes no progress.</summary>
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>Time for which the error of a peer may be older than the record.</summary>
+    public static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns the goal of an add that pins.</summary>
+    /// <param name="minimum">The minimum replication factor.</param>
+    /// <param name="isLocal">Whether only the contacted peer receives the blocks.</param>
+    /// <param name="isWhole">Whether the upload has all blocks below its roots.</param>
+    /// <param name="requiresMinimum">The setting <c>add_requires_minimum</c>.</param>
+    public static CopyGoal Create(int minimum, bool isLocal, bool isWhole, bool requiresMinimum) =>
+        new(requiresMinimum && !isLocal ? Math.Max(minimum, 1) : 1, isWhole && requiresMinimum);
+
+    /// <summary>Decides before the commit.</summary>
+    /// <param name="pinned">Destinations that have pinned the blocks.</param>
+    /// <param name="stored">Destinations that have only stored them, as older peers do.</param>
+    public AddStep DecideAfterUpload(int pinned, int stored)
+    {
+        if (pinned + stored >= Required)
+            return pinned < Required && CanWait ? AddStep.Wait : AddStep.Acknowledge;
+        return pinned + stored > 0 && CanWait ? AddStep.Substitute : AddStep.Fail;
+    }
+
+    /// <summary>Returns the allocations with substitutes in place of failed destinations; null if there are too few.</summary>
+    /// <param name="destinations">The peers to which the blocks were sent.</param>
+    /// <param name="failed">Those that have failed.</param>
+    /// <param name="candidates">The allocator's new choice, the best first.</param>
+    public IReadOnlyList<T>? Substitute<T>(IReadOnlyList<T> destinations, IEnumerable<T> failed, IEnumerable<T> candidates)
+    {
+        T[] allocations = [.. destinations.Concat(candidates).Except(failed).Take(Math.Max(destinations.Count, Required))];
+        return allocations.Length >= Required ? allocations : null;
+    }
+
+    /// <summary>Decides after the commit.</summary>
+    /// <param name="pinned">Peers that have pinned, during the upload or since.</param>
+    /// <param name="pending">Other allocated peers that report no error.</param>
+    /// <param name="idle">Time since the commit in which none of these was pinning.</param>
+    public AddStep DecideAfterStatus(int pinned, int pending, TimeSpan idle)
+    {
+        if (pinned >= Required)
+            return AddStep.Acknowledge;
+        return idle < (pinned + pending >= Required ? IdleTimeout : ErrorDelay) ? AddStep.Wait : AddStep.Fail;
+    }
+
+    /// <summary>Returns the start of the error text of an add with too few copies.</summary>
+    public string Describe(int copies, Cid root) => $"stored {copies} of {Required} copies of {root}";
+}

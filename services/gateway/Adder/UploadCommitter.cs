@@ -1,0 +1,70 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Clients;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Gateway.Adder;
+
+/// <summary>Commits the pins of a finished upload, and returns when they have their copies.</summary>
+internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload, CopyGoal goal)
+{
+    // Concurrent pins share one commit.
+    private const int MaxConcurrentPins = 256;
+
+    /// <summary>Commits pins, with substitutes among their allocations if too many destinations have failed.</summary>
+    /// <exception cref="AddException">There are too few copies.</exception>
+    public async Task CommitAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ByteString> pinned = upload.PinnedPeers;
+        AddStep step = goal.DecideAfterUpload(pinned.Count, upload.Peers.Count - upload.Failures.Count - pinned.Count);
+        if (step == AddStep.Fail)
+            throw CreateError(pins[0].Cid.ToCid());
+        if (step == AddStep.Substitute)
+        {
+            foreach (Pin pin in pins)
+                await SubstituteAsync(pin, cancellationToken);
+        }
+
+        foreach (Pin[] chunk in pins.Chunk(MaxConcurrentPins))
+            await Task.WhenAll(chunk.Select(pin => PinAsync(pin, cancellationToken)));
+        if (step == AddStep.Acknowledge)
+            return;
+        var waiter = new CopyWaiter(peer, goal, pinned);
+        foreach (Pin pin in pins)
+            await waiter.WaitAsync(pin.Cid.ToCid(), pin.Allocations, cancellationToken);
+    }
+
+    private async Task PinAsync(Pin pin, CancellationToken cancellationToken)
+    {
+        // Consensus applies the default replication factors, and ignores the allocations if the pin is on all peers.
+        await peer.CallAsync(new Call { Pin = new PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin } }, cancellationToken);
+
+        // Even if other roots fail: a peer that lacks this record yet would unpin all.
+        upload.MarkCommitted();
+    }
+
+    private async Task SubstituteAsync(Pin pin, CancellationToken cancellationToken)
+    {
+        var request = new BlockAllocateRequest { Cid = pin.Cid, Options = pin.Options };
+        request.Excluded.Add(upload.Failures.Select(static failure => failure.Peer));
+        BlockAllocateResponse candidates;
+        try
+        {
+            candidates = await peer.UnaryAsync(
+                "BlockAllocate", o => peer.Cluster.BlockAllocateAsync(request, o), ServiceClients.CallDeadline, cancellationToken);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted)
+        {
+            throw CreateError(pin.Cid.ToCid());
+        }
+
+        pin.Allocations.Clear();
+        pin.Allocations.Add(goal.Substitute(upload.Peers, request.Excluded, candidates.Peers) ?? throw CreateError(pin.Cid.ToCid()));
+    }
+
+    private AddException CreateError(Cid root) => new(
+        goal.Describe(upload.Peers.Count - upload.Failures.Count, root)
+        + string.Concat(upload.Failures.Select(static failed => $"; {failed.Peer.ToPeerId()}: {failed.Reason.ReplaceLineEndings(" ")}")));
+}

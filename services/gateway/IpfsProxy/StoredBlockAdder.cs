@@ -1,0 +1,58 @@
+using System.Net;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Adder;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Ipld;
+using KuboRpc;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Gateway.IpfsProxy;
+
+/// <summary>Adds blocks that the IPFS daemon has encoded and stored to the cluster, so that they get the copies of any other add.</summary>
+internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon, ILogger logger)
+{
+    private static readonly AddParameters Parameters = new() { Options = Model.PinOptions.Default, Car = true };
+
+    /// <summary>Sends the blocks to the allocated peers, and pins each.</summary>
+    /// <exception cref="AddException">A block is gone, or has too few copies.</exception>
+    public async Task AddAsync(RequestContext exchange, IReadOnlyList<Cid> cids)
+    {
+        await using var session = new SingleDagService(peer, Parameters, logger) { Roots = cids };
+        foreach (Cid cid in cids)
+        {
+            ReadOnlyMemory<byte> data = await ReadAsync(exchange, cid);
+            await session.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), exchange.Aborted);
+        }
+
+        await session.FinishAsync(exchange.Aborted);
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(RequestContext exchange, Cid cid)
+    {
+        using var timeout = new CancellationTokenSource(ServiceClients.CallDeadline, peer.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, exchange.Aborted);
+        using var request = new HttpRequestMessage(HttpMethod.Post, daemon.GetUri($"/api/v0/block/get?arg={cid}&offline=true"));
+        ForwardedHeaders.Copy(exchange, request);
+        request.Headers.Remove("Accept-Encoding");
+        request.Headers.Remove("Expect");
+        try
+        {
+            using HttpResponseMessage response = await daemon.Http.SendAsync(request, either.Token);
+            if (response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized)
+            {
+                // The client's credentials may allow nothing but its own command.
+                var wanted = new GetBlockRequest { Cid = cid.ToByteString() };
+                return (await peer.Connector.GetBlockAsync(wanted, cancellationToken: either.Token)).Data.Memory;
+            }
+
+            await response.EnsureSuccessStatusCode().Content.LoadIntoBufferAsync(KuboClient.MaxBlockSize, either.Token);
+            return await response.Content.ReadAsByteArrayAsync(either.Token);
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException || timeout.IsCancellationRequested)
+        {
+            throw new AddException($"could not read {cid} back from the IPFS daemon, send it again: {error.Message}", error);
+        }
+    }
+}

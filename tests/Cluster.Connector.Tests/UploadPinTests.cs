@@ -1,0 +1,305 @@
+using System.Threading.Channels;
+using Cluster.Connector.Uploads;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.IpfsUploads;
+using Cluster.Testing.LocalIpfs;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+using KuboRpc;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Connector.Tests;
+
+/// <summary>The pins of uploads beside Kubo, without a tracker: as behind a queue that never ends.</summary>
+public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFixture>, IAsyncLifetime
+{
+    private static readonly HttpClient Http = new();
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("uploads-").FullName;
+    private readonly FakeTimeProvider _timeProvider = new();
+    private readonly FakePinset _pinset = new();
+    private readonly KuboOptions _options = new() { Address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress) };
+
+    // A root and its two leaves.
+    private readonly KuboBlock[] _blocks = CreateDag();
+    private KuboClient _kubo = null!;
+    private PinKeeper _pins = null!;
+    private ConnectorFixture _connector = null!;
+
+    private Cid Root => _blocks[0].Cid;
+
+    public async Task InitializeAsync()
+    {
+        _kubo = new KuboClient(_options);
+        await StartAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _connector.DisposeAsync();
+        await _kubo.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [KuboTheory]
+    [InlineData(UploadPinning.Roots)]
+    [InlineData(UploadPinning.Blocks)]
+    [InlineData(null)]
+    public async Task An_upload_without_a_record_is_kept_for_an_hour_across_restarts(UploadPinning? pinning)
+    {
+        await UploadAsync(pinning);
+        Assert.Equal(3, await CountBlocksAsync());
+        await RestartAsync();
+        await PassAsync(minutes: 59);
+        Assert.Equal(3, await CountBlocksAsync());
+        await PassAsync(minutes: 1);
+        Assert.Equal(0, await CountBlocksAsync());
+        Assert.Empty(Directory.GetFiles(_folder));
+    }
+
+    [KuboFact]
+    public async Task Nothing_expires_before_the_pinset_could_be_received_and_read()
+    {
+        await UploadAsync(UploadPinning.Blocks);
+        _timeProvider.Advance(TimeSpan.FromDays(1));
+        await RestartAsync();
+        await PassAsync(minutes: 9);
+        _pinset.IsDown = true;
+        await PassAsync(minutes: 90);
+        Assert.Equal(3, await CountBlocksAsync());
+    }
+
+    [KuboTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_pin_with_a_record_is_left_to_the_tracker(bool isLocal)
+    {
+        await UploadAsync(UploadPinning.Roots);
+        Commit(isLocal);
+        await PassAsync(minutes: 90);
+        Assert.True(await _kubo.IsPinnedAsync(Root));
+        Assert.Empty(Directory.GetFiles(_folder));
+    }
+
+    [KuboFact]
+    public async Task An_aborted_upload_leaves_no_pin_but_spares_another_of_the_same_content()
+    {
+        var (first, second) = (await UploadAsync(UploadPinning.Roots), await UploadAsync(UploadPinning.Roots));
+        await _connector.Client.AbortUploadAsync(first);
+        Assert.Equal(3, await CountBlocksAsync());
+        await _connector.Client.AbortUploadAsync(second);
+        Assert.Equal(0, await CountBlocksAsync());
+    }
+
+    [KuboTheory]
+    [InlineData(false, "")]
+    [InlineData(false, "by hand")]
+    [InlineData(true, "by hand")]
+    public async Task An_earlier_pin_and_its_name_outlive_failed_and_successful_adds(bool direct, string name)
+    {
+        await UploadAsync(UploadPinning.Unspecified);
+        await _kubo.PinAsync(new KuboPinRequest { Cid = Root, MaxDepth = direct ? 0 : -1, Name = name });
+        await _connector.Client.AbortUploadAsync(await UploadAsync(UploadPinning.Roots));
+        await PassAsync(minutes: 90);
+        Assert.Equal(name, await _kubo.GetPinNameAsync(Root, direct));
+        Assert.Equal(direct ? 1 : 3, await CountBlocksAsync());
+
+        await UploadAsync(UploadPinning.Roots);
+        Assert.Equal(3, await CountBlocksAsync());
+        Commit();
+        await TrackAsync();
+        Assert.Equal(name, await _kubo.GetPinNameAsync(Root, direct: false));
+    }
+
+    [KuboTheory]
+    [InlineData(0, "&name=mine")]
+    [InlineData(1, "")]
+    public async Task A_pin_made_by_hand_after_an_upload_does_not_expire_with_it(int minutes, string query)
+    {
+        await UploadAsync(UploadPinning.Roots);
+        await PassAsync(minutes);
+        (await Http.PostAsync(new Uri(ipfs.Daemon.ApiUri, $"pin/add?arg={Root}{query}"), null)).EnsureSuccessStatusCode();
+        await PassAsync(minutes: 90);
+        Assert.Equal(3, await CountBlocksAsync());
+        Assert.Empty(Directory.GetFiles(_folder));
+    }
+
+    [KuboTheory]
+    [InlineData(UploadPinning.Blocks)]
+    [InlineData(null)]
+    public async Task Parts_are_kept_and_a_waiting_pin_notices_the_last(UploadPinning? pinning)
+    {
+        await UploadAsync(pinning, _blocks[..2]);
+        Commit();
+        await PassAsync(minutes: 90);
+        Assert.Equal(2, await CountBlocksAsync());
+
+        using var waiting = _connector.Client.Pin(new ConnectorPinRequest { Cid = Root.ToByteString(), MaxDepth = -1 });
+        Assert.True(await waiting.ResponseStream.MoveNext());
+        Commit();
+        await UploadAsync(pinning, [_blocks[0], _blocks[2]]);
+        Assert.True((await waiting.ResponseStream.ReadAllAsync().LastAsync()).Done);
+        Assert.Equal(3, await CountBlocksAsync());
+        await _kubo.UnpinAsync(Root);
+        Assert.Equal(0, await CountBlocksAsync());
+    }
+
+    [KuboFact]
+    public async Task A_pin_that_waits_for_another_part_does_not_hold_up_a_collection()
+    {
+        await UploadAsync(UploadPinning.Blocks, _blocks[..2]);
+        using var waiting = _connector.Client.Pin(new ConnectorPinRequest { Cid = Root.ToByteString(), MaxDepth = -1 });
+        Assert.True(await waiting.ResponseStream.MoveNext());
+        using var collection = _connector.Client.RepoGc(new Empty(), deadline: DateTime.UtcNow.AddMinutes(1));
+        await collection.ResponseStream.ReadAllAsync().ToListAsync();
+        await UploadAsync(UploadPinning.Blocks, _blocks[2..]);
+        Assert.True((await waiting.ResponseStream.ReadAllAsync().LastAsync()).Done);
+        Assert.Equal(3, await CountBlocksAsync());
+    }
+
+    [KuboFact]
+    public async Task A_part_that_is_allocated_elsewhere_stays_until_it_is_pinned_there()
+    {
+        await UploadAsync(UploadPinning.Blocks, _blocks[..2]);
+        Commit(isLocal: false);
+        _pinset.Copies = 1;
+        await _pins.UnpinAsync(Root, default);
+        await PassAsync(minutes: 90);
+        Assert.Equal(2, await CountBlocksAsync());
+        _pinset.Copies = 2;
+        await PassAsync(minutes: 1);
+        Assert.Equal(0, await CountBlocksAsync());
+    }
+
+    [KuboFact]
+    public async Task An_unpin_frees_the_parts_of_an_unfinished_DAG()
+    {
+        await UploadAsync(UploadPinning.Blocks, _blocks[..2]);
+        await _pins.UnpinAsync(Root, default);
+        Assert.Equal(0, await CountBlocksAsync());
+    }
+
+    [KuboFact]
+    public async Task An_older_unpin_does_not_take_the_pin_on_which_an_upload_relies()
+    {
+        await UploadAsync(UploadPinning.Roots);
+        await TrackAsync();
+        using (var session = _pins.BeginUpload())
+        {
+            var claim = new UploadClaims(() => CreateEnd(UploadPinning.Roots)).Create(AnchorBuilder.CreateNode([]).Cid, isLast: true);
+            Assert.Empty(await session.ClaimAsync(claim, default));
+            await _pins.UnpinAsync(Root, default);
+        }
+
+        await PassAsync(minutes: 1);
+        Assert.Equal(3, await CountBlocksAsync());
+        await PassAsync(minutes: 59);
+        Assert.Equal(0, await CountBlocksAsync());
+    }
+
+    [KuboTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_upload_of_several_requests_keeps_its_blocks_until_it_ends(bool succeeds)
+    {
+        var timeProvider = new RecordingTimeProvider();
+        var kubo = new KuboClient(_options, null, timeProvider);
+        await using var direct = new LocalIpfsDaemon(kubo, _connector.Client, new FakeTimeProvider(DateTime.UtcNow), NullLogger.Instance);
+        using var leaving = new CancellationTokenSource();
+        var source = Channel.CreateUnbounded<KuboBlock>();
+        Assert.True(source.Writer.TryWrite(_blocks[1]) && source.Writer.TryWrite(_blocks[2]));
+        var before = await CountPinsAsync();
+        var import = direct.ImportAsync(source.Reader.ReadAllAsync(), () => CreateEnd(UploadPinning.Roots), leaving.Token);
+        await UntilAsync(() => Task.FromResult(source.Reader.Count == 0 && timeProvider.TimersIn(TimeSpan.FromSeconds(30)) > 0));
+        timeProvider.Advance(TimeSpan.FromSeconds(30));
+        await UntilAsync(async () => await CountPinsAsync() > before);
+        await PassAsync(minutes: 90);
+        Assert.Equal(2, await CountBlocksAsync());
+
+        if (succeeds)
+        {
+            Assert.True(source.Writer.TryWrite(_blocks[0]) && source.Writer.TryComplete());
+            Assert.Equal(3, await import);
+            Commit();
+            await TrackAsync();
+        }
+        else
+        {
+            await leaving.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => import);
+            await PassAsync(minutes: 0);
+        }
+
+        Assert.Equal(succeeds ? (3, before + 1) : (0, before), (await CountBlocksAsync(), await CountPinsAsync()));
+    }
+
+    private static KuboBlock[] CreateDag()
+    {
+        KuboBlock[] leaves = [AnchorBuilder.CreateNode([]), AnchorBuilder.CreateNode([])];
+        return [AnchorBuilder.CreateNode(leaves.Select(static leaf => leaf.Cid)), .. leaves];
+    }
+
+    private static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!await condition())
+            await Task.Delay(10, timeout.Token);
+    }
+
+    private async Task StartAsync()
+    {
+        _pins = new PinKeeper(_kubo, new UploadJournal(_folder, NullLogger.Instance), _pinset, _timeProvider, NullLogger.Instance);
+        _connector = await ConnectorFixture.StartAsync(_options.Address, pins: _pins);
+    }
+
+    private async Task RestartAsync()
+    {
+        await _connector.DisposeAsync();
+        await StartAsync();
+    }
+
+    private Task PassAsync(int minutes)
+    {
+        _timeProvider.Advance(TimeSpan.FromMinutes(minutes));
+        return _pins.SweepAsync(default);
+    }
+
+    private void Commit(bool isLocal = true) =>
+        _pinset.Records[Root] = new PinRecord(isLocal, MaxDepth: -1, MinCopies: 2, _timeProvider.GetUtcNow().ToUnixTimeSeconds());
+
+    private Task TrackAsync() => _pins.PinAsync(new KuboPinRequest { Cid = Root }, null, default);
+
+    private UploadEnd CreateEnd(UploadPinning pinning) =>
+        new() { UploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Roots = { Root.ToByteString() }, Pinning = pinning };
+
+    /// <summary>Uploads through the connector; without a pinning as v1.1.6 does.</summary>
+    private async Task<AbortUploadRequest> UploadAsync(UploadPinning? pinning, KuboBlock[]? blocks = null)
+    {
+        var request = new PutBlocksRequest { End = pinning is { } named ? CreateEnd(named) : null };
+        foreach (var block in blocks ?? _blocks)
+            request.Blocks.Add(new Block { Cid = block.Cid.ToByteString(), Data = ByteString.CopyFrom(block.Data.Span) });
+        using var call = _connector.Client.PutBlocks();
+        await call.RequestStream.WriteAsync(request);
+        await call.RequestStream.CompleteAsync();
+        Assert.Equal(pinning is not null, (await call.ResponseStream.ReadAllAsync().LastAsync()).Pinned);
+        return new AbortUploadRequest { UploadId = request.End?.UploadId ?? ByteString.Empty };
+    }
+
+    private async Task<int> CountPinsAsync() => await _kubo.ListPinsAsync("recursive").CountAsync();
+
+    /// <summary>Collects garbage, then counts the blocks that can be read.</summary>
+    private async Task<int> CountBlocksAsync()
+    {
+        Assert.All(await _kubo.RepoGcAsync().ToListAsync(), static item => Assert.Empty(item.Error));
+        var count = 0;
+        foreach (var block in _blocks)
+        {
+            using var response = await Http.PostAsync(new Uri(ipfs.Daemon.ApiUri, $"block/get?arg={block.Cid}&offline=true"), null);
+            count += (await response.Content.ReadAsByteArrayAsync()).AsSpan().SequenceEqual(block.Data.Span) ? 1 : 0;
+        }
+
+        return count;
+    }
+}
