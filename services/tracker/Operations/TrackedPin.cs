@@ -48,6 +48,12 @@ public sealed record TrackedPin
     /// <summary>The last verification of the blocks of a pinned item.</summary>
     public Verification? Verification { get; init; }
 
+    /// <summary>Bytes of the local copy; 0 until a fetch or a verification has counted them.</summary>
+    public long Size { get; init; }
+
+    /// <summary>Whether the copy is known to be damaged. The item is then never <see cref="TrackedPinState.Pinned"/>.</summary>
+    public bool IsDamaged => Verification is { Damage.Length: > 0 };
+
     /// <summary>Further encoded fields for statuses and pin requests; opaque here.</summary>
     public ReadOnlyMemory<byte> Details { get; init; }
 
