@@ -126,7 +126,8 @@ public sealed class ClusterClient
         _ => throw new FormatException("json: cannot unmarshal " + json.ValueKind.ToString().ToLowerInvariant() + " into a list"),
     };
 
-    private async Task<T> ReadAsync<T>(string method, string target, Func<JsonElement, T> read, CancellationToken cancel)
+    /// <summary>Requests one JSON document, which is valid while <paramref name="read"/> runs.</summary>
+    public async Task<T> ReadAsync<T>(string method, string target, Func<JsonElement, T> read, CancellationToken cancel)
     {
         var request = new HttpRequest(method, target);
         return await TryEndpointsAsync(request, async (endpoint, token) =>
@@ -150,7 +151,8 @@ public sealed class ClusterClient
         }, cancel);
     }
 
-    private IAsyncEnumerable<T> StreamAsync<T>(string method, string target, Func<JsonElement, T> read, CancellationToken cancel) =>
+    /// <summary>Requests a stream of JSON documents, each valid while <paramref name="read"/> runs.</summary>
+    public IAsyncEnumerable<T> StreamAsync<T>(string method, string target, Func<JsonElement, T> read, CancellationToken cancel) =>
         StreamAsync(new HttpRequest(method, target), read, cancel);
 
     private async IAsyncEnumerable<T> StreamAsync<T>(

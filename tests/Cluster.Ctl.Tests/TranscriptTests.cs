@@ -60,7 +60,8 @@ public sealed class TranscriptTests : IDisposable
             string Expand(string text) => text.Replace("<deadhost>", dead).Replace("<dead>", $"/ip4/127.0.0.1/tcp/{dead.Split(':')[1]}");
             var arguments = (step["args"]?.AsArray() ?? []).Select(a => Expand(a!.GetValue<string>())).ToArray();
             var environment = (step["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
-            var run = await CtlResult.OfAsync(arguments, environment);
+            var run = await CtlResult.OfAsync(arguments, environment, Additions.RemoveFrom(CtlProgram.Create()));
+            run = run with { Output = Additions.RemoveFromList(run.Output) };
             if (step["check"]?.GetValue<bool>() == false || step["fault"] is not null || Exceptions.ContainsKey(step["name"]?.GetValue<string>() ?? ""))
                 continue;
             var logs = step["logs"]?.GetValue<bool>() == true;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Json;
 
 namespace Cluster.Ctl.Output;
 
@@ -14,6 +15,10 @@ internal static class JsonOutput
         await output.WriteAsync(Indented(compact.WrittenSpan));
         await output.FlushAsync();
     }
+
+    /// <summary>Prints a compact document of the API as it was received.</summary>
+    public static Task WriteAsync(TextWriter output, JsonElement json) =>
+        WriteAsync(output, json.GetRawText(), static (buffer, text) => Encoding.UTF8.GetBytes(text, buffer));
 
     /// <summary>The same document with line ends and indentation; texts stay byte for byte.</summary>
     public static string Indented(ReadOnlySpan<byte> compact)

@@ -1,0 +1,23 @@
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Census;
+
+/// <summary>The scope of a census.</summary>
+public sealed record CensusQuery
+{
+    /// <summary>Only these pins, at most 256; null for all. Their good copies come with size and time of the last check.</summary>
+    public IReadOnlyList<Cid>? Cids { get; init; }
+
+    /// <summary>Only pins after this CID.</summary>
+    public Cid After { get; init; }
+
+    /// <summary>Peers that are about to stop or leave; see <see cref="CopyCount.GoodElsewhere"/>.</summary>
+    public IReadOnlyCollection<PeerId> Leaving { get; init; } = [];
+
+    /// <summary>Selects the pins to visit; null for all. The others are counted without being decoded.</summary>
+    public Func<CopyCount, bool>? Filter { get; init; }
+
+    /// <summary>Whether the trackers compare their index with the IPFS daemon, as for a status listing. For requests of users.</summary>
+    public bool Refresh { get; init; }
+}

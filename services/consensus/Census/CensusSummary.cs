@@ -1,0 +1,38 @@
+using Libp2p;
+
+namespace Cluster.Consensus.Census;
+
+/// <summary>The result of a census.</summary>
+/// <param name="Pins">Number of pins for each state.</param>
+/// <param name="LastCopies">Number of pins with <see cref="CopyCount.LosesLastCopy"/>.</param>
+/// <param name="Peers">The members, and the other peers that pins are allocated to.</param>
+public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, long LastCopies, IReadOnlyList<PeerCensus> Peers);
+
+/// <summary>The part of one peer in a census.</summary>
+/// <param name="Peer">The peer.</param>
+/// <param name="Presence">The kind of its report.</param>
+/// <param name="Error">The reason why its copies do not count; empty if they do.</param>
+/// <param name="Copies">Number of its copies for each state.</param>
+public sealed record PeerCensus(PeerId Peer, PeerPresence Presence, string Error, IReadOnlyDictionary<CopyState, long> Copies);
+
+/// <summary>Kinds of reports, numbered as in <c>census.proto</c>.</summary>
+public enum PeerPresence
+{
+    /// <summary>The peer has reported.</summary>
+    Present = 1,
+
+    /// <summary>It has listed its statuses. Its version, such as v1.1.6, neither scrubs nor retains.</summary>
+    Legacy,
+
+    /// <summary>Its pinset differs from the local one, or its tracker is behind.</summary>
+    Lagging,
+
+    /// <summary>It does not trust the local peer.</summary>
+    Rejecting,
+
+    /// <summary>Its IPFS daemon does not respond.</summary>
+    IpfsDown,
+
+    /// <summary>It does not respond.</summary>
+    Unreachable,
+}

@@ -1,0 +1,33 @@
+namespace Cluster.Consensus.Census;
+
+/// <summary>The counted copies of one pin. Peers that share an IPFS daemon have one copy.</summary>
+/// <param name="Health">The resulting state.</param>
+/// <param name="Good">Good copies, retained ones included.</param>
+/// <param name="Needed">The minimum; for replication factor -1, the number of members.</param>
+/// <param name="GoodElsewhere">Good copies on reliable peers other than <see cref="CensusQuery.Leaving"/>.</param>
+/// <param name="IsOnLeaving">Whether a leaving peer is allocated or retains a copy.</param>
+/// <param name="HasFault">Whether a copy is failed, damaged or absent, which a healthy pin above its minimum may have.</param>
+public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, int GoodElsewhere, bool IsOnLeaving, bool HasFault)
+{
+    /// <summary>Whether a leaving peer has or may have the content, and no other peer has a good copy.</summary>
+    public bool LosesLastCopy { get; init; }
+}
+
+/// <summary>States of a pin, numbered as in <c>census.proto</c>.</summary>
+public enum PinHealth
+{
+    /// <summary>The good copies reach the minimum.</summary>
+    Healthy = 1,
+
+    /// <summary>They reach it, but one is retained or all are needlessly in one region.</summary>
+    Misplaced,
+
+    /// <summary>There are fewer.</summary>
+    Degraded,
+
+    /// <summary>There is none, and waiting is not enough.</summary>
+    Unavailable,
+
+    /// <summary>There is none yet, and the allocated peers are fetching.</summary>
+    Pending,
+}

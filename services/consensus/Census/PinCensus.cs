@@ -1,0 +1,54 @@
+using Cluster.Model;
+using Libp2p;
+
+namespace Cluster.Consensus.Census;
+
+/// <summary>A pin with its copies: one for each allocated peer, and one for each other peer that retains it.</summary>
+public sealed record PinCensus(Pin Pin, CopyCount Count, IReadOnlyList<PeerCopy> Copies);
+
+/// <summary>The copy of a pin on one peer.</summary>
+public sealed record PeerCopy(PeerId Peer, CopyState State)
+{
+    /// <summary>The reason why the copy is not good.</summary>
+    public string Error { get; init; } = string.Empty;
+
+    /// <summary>Time of the last change of the state, by that peer's clock; null if it was not reported.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>Size in bytes; 0 if it was not reported.</summary>
+    public ulong Size { get; init; }
+
+    /// <summary>Time at which the blocks were last hashed; null if it was not reported.</summary>
+    public DateTimeOffset? CheckedAt { get; init; }
+
+    /// <summary>Whether the blocks were found whole within <c>scrub_interval</c>.</summary>
+    public bool IsVerified { get; init; }
+}
+
+/// <summary>States of a copy, numbered as in <c>census.proto</c>.</summary>
+public enum CopyState
+{
+    /// <summary>Neither allocated nor retained.</summary>
+    None,
+
+    /// <summary>Allocated, pinned and not known to be damaged.</summary>
+    Good,
+
+    /// <summary>As good, but no longer allocated to the peer.</summary>
+    Retained,
+
+    /// <summary>Queued or being fetched.</summary>
+    Waiting,
+
+    /// <summary>The last attempt to pin it failed, or the IPFS daemon has lost the pin.</summary>
+    Failed,
+
+    /// <summary>A block is missing or corrupt.</summary>
+    Damaged,
+
+    /// <summary>The peer or its IPFS daemon does not respond.</summary>
+    Absent,
+
+    /// <summary>The peer responds, but lags or rejects the request.</summary>
+    Unknown,
+}
