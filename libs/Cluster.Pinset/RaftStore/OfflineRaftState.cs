@@ -59,6 +59,7 @@ public static class OfflineRaftState
                 await fill(store);
                 using var batch = new WriteBatch();
                 RaftStateRows.Write(batch, store.DagKeyPrefix, new RaftPosition(FirstIndex, FirstIndex, 0));
+                RaftIdentityRows.WriteImport(batch, store);
                 database.Write(batch, Durability.Synced);
             }
 

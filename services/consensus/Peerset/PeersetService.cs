@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Services;
 using Cluster.Contracts;
 using Cluster.Model;
 using Libp2p;

@@ -95,9 +95,9 @@ internal sealed class RaftPeers : IReadOnlyList<PeerProcess>, IAsyncDisposable
         await _ipfs.DisposeAsync();
     }
 
-    private static string Address(PeerProcess peer) => $"/ip4/127.0.0.1/tcp/{peer.SwarmPort}/p2p/{peer.Id}";
+    internal static string Address(PeerProcess peer) => $"/ip4/127.0.0.1/tcp/{peer.SwarmPort}/p2p/{peer.Id}";
 
-    private static void Configure(JsonObject json)
+    internal static void Configure(JsonObject json)
     {
         var cluster = json["cluster"]!;
         cluster["secret"] = new string('7', 64);

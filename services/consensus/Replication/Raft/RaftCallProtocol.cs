@@ -78,9 +78,13 @@ internal sealed class RaftCallProtocol : IDisposable
 
     /// <summary>Calls a peer.</summary>
     /// <exception cref="IOException">It cannot be reached or does not answer; a commit may have taken place.</exception>
-    internal async Task<RaftCallAnswer> CallAsync(PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
+    internal Task<RaftCallAnswer> CallAsync(PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken) =>
+        CallAsync(_host, peer, call, argument, cancellationToken);
+
+    /// <inheritdoc cref="CallAsync(PeerId, RaftCall, ReadOnlyMemory{byte}, CancellationToken)"/>
+    internal static async Task<RaftCallAnswer> CallAsync(Libp2pHost host, PeerId peer, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
     {
-        await using var stream = await _host.NewStreamAsync(peer, Protocol, cancellationToken);
+        await using var stream = await host.NewStreamAsync(peer, Protocol, cancellationToken);
         var frame = new byte[1 + argument.Length];
         frame[0] = (byte)call;
         argument.CopyTo(frame.AsMemory(1));

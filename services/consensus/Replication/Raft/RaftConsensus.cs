@@ -133,7 +133,7 @@ public sealed class RaftConsensus : IConsensus
         new(IsRemoved ? [.. _node.Members.Where(peer => peer != _self)] : _node.Members);
 
     /// <inheritdoc/>
-    public bool IsMember(PeerId peer) => _node.Members.Contains(peer);
+    public bool IsMember(PeerId peer) => _node.Members.Contains(peer) && !_node.Guard.IsForeign(peer);
 
     /// <inheritdoc/>
     public bool IsTrusted(PeerId peer) => true;
@@ -258,6 +258,14 @@ public sealed class RaftConsensus : IConsensus
     /// <summary>Answers the call of another member.</summary>
     private async Task<RaftCallAnswer> ServeAsync(PeerId caller, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
     {
+        if (call == RaftCall.Describe)
+            _node.Guard.OnChecked(caller, argument.Span);
+
+        // The caller may still take this peer for the leader that it was before it lost its data. A removed peer may repeat its own removal.
+        var isOpen = call is RaftCall.Describe or RaftCall.CheckMembership || (call == RaftCall.RemovePeer && argument.Span.SequenceEqual(caller.Bytes));
+        if (!isOpen && !IsMember(caller))
+            return new RaftCallAnswer(RaftCallResult.NotLeader, Text: $"{caller} is not in the cluster of {_self}");
+
         // What is in the log must be readable by all: an entry that is not would stop every member.
         if (call == RaftCall.Commit && !IsEntryOf(caller, argument.Span, out var error))
             return new RaftCallAnswer(RaftCallResult.Refused, Text: error);
@@ -297,7 +305,7 @@ public sealed class RaftConsensus : IConsensus
                 case RaftCall.Synchronize:
                     return await _node.SynchronizeAsync(cancellationToken);
                 case RaftCall.Describe:
-                    return new RaftCallAnswer(RaftCallResult.Done, _node.Applied, new RaftPeerView(_node.Leader, _node.Members).Format());
+                    return new RaftCallAnswer(RaftCallResult.Done, _node.Applied, _node.View.Format(withIdentity: !argument.IsEmpty));
                 case RaftCall.CheckMembership:
                     _membership.CheckNow();
                     return new RaftCallAnswer(RaftCallResult.Done);

@@ -91,6 +91,19 @@ internal static partial class RaftLogMessages
         """)]
     internal static partial void NotMember(ILogger logger, string reason);
 
+    [LoggerMessage(1170, LogLevel.Information, "Raft cluster ID: {Id:x16}")]
+    internal static partial void ClusterId(ILogger logger, ulong id);
+
+    [LoggerMessage(1171, LogLevel.Error, """
+        {Peer} is in another Raft cluster ({Remote}) than this peer ({Local}); their pinsets are kept apart
+        Most likely a peer lost or replaced its data and was started without '--bootstrap'. Stop the peers that have the wrong pinset.
+        On each, run 'ipfs-cluster-service state export' if it took pins that you need, then 'state cleanup', and start it with '--bootstrap'.
+        """)]
+    internal static partial void OtherCluster(ILogger logger, PeerId peer, string remote, string local);
+
+    [LoggerMessage(1172, LogLevel.Debug, "could not confirm that {Peer} is in this cluster: {Reason}")]
+    internal static partial void NotConfirmed(ILogger logger, PeerId peer, string reason);
+
     [LoggerMessage(1161, LogLevel.Warning, "the cluster has removed this peer")]
     internal static partial void Removed(ILogger logger);
 

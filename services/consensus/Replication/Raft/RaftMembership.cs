@@ -82,6 +82,9 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         if (answer.IsIncompatible)
             return $"{peer} {answer.Error}";
 
+        if (answer.IsForeign)
+            return $"{peer} is in another cluster. Start it with '--bootstrap' and the address of a member of this one, after 'state cleanup'";
+
         // One that was a member before still has the list of that time.
         return answer.View is { Members.Count: > 0 } view && !view.Members.Any(node.Members.Contains)
             ? $"{peer} is in another cluster. Start it with '--bootstrap' and the address of a member of this one"
@@ -130,7 +133,7 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
     internal static bool HaveRemoved(PeerId self, long applied, IReadOnlyCollection<PeerId> members, IReadOnlyCollection<RaftPeerAnswer> answers)
     {
         var without = answers.Count(answer =>
-            answer.View is { Leader: not null, Members.Count: > 0 } view && !view.Members.Contains(self) && Continues(answer.Applied, applied));
+            !answer.IsForeign && answer.View is { Leader: not null, Members.Count: > 0 } view && !view.Members.Contains(self) && Continues(answer.Applied, applied));
         return 2 * without > members.Count(peer => peer != self);
     }
 
@@ -147,8 +150,13 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         limit.CancelAfter(AnswerTimeout);
         try
         {
-            var answer = await calls.CallAsync(peer, RaftCall.Describe, default, limit.Token);
-            return new RaftPeerAnswer(peer, RaftPeerView.Parse(answer.Text), "gave an answer that this program does not know") { Applied = answer.Index };
+            var answer = await calls.CallAsync(peer, RaftCall.Describe, RaftPeerView.WithIdentity, limit.Token);
+            var view = RaftPeerView.Parse(answer.Text);
+            return new RaftPeerAnswer(peer, view, "gave an answer that this program does not know")
+            {
+                Applied = answer.Index,
+                IsForeign = view is not null && view.Identity.ConflictsWith(node.View.Identity),
+            };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

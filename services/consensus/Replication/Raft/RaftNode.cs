@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Consensus.RaftReplication;
 
 /// <summary>This peer's part in Raft: the library's member with its log, its list of members and its transport.</summary>
-internal sealed class RaftNode : IAsyncDisposable
+internal sealed partial class RaftNode : IAsyncDisposable
 {
     /// <summary>Requests to a new member beyond those that carry the log to it; then it is looked at again.</summary>
     private const int WarmupRounds = 16;
@@ -34,6 +34,7 @@ internal sealed class RaftNode : IAsyncDisposable
     private CancellationTokenSource _leaderChange = new();
     private TaskCompletionSource _memberChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<PeerId> _memberIds = [];
+    private Task _guarding = Task.CompletedTask;
     private Task _nudging = Task.CompletedTask;
     private volatile Task _fetching = Task.CompletedTask;
 
@@ -49,8 +50,10 @@ internal sealed class RaftNode : IAsyncDisposable
         _host = host;
         _store = store;
         _logger = logger;
-        _transport = new RaftTransport(host);
+        Guard = new RaftClusterGuard(host, () => View, logger);
+        _transport = new RaftTransport(host, Guard);
         _state = new RaftStateMachine(store, failed);
+        _state.IdentityChanged += OnIdentityChanged;
         _state.Installer.Fetch = FetchState;
         _states = new RaftStateProtocol(host, store, _state);
         var votes = ReleasedRaftLog.MoveAsync(options.Folder.Log, store.Database, _state.LogStart, CancellationToken.None).GetAwaiter().GetResult();
@@ -154,8 +157,10 @@ internal sealed class RaftNode : IAsyncDisposable
             SetMembers(configuration);
             return default;
         };
+        LogClusterId();
         await _cluster.StartAsync(cancellationToken);
         _nudging = NudgeAsync();
+        _guarding = Guard.WatchAsync(_stopping.Token);
     }
 
     /// <summary>Waits for a leader; null when there is none in time.</summary>
@@ -174,6 +179,8 @@ internal sealed class RaftNode : IAsyncDisposable
     /// <summary>Commits an entry as the leader; returns when it is on the disks of a majority and visible here.</summary>
     internal async Task<RaftCallAnswer> CommitAsync(ReadOnlyMemory<byte> entry, CancellationToken cancellationToken)
     {
+        if (!await TryIdentifyAsync(cancellationToken))
+            return new RaftCallAnswer(RaftCallResult.NotLeader);
         var written = RaftEntry.ParseHead(entry.Span);
         try
         {
@@ -232,7 +239,8 @@ internal sealed class RaftNode : IAsyncDisposable
     }
 
     /// <summary>Adds a member, as the leader. False while the peer lacks entries that it is being sent.</summary>
-    internal Task<bool> AddMemberAsync(PeerId peer, CancellationToken cancellationToken) => _cluster.AddMemberAsync(new RaftEndPoint(peer), cancellationToken);
+    internal async Task<bool> AddMemberAsync(PeerId peer, CancellationToken cancellationToken) =>
+        await TryIdentifyAsync(cancellationToken) && await _cluster.AddMemberAsync(new RaftEndPoint(peer), cancellationToken);
 
     /// <summary>Lets another member lead: this one follows and does not stand for election until <see cref="StepForwardAsync"/>.</summary>
     internal async Task StepAsideAsync(CancellationToken cancellationToken) => await _cluster.EnableStandbyModeAsync(cancellationToken);
@@ -248,7 +256,8 @@ internal sealed class RaftNode : IAsyncDisposable
     /// </summary>
     internal async Task<RaftCallAnswer> SynchronizeAsync(CancellationToken cancellationToken)
     {
-        if (!Leads)
+        // Every peer that starts asks this, so an idle cluster gains its ID too. One peer without history may still get another init_peerset.
+        if (!Leads || (HasHistory && !await TryIdentifyAsync(cancellationToken)))
             return new RaftCallAnswer(RaftCallResult.NotLeader);
         var committed = Committed;
         try
@@ -272,6 +281,7 @@ internal sealed class RaftNode : IAsyncDisposable
             return;
         await _stopping.CancelAsync();
         await _nudging;
+        await _guarding;
         _states.Dispose();
         await _fetching;
         await _cluster.StopAsync(CancellationToken.None);
@@ -365,6 +375,7 @@ internal sealed class RaftNode : IAsyncDisposable
         RaftLogMessages.FetchingState(_logger, leader);
         try
         {
+            await Guard.CheckAsync(leader, inbound: true, _stopping.Token);
             await _states.FetchAsync(leader, _stopping.Token);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)

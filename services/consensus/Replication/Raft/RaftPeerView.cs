@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Pinset.RaftStore;
 using Libp2p;
 
 namespace Cluster.Consensus.RaftReplication;
@@ -8,14 +9,22 @@ namespace Cluster.Consensus.RaftReplication;
 /// <param name="Members">The members; none before it was added to a cluster.</param>
 internal sealed record RaftPeerView(PeerId? Leader, IReadOnlyList<PeerId> Members)
 {
+    /// <summary>The shortest argument of <see cref="RaftCall.Describe"/>; any requests the identity. Earlier versions send none, and ignore it.</summary>
+    internal static ReadOnlyMemory<byte> WithIdentity { get; } = new byte[] { 1 };
+
+    /// <summary>The identity of its pinset.</summary>
+    internal RaftIdentity Identity { get; init; } = RaftIdentity.None;
+
     /// <summary>For <see cref="RaftCall.Describe"/>.</summary>
-    internal string Format() => $"{Leader}|{string.Join(',', Members)}";
+    internal string Format(bool withIdentity) => $"{Leader}|{string.Join(',', Members)}{(withIdentity ? $"|{Identity.Format()}" : "")}";
 
     /// <summary>Reads what <see cref="Format"/> wrote; null if it is something else.</summary>
     internal static RaftPeerView? Parse(string text)
     {
         var parts = text.Split('|');
-        if (parts.Length != 2 || (parts[0].Length > 0 && !PeerId.TryParse(parts[0], out _, out _)))
+        if (parts.Length < 2 || (parts[0].Length > 0 && !PeerId.TryParse(parts[0], out _, out _)))
+            return null;
+        if ((parts.Length > 2 ? RaftIdentity.Parse(parts[2]) : RaftIdentity.None) is not { } identity)
             return null;
         var members = new List<PeerId>();
         foreach (var item in parts[1].Split(',', StringSplitOptions.RemoveEmptyEntries))
@@ -25,7 +34,7 @@ internal sealed record RaftPeerView(PeerId? Leader, IReadOnlyList<PeerId> Member
             members.Add(member);
         }
 
-        return new RaftPeerView(parts[0].Length > 0 && PeerId.TryParse(parts[0], out var leader, out _) ? leader : null, members);
+        return new RaftPeerView(parts[0].Length > 0 && PeerId.TryParse(parts[0], out var leader, out _) ? leader : null, members) { Identity = identity };
     }
 }
 
@@ -38,6 +47,9 @@ internal sealed record RaftPeerAnswer(PeerId Peer, RaftPeerView? View, string Er
     /// <summary>Whether the peer runs in another mode or another program, so that it can never be a member.</summary>
     internal bool IsIncompatible { get; init; }
 
+    /// <summary>Whether the identity of its pinset conflicts with that of the local peer.</summary>
+    internal bool IsForeign { get; init; }
+
     /// <summary>Index of the last entry that the peer has applied.</summary>
     internal long Applied { get; init; }
 
@@ -47,6 +59,8 @@ internal sealed record RaftPeerAnswer(PeerId Peer, RaftPeerView? View, string Er
         var text = new StringBuilder().Append(Peer).Append(": ");
         if (View is null)
             return text.Append(Error).ToString();
+        if (IsForeign)
+            return text.Append("is in another cluster, with the members: ").AppendJoin(", ", View.Members).ToString();
         if (View.Members.Count == 0)
             return text.Append("waits to be added to a cluster").ToString();
         if (!View.Members.Contains(self))

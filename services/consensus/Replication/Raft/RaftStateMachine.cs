@@ -22,6 +22,7 @@ internal sealed class RaftStateMachine
     private readonly Action<Exception> _failed;
     private readonly Dictionary<PeerId, RaftWriteId> _lastWrites = [];
     private RaftPosition _position;
+    private volatile RaftIdentity _identity;
     private long _applied;
     private int _holds;
 
@@ -33,8 +34,15 @@ internal sealed class RaftStateMachine
         _failed = failed;
         _position = RaftStateRows.ReadPosition(store);
         _applied = _position.Applied;
+        _identity = RaftIdentityRows.Read(store);
         Installer = new RaftStateInstaller(store);
     }
+
+    /// <summary>Raised with the former identity, on the thread of the log, before the entry that changed it counts as applied.</summary>
+    internal event Action<RaftIdentity>? IdentityChanged;
+
+    /// <summary>The cluster that the pinset belongs to.</summary>
+    internal RaftIdentity Identity => _identity;
 
     /// <summary>A fetched state that is to replace the present one.</summary>
     internal RaftStateInstaller Installer { get; }
@@ -64,7 +72,12 @@ internal sealed class RaftStateMachine
         if (last <= _applied)
             return;
         if (entries.Any(entry => entry.Head.PayloadBytes > 0 && entry.Head.Index > _applied))
+        {
             Write(entries, last);
+            if (!_identity.HasChanges || _lastWrites.ContainsKey(RaftIdentityRows.ClusterOrigin))
+                ReadIdentity();
+        }
+
         Volatile.Write(ref _applied, last);
     }
 
@@ -74,6 +87,7 @@ internal sealed class RaftStateMachine
     {
         var applied = Installer.Install(new RaftPosition(0, start.Index, start.Term));
         _position = new RaftPosition(applied, start.Index, start.Term);
+        ReadIdentity();
         Volatile.Write(ref _applied, applied);
     }
 
@@ -112,6 +126,14 @@ internal sealed class RaftStateMachine
             transaction.Remove(operation.Cid);
         else
             transaction.Put(pin);
+    }
+
+    private void ReadIdentity()
+    {
+        var before = _identity;
+        _identity = RaftIdentityRows.Read(_store);
+        if (_identity != before)
+            IdentityChanged?.Invoke(before);
     }
 
     private void Write(IReadOnlyList<RaftLogEntry> entries, long last)

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
+using Cluster.Pinset.RaftStore;
 using Libp2p;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -23,11 +25,14 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
     private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly Libp2pHost _host;
+    private readonly RaftClusterGuard _guard;
+    private readonly ConcurrentDictionary<PeerStream, RaftIdentity> _admitted = new();
     private readonly Channel<StreamConnection> _incoming = Channel.CreateBounded<StreamConnection>(64);
 
-    internal RaftTransport(Libp2pHost host)
+    internal RaftTransport(Libp2pHost host, RaftClusterGuard guard)
     {
         _host = host;
+        _guard = guard;
         EndPoint = new RaftEndPoint(host.Id);
     }
 
@@ -37,12 +42,22 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
     /// <summary>The peer that opened the last stream. A peer that was not added yet is only called by the leader, whom it does not know.</summary>
     internal PeerId? LastCaller { get; private set; }
 
+    /// <summary>Ends the streams of peers that turn out to be in another cluster, after the local identity has changed.</summary>
+    internal void ResetForeignStreams()
+    {
+        foreach (var (stream, identity) in _admitted)
+        {
+            if (_guard.ConflictsWith(identity))
+                stream.Reset();
+        }
+    }
+
     /// <inheritdoc/>
     public async ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         try
         {
-            return new StreamConnection(await _host.NewStreamAsync(((RaftEndPoint)endpoint).Peer, Protocol, cancellationToken), EndPoint);
+            return await AdmitAsync(await _host.NewStreamAsync(((RaftEndPoint)endpoint).Peer, Protocol, cancellationToken), inbound: false, cancellationToken);
         }
         catch (IOException)
         {
@@ -83,14 +98,44 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => UnbindAsync();
 
+    /// <summary>Checks the peer once the stream is open, so that the result is that of the process at its other end.</summary>
+    private async Task<StreamConnection> AdmitAsync(PeerStream stream, bool inbound, CancellationToken cancellationToken)
+    {
+        try
+        {
+            _admitted[stream] = await _guard.CheckAsync(stream.RemotePeer, inbound, cancellationToken);
+        }
+        catch when (!inbound)
+        {
+            stream.Reset();
+            throw;
+        }
+
+        ResetForeignStreams(); // the local identity may have changed since the check
+        return new StreamConnection(stream, EndPoint, () => _admitted.TryRemove(stream, out _));
+    }
+
     /// <summary>The stream belongs to the host for as long as this runs.</summary>
     private async Task ServeAsync(PeerStream stream, CancellationToken cancellationToken)
     {
+        StreamConnection connection;
+        try
+        {
+            connection = await AdmitAsync(stream, inbound: true, cancellationToken);
+        }
+        catch (IOException)
+        {
+            // The guard logs another cluster. The sender's library tries again at once.
+            await Task.Delay(FailureDelay, cancellationToken);
+            stream.Reset();
+            return;
+        }
+
         LastCaller = stream.RemotePeer;
-        var connection = new StreamConnection(stream, EndPoint);
         if (!_incoming.Writer.TryWrite(connection))
         {
             stream.Reset(StreamErrorCode.ResourceLimitExceeded);
+            await connection.DisposeAsync();
             return;
         }
 
@@ -101,12 +146,14 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
     private sealed class StreamConnection : ConnectionContext
     {
         private readonly PeerStream _stream;
+        private readonly Action _release;
         private readonly CancellationTokenSource _closed;
         private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        internal StreamConnection(PeerStream stream, EndPoint local)
+        internal StreamConnection(PeerStream stream, EndPoint local, Action release)
         {
             _stream = stream;
+            _release = release;
             _closed = CancellationTokenSource.CreateLinkedTokenSource(stream.Aborted);
             LocalEndPoint = local;
             RemoteEndPoint = new RaftEndPoint(stream.RemotePeer);
@@ -146,6 +193,7 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
 
         private void End()
         {
+            _release();
             if (_ended.TrySetResult())
                 _closed.Cancel();
         }

@@ -62,7 +62,7 @@ public sealed class MembershipTests
         await joining.PinAsync(300);
         await cluster.StartAsync(leader);
         await cluster.HavePinsAsync(301);
-        Assert.DoesNotContain(cluster.SelectMany(static peer => peer.LibraryLog.Lines), static line => line.Level >= LogLevel.Error);
+        Assert.DoesNotContain(cluster.SelectMany(static peer => peer.LibraryLog.Lines.Concat(peer.Log.Lines)), static line => line.Level >= LogLevel.Error);
     }
 
     [Fact]

@@ -5,7 +5,6 @@ using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using Cluster.Storage;
 using Libp2p;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
@@ -32,6 +31,10 @@ internal sealed class RaftTestPeer : IAsyncDisposable
     /// <summary>Log of the Raft library.</summary>
     public CapturingLoggerFactory LibraryLog { get; } = new();
 
+    public CapturingLoggerFactory Log { get; } = new();
+
+    public RaftIdentity Identity => RaftIdentityRows.Read(Consensus.State);
+
     public bool Runs => _consensus is not null;
 
     /// <summary>Tells this peer the addresses of another one.</summary>
@@ -49,7 +52,7 @@ internal sealed class RaftTestPeer : IAsyncDisposable
         _database = Database.Open(options.Folder.State, new DatabaseOptions { Format = PinStore.Format });
         _host = new Libp2pHost(new HostOptions { Key = _key, Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] });
         await _host.StartAsync();
-        _consensus = new RaftConsensus(_host, PinStore.Open(_database), options, TimeProvider.System, NullLogger.Instance, LibraryLog);
+        _consensus = new RaftConsensus(_host, PinStore.Open(_database), options, TimeProvider.System, Log.CreateLogger("raft"), LibraryLog);
     }
 
     public async Task StopAsync()

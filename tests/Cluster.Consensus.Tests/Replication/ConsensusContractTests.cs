@@ -1,0 +1,151 @@
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Libp2p;
+
+namespace Cluster.Consensus.Tests;
+
+/// <summary>The promises of <see cref="IConsensus"/>, which each mode must keep, on real hosts and databases.</summary>
+public abstract class ConsensusContractTests : IAsyncLifetime
+{
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(3));
+
+    /// <summary>A version without Settle, which stands for a new kind here.</summary>
+    protected static OperationKinds Earlier { get; } = new(
+        [StateOperationKind.Pin, StateOperationKind.Unpin], [StateOperationKind.Pin, StateOperationKind.Unpin]);
+
+    /// <summary>The version that introduces it.</summary>
+    protected static OperationKinds Later { get; } = OperationKinds.Current with { Assumed = Earlier.Assumed };
+
+    protected CancellationToken Timeout => _timeout.Token;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public virtual Task DisposeAsync()
+    {
+        _timeout.Dispose();
+        return Task.CompletedTask;
+    }
+
+    [Fact]
+    public async Task Operations_take_effect_in_order_before_the_result_and_survive_a_restart()
+    {
+        var peer = (await StartAsync(OperationKinds.Current))[0];
+        var sequence = await peer.CommitAsync([Put(1, "old"), Put(2), Remove(2), Remove(3), Put(3), Put(1, "new")], Timeout);
+        Assert.Equal(sequence, peer.State.Totals.Sequence);
+        Assert.Equal([1, 3], GetPins(peer));
+        Assert.Equal(sequence, await peer.CommitAsync([], Timeout));
+
+        peer = await RestartAsync(0, OperationKinds.Current);
+        Assert.Equal(sequence, peer.State.Totals.Sequence);
+        Assert.Equal([1, 3], GetPins(peer));
+        Assert.Equal("new", peer.State.Find(TestPeer.Cid(1))!.Options.Name);
+    }
+
+    [Fact]
+    public async Task Every_kind_of_operation_has_its_own_effect_on_all_peers()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        (StateOperation Operation, string? Name)[] cases = [(Put(0, "new"), "new"), (Remove(1), null), (Settle(2), "old")];
+        Assert.Equal(Enum.GetValues<StateOperationKind>(), cases.Select(static each => each.Operation.Kind));
+        await peers[0].CommitAsync([.. Enumerable.Range(0, cases.Length).Select(static i => Put(i, "old"))], Timeout);
+        await WaitAsync(peers[1], () => peers[1].State.Totals.Count == (ulong)cases.Length);
+
+        await peers[1].CommitAsync([.. cases.Select(static each => each.Operation), Put(9)], Timeout);
+        foreach (var peer in peers)
+        {
+            await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)));
+            await WaitAsync(peer, () => cases.All(each => peer.State.Find(each.Operation.Cid)?.Options.Name == each.Name));
+        }
+    }
+
+    [Fact]
+    public async Task Concurrent_commits_of_all_members_reach_all_members()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(i => peers[i % 2].CommitAsync([Put(i)], Timeout).AsTask()));
+        foreach (var peer in peers)
+        {
+            await WaitAsync(peer, () => peer.State.Totals.Count == 200);
+            Assert.Equal(new[] { GetId(0), GetId(1) }.Order(), await peer.PeersAsync(Timeout));
+            Assert.True(peer.IsMember(GetId(0)) && peer.IsTrusted(GetId(0)));
+        }
+    }
+
+    [Fact]
+    public async Task A_rejected_commit_changes_nothing()
+    {
+        var peer = (await StartAsync(OperationKinds.Current))[0];
+        await peer.CommitAsync([Put(1)], Timeout);
+        var unknown = new StateOperation((StateOperationKind)200, TestPeer.Cid(1), null);
+        Assert.False(await peer.SupportsAsync(unknown.Kind, Timeout));
+        Assert.Equal(ClusterErrorKind.Unimplemented, (await RejectAsync(peer, Put(2), unknown)).Kind);
+        Assert.Equal(ClusterErrorKind.InvalidArgument, (await RejectAsync(peer, Put(2), StateOperation.Remove(default))).Kind);
+        Assert.Equal(ClusterErrorKind.InvalidArgument, (await RejectAsync(peer, Remove(1), Put(2, new string('x', 3 << 20)))).Kind);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await peer.CommitAsync([Put(2)], new CancellationToken(true)));
+        await peer.ShutdownAsync(Timeout);
+        Assert.Equal(ClusterErrorKind.Unavailable, (await RejectAsync(peer, Put(2))).Kind);
+        Assert.Equal([1], GetPins(peer));
+    }
+
+    [Fact]
+    public async Task The_only_peer_cannot_be_removed_and_is_empty_after_cleaning()
+    {
+        var peer = (await StartAsync(OperationKinds.Current))[0];
+        await peer.CommitAsync([Put(1)], Timeout);
+        var error = await Assert.ThrowsAsync<ClusterException>(() => peer.RemovePeerAsync(GetId(0), Timeout));
+        Assert.Equal(ClusterErrorKind.FailedPrecondition, error.Kind);
+        var epoch = peer.State.Totals.Epoch.ToArray();
+
+        await peer.CleanAsync(Timeout);
+        peer = await RestartAsync(0, OperationKinds.Current);
+        Assert.Empty(GetPins(peer));
+        Assert.NotEqual(epoch, peer.State.Totals.Epoch.ToArray());
+    }
+
+    [Fact]
+    public async Task A_new_kind_is_committed_only_once_all_members_understand_it()
+    {
+        var peer = (await StartAsync(Later, Earlier))[0];
+        Assert.True(await peer.SupportsAsync(StateOperationKind.Unpin, Timeout));
+        Assert.False(await peer.SupportsAsync(StateOperationKind.Settle, Timeout));
+        Assert.EndsWith($"Start or upgrade {GetId(1)}", (await RejectAsync(peer, Put(1), Settle(1))).Message);
+
+        var upgraded = await RestartAsync(1, Later);
+        Assert.True(await peer.SupportsAsync(StateOperationKind.Settle, Timeout));
+        Assert.True(await upgraded.SupportsAsync(StateOperationKind.Settle, Timeout));
+        await peer.CommitAsync([Put(2), Settle(2)], Timeout);
+        await WaitAsync(upgraded, () => upgraded.State.Totals.Count > 0);
+        Assert.Equal([2], GetPins(upgraded));
+
+        await StopAsync(1);
+        Assert.True(await peer.SupportsAsync(StateOperationKind.Settle, Timeout));
+    }
+
+    /// <summary>Starts a cluster with one ready peer of each version.</summary>
+    protected abstract Task<IConsensus[]> StartAsync(params OperationKinds[] versions);
+
+    /// <summary>Stops a peer, and starts it with its data until it is ready and connected.</summary>
+    protected abstract Task<IConsensus> RestartAsync(int peer, OperationKinds version);
+
+    protected abstract Task StopAsync(int peer);
+
+    protected abstract PeerId GetId(int peer);
+
+    private static StateOperation Put(int number, string name = "") =>
+        StateOperation.Put(TestPeer.Request(number, new PinOptions { Name = name }));
+
+    private static StateOperation Remove(int number) => StateOperation.Remove(TestPeer.Cid(number));
+
+    private static StateOperation Settle(int number) => StateOperation.Settle(TestPeer.Cid(number), GoTime.FromUnix(1_700_000_000));
+
+    private static IEnumerable<int> GetPins(IConsensus peer) => Enumerable.Range(0, 10).Where(i => peer.State.Contains(TestPeer.Cid(i)));
+
+    private Task<ClusterException> RejectAsync(IConsensus peer, params StateOperation[] operations) =>
+        Assert.ThrowsAsync<ClusterException>(async () => await peer.CommitAsync(operations, Timeout));
+
+    private async Task WaitAsync(IConsensus peer, Func<bool> condition)
+    {
+        while (peer.State.Totals.Sequence is var sequence && !condition())
+            await peer.State.WaitForChangeAsync(sequence, Timeout);
+    }
+}

@@ -1,0 +1,48 @@
+using Cluster.Consensus.Replication;
+using Libp2p;
+
+namespace Cluster.Consensus.Tests.RaftReplication;
+
+public sealed class RaftContractTests : ConsensusContractTests
+{
+    private RaftTestCluster _cluster = null!;
+
+    [Fact]
+    public async Task A_peer_that_could_not_read_the_log_is_not_added()
+    {
+        var leader = (await StartAsync(Later))[0];
+        var old = await _cluster.StartOtherAsync(static options => options with { Joins = true, Kinds = Earlier });
+        var error = await Assert.ThrowsAsync<ClusterException>(() => leader.AddPeerAsync(old.Id, Timeout));
+        Assert.StartsWith($"{old.Id} is not known to understand operation Settle", error.Message);
+        Assert.False(leader.IsMember(old.Id));
+    }
+
+    public override async Task DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        await base.DisposeAsync();
+    }
+
+    protected override async Task<IConsensus[]> StartAsync(params OperationKinds[] versions)
+    {
+        var started = 0;
+        _cluster = await RaftTestCluster.StartAsync(versions.Length, options => options with
+        {
+            Kinds = versions[started++ % versions.Length],
+            WaitForLeader = TimeSpan.FromMinutes(2),
+        });
+        await Task.WhenAll(_cluster.Select(peer => peer.Consensus.ReadyAsync(Timeout)));
+        return [.. _cluster.Select(static peer => peer.Consensus)];
+    }
+
+    protected override async Task<IConsensus> RestartAsync(int peer, OperationKinds version)
+    {
+        await _cluster.RestartAsync(_cluster[peer], options => options with { Kinds = version });
+        await _cluster[peer].Consensus.ReadyAsync(Timeout);
+        return _cluster[peer].Consensus;
+    }
+
+    protected override Task StopAsync(int peer) => _cluster[peer].StopAsync();
+
+    protected override PeerId GetId(int peer) => _cluster[peer].Id;
+}

@@ -1,0 +1,69 @@
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.EndToEnd.Tests.Content;
+
+public sealed class RaftFounderTests
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+
+    [KuboFact]
+    public async Task A_blank_founder_keeps_the_content_of_both_pinsets_when_it_joins_again()
+    {
+        var kubo = new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo };
+        await using var ipfs = await IpfsDaemon.StartAsync(kubo);
+        await using var otherIpfs = await IpfsDaemon.StartAsync(kubo);
+        await using var founder = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, RaftPeers.Configure);
+        await using var second = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, RaftPeers.Configure);
+        await using var third = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, RaftPeers.Configure);
+        var before = await PinAsync(founder, ipfs);
+        await second.StartDaemonAsync("--bootstrap", RaftPeers.Address(founder));
+        await third.StartDaemonAsync("--bootstrap", RaftPeers.Address(founder));
+        await WaitAsync(second, "three members", async () => (await second.LinesAsync("peers")).Length == 3);
+
+        await founder.StopDaemonAsync();
+        Directory.Delete(Path.Combine(founder.Folder, "raft"), recursive: true);
+        await founder.StartDaemonAsync();
+        var apart = await PinAsync(founder, ipfs);
+        await WaitAsync(founder, "the error", () => Task.FromResult(founder.Log.Contains("is in another Raft cluster")));
+        Assert.Equal([apart.Cid], await ListAsync(founder));
+        Assert.Equal([before.Cid], await ListAsync(second));
+
+        await founder.StopDaemonAsync();
+        await founder.StartDaemonAsync("--bootstrap", RaftPeers.Address(second));
+        Assert.Equal([before.Cid], await ListAsync(founder));
+
+        // The tracker has handled the new pinset when it carries out a later pin and unpin.
+        var later = await PinAsync(founder, ipfs);
+        (await founder.Http.DeleteAsync(new Uri(founder.Rest, $"pins/{later.Cid}"))).EnsureSuccessStatusCode();
+        await WaitAsync(founder, "the unpin", async () => !await ipfs.HasPinAsync(later.Cid));
+        Assert.Equal(1, await new[] { ipfs }.CountCopiesAsync(before.Cid, before.File));
+        Assert.Equal(1, await new[] { ipfs }.CountCopiesAsync(apart.Cid, apart.File));
+    }
+
+    private static async Task<(string Cid, byte[] File)> PinAsync(PeerProcess peer, IpfsDaemon ipfs)
+    {
+        var file = IpfsContent.CreateFile();
+        var cid = await ipfs.AddFileAsync(file, "pin=false");
+        await WaitAsync(peer, "an allocation to the peer", async () =>
+        {
+            // Pins are rejected, or go elsewhere, until the allocator has the metrics of a peer that just started.
+            var uri = new Uri(peer.Rest, $"pins/{cid}?replication-min=1&replication-max=1&user-allocations={peer.Id}");
+            using var response = await peer.Http.PostAsync(uri, null);
+            if (!response.IsSuccessStatusCode)
+                return false;
+            if ((await peer.AllocationsAsync(cid)).Contains(peer.Id))
+                return true;
+            (await peer.Http.DeleteAsync(uri)).EnsureSuccessStatusCode();
+            return false;
+        });
+        await WaitAsync(peer, "the pin", () => ipfs.HasPinAsync(cid));
+        return (cid, file);
+    }
+
+    private static async Task<IEnumerable<string>> ListAsync(PeerProcess peer) =>
+        (await peer.LinesAsync("allocations")).Select(static pin => pin["cid"]!.GetValue<string>());
+
+    private static Task WaitAsync(PeerProcess peer, string what, Func<Task<bool>> condition) =>
+        Eventually.HoldsAsync(Timeout, async () => await condition() ? null : what, () => peer.Log);
+}
