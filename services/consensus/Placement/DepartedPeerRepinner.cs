@@ -5,8 +5,9 @@ using Libp2p;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>
-/// Repins from peers that are no longer members. Alerts cover only peers that fail while this one is running, and only if there was room for their pins at that
-/// time; v1.1.6 leaves the others where they are. A peer must be missing in two checks, one state sync interval apart, so that starting peers keep their pins.
+/// Repins from peers that are no longer members. Alerts cover only peers that fail while this one is running, and only if there
+/// was room for their pins at that time; v1.1.6 leaves the others where they are. A peer must be missing in two checks,
+/// one state sync interval apart, so that starting peers keep their pins.
 /// </summary>
 public sealed class DepartedPeerRepinner(IConsensus consensus, JobRunner jobs, ClusterOptions settings)
 {

@@ -5,8 +5,8 @@ using Cluster.Pinset.Keys;
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>
-/// Kinds of keys that belong to the requests of the Pinning Service API, beside those of <see cref="StateKeys"/>. Data of versions that knew
-/// no requests have none, so no migration is needed.
+/// Kinds of keys that belong to the requests of the Pinning Service API, beside those of <see cref="StateKeys"/>.
+/// Data of versions that knew no requests have none, so no migration is needed.
 /// </summary>
 internal static class RequestKeys
 {
