@@ -1,0 +1,185 @@
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.EndToEnd.Tests.Content;
+
+/// <summary>Content moves to a peer whose Kubo cannot fetch yet, while the other one collects garbage.</summary>
+public sealed class ReleaseTests : IAsyncLifetime
+{
+    private const string Loopback = "/ip4/127.0.0.0/ipcidr/8";
+
+    private readonly List<(string Way, string Cid, byte[] File)> _files = [];
+    private LocalCluster _cluster = null!;
+
+    // The first peer has the most free space.
+    private ClusterMember Target => _cluster.Members[0];
+
+    private ClusterMember Source => _cluster.Members[1];
+
+    public async Task InitializeAsync()
+    {
+        _cluster = await LocalCluster.StartAsync(2);
+        await Target.Ipfs.CallAsync($"swarm/filters/add?arg={Loopback}");
+        await Target.Ipfs.CallAsync($"swarm/disconnect?arg=/p2p/{Source.Ipfs.Id}");
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [KuboFact]
+    public async Task A_copy_stays_until_the_allocated_peer_has_a_whole_one()
+    {
+        await Source.Peer.PinAsync(await AddByHandAsync("added by hand"), On(Target));
+        var lowered = await AddByHandAsync("lowered from all peers");
+        await Source.Peer.PinAsync(lowered);
+        await Source.Peer.PinAsync(lowered, On(Target));
+        var file = IpfsContent.CreateFile();
+        using var body = new MultipartFormDataContent { { new ByteArrayContent(file), "file", "file" } };
+        var added = await PostAsync(new Uri(Source.Peer.Rest, $"add?local=true&{On(Target)}"), body);
+        _files.Add(("add --local", added["cid"]!.GetValue<string>(), file));
+
+        List<(string Cid, byte[] File)> damaged = [await AddDamagedAsync(1000), await AddDamagedAsync(600_000)];
+        await UntilAsync(() => Task.FromResult(damaged.All(copy => Target.Peer.Log.Contains($"{copy.Cid} in the IPFS daemon is damaged"))));
+
+        await AssertKeptAsync();
+        await AssertMovedAsync();
+        foreach (var (cid, bytes) in damaged)
+            Assert.True(await Source.Ipfs.HasFileAsync(cid, bytes), "released for a damaged copy");
+    }
+
+    [KuboFact]
+    public async Task The_old_version_stays_until_the_new_one_is_whole()
+    {
+        // Kubo collects no garbage while it searches for the new versions.
+        await Source.Peer.StopDaemonAsync();
+        await Source.Peer.ConfigureAsync(json => json["ipfs_connector"]!["ipfshttp"]!["pin_timeout"] = "1s");
+        await Source.Peer.StartDaemonAsync();
+        await _cluster.WaitUntilCompleteAsync();
+
+        var rest = await CreateVersionsAsync("pin update");
+        await Source.Peer.PinAsync(rest.Old, On(Source));
+        await Source.Peer.PinAsync(rest.New, $"pin-update={rest.Old}");
+        await Source.Peer.UnpinAsync(rest.Old);
+        var proxy = await CreateVersionsAsync("pin/update");
+        await Source.Peer.PinAsync(proxy.Old, On(Source));
+        await PostAsync(new Uri(Source.Peer.Proxy, $"api/v0/pin/update?arg={proxy.Old}&arg={proxy.New}"), null);
+        var service = await CreateVersionsAsync("replace");
+        var request = await PostAsync(new Uri(Source.Peer.PinningService, "pins"), JsonContent.Create(new { cid = service.Old }));
+        await PostAsync(new Uri(Source.Peer.PinningService, $"pins/{request["requestid"]}"), JsonContent.Create(new { cid = service.New }));
+
+        await AssertKeptAsync();
+        await LetFetchAsync();
+        foreach (var (old, latest) in new[] { rest, proxy, service })
+            await UntilAsync(async () => await Source.Ipfs.HasPinAsync(latest) && !await Source.Ipfs.HasPinAsync(old));
+    }
+
+    [KuboFact, Trait("Category", "Long")]
+    public async Task A_peer_that_returns_after_its_failover_keeps_the_only_copy()
+    {
+        var cid = await AddByHandAsync("failover");
+        await Source.Peer.PinAsync(cid, On(Source));
+        await _cluster.SamePinsetAsync(TimeSpan.FromMinutes(1));
+        await Source.Peer.KillDaemonAsync();
+        await UntilAsync(async () => (await Target.Peer.AllocationsAsync(cid)).Contains(Target.Id));
+        await Source.Peer.StartDaemonAsync();
+        await _cluster.WaitUntilCompleteAsync();
+        await _cluster.SamePinsetAsync(TimeSpan.FromMinutes(1));
+        await AssertKeptAsync();
+        await AssertMovedAsync();
+    }
+
+    [KuboFact, Trait("Category", "Long")]
+    public async Task An_import_with_other_allocations_keeps_the_only_copy()
+    {
+        await Source.Peer.PinAsync(await AddByHandAsync("import"), On(Source));
+        await Task.WhenAll(Source.Peer.StopDaemonAsync(), Target.Peer.StopDaemonAsync());
+        var export = Path.Combine(Source.Peer.Folder, "export.json");
+        await RaftPeers.RunAsync(Source.Peer, "state", "export", "-f", export);
+        await RaftPeers.RunAsync(Target.Peer, "state", "cleanup", "-f");
+        await RaftPeers.RunAsync(Source.Peer, "state", "import", "-f", "--allocations", Target.Id, export);
+        await Task.WhenAll(Source.Peer.StartDaemonAsync(), Target.Peer.StartDaemonAsync());
+        await _cluster.WaitUntilCompleteAsync();
+        await AssertKeptAsync();
+        await AssertMovedAsync();
+    }
+
+    private static string On(ClusterMember member) => $"replication=1&user-allocations={member.Id}";
+
+    private static async Task<string> LinkAsync(IpfsDaemon daemon, bool pin, params string[] cids)
+    {
+        var node = $"[{string.Join(',', cids.Select(cid => $$"""{"/":"{{cid}}"}"""))}]";
+        var response = await daemon.CallAsync($"dag/put?pin={pin}", Encoding.UTF8.GetBytes(node));
+        return JsonNode.Parse(response)!["Cid"]!["/"]!.GetValue<string>();
+    }
+
+    /// <summary>Creates an old version on the source, and a new one that shares a file with it and whose root is on the target.</summary>
+    private async Task<(string Old, string New)> CreateVersionsAsync(string way)
+    {
+        var shared = await AddByHandAsync(way, "pin=false");
+        return (await LinkAsync(Source.Ipfs, pin: true, shared), await LinkAsync(Target.Ipfs, pin: false, shared, shared));
+    }
+
+    private async Task<string> AddByHandAsync(string way, string query = "")
+    {
+        var file = IpfsContent.CreateFile();
+        var cid = await Source.Ipfs.AddFileAsync(file, query);
+        _files.Add((way, cid, file));
+        return cid;
+    }
+
+    /// <summary>Allocates a file to the target, whose Kubo has the pin with a changed first block.</summary>
+    private async Task<(string Cid, byte[] File)> AddDamagedAsync(int length)
+    {
+        var file = IpfsContent.CreateFile(length);
+        var cid = await Source.Ipfs.AddFileAsync(file, "raw-leaves=true");
+        await Target.Ipfs.AddFileAsync(file, "raw-leaves=true");
+        var block = Directory.EnumerateFiles(Path.Combine(Target.Ipfs.Repository, "blocks"), "*.data", SearchOption.AllDirectories)
+            .Single(path => File.ReadAllBytes(path).AsSpan().StartsWith(file.AsSpan(0, 100)));
+        await File.WriteAllTextAsync(block, "changed");
+        await Source.Peer.PinAsync(cid, On(Target));
+        return (cid, file);
+    }
+
+    private async Task AssertKeptAsync()
+    {
+        // A file that both have is released: so the source has handled all changes before it, and requested their confirmations.
+        var marker = IpfsContent.CreateFile(100);
+        var released = await Source.Ipfs.AddFileAsync(marker);
+        await Target.Ipfs.AddFileAsync(marker);
+        await Source.Peer.PinAsync(released, On(Target));
+        await UntilAsync(async () => !await Source.Ipfs.HasPinAsync(released));
+        await Source.Ipfs.CallAsync("repo/gc");
+        foreach (var (way, cid, file) in _files)
+            Assert.True(await Source.Ipfs.HasFileAsync(cid, file), $"lost: {way}");
+    }
+
+    private async Task AssertMovedAsync()
+    {
+        await LetFetchAsync();
+        foreach (var (way, cid, file) in _files)
+        {
+            await UntilAsync(async () => !await Source.Ipfs.HasPinAsync(cid));
+            Assert.True(await Target.Ipfs.HasFileAsync(cid, file), $"not moved: {way}");
+            Assert.Equal(0, await new[] { Source.Ipfs }.CountCopiesAsync(cid, file));
+        }
+    }
+
+    private async Task LetFetchAsync()
+    {
+        await Target.Ipfs.CallAsync($"swarm/filters/rm?arg={Loopback}");
+        await _cluster.ConnectDaemonsAsync();
+    }
+
+    private async Task<JsonNode> PostAsync(Uri uri, HttpContent? body)
+    {
+        using var response = await Source.Peer.Http.PostAsync(uri, body);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
+        return JsonNode.Parse(text)!;
+    }
+
+    private Task UntilAsync(Func<Task<bool>> condition) =>
+        Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () => await condition() ? null : "the condition", _cluster.Logs);
+}
