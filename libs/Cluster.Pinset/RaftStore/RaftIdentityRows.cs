@@ -28,7 +28,13 @@ public static class RaftIdentityRows
     public static RaftIdentity Read(PinStore store)
     {
         using var snapshot = store.CreateSnapshot();
-        var writes = RaftStateRows.ReadLastWrites(snapshot).ToDictionary();
+        return FromWrites(RaftStateRows.ReadLastWrites(snapshot));
+    }
+
+    /// <summary>Returns the identity among the last writes of a pinset.</summary>
+    public static RaftIdentity FromWrites(IEnumerable<KeyValuePair<PeerId, RaftWriteId>> lastWrites)
+    {
+        var writes = lastWrites.ToDictionary();
         writes.Remove(ClusterOrigin, out var cluster);
         writes.Remove(ImportOrigin, out var import);
         return new RaftIdentity(cluster.Session, cluster.Number == Original, import.Session, writes.Count > 0);

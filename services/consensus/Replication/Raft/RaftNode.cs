@@ -375,7 +375,6 @@ internal sealed partial class RaftNode : IAsyncDisposable
         RaftLogMessages.FetchingState(_logger, leader);
         try
         {
-            await Guard.CheckAsync(leader, inbound: true, _stopping.Token);
             await _states.FetchAsync(leader, _stopping.Token);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)

@@ -48,6 +48,10 @@ internal sealed class RaftStateProtocol : IDisposable
         if (await stream.Input.ReadFrameBytesAsync(MaxFrameBytes, silence.Token) is not { Length: >= 8 } head)
             throw new IOException("the peer sent no state");
         var writes = ParseWrites(head.AsSpan(8));
+
+        // An installed pinset unpins what it lacks. This check also holds for a sender of an earlier version, which reports no identity.
+        if (RaftIdentityRows.FromWrites(writes).ConflictsWith(_state.Identity))
+            throw new IOException("it is the pinset of another Raft cluster");
         var replacement = _store.BeginReplacement();
         FetchedState? fetched = null;
         try

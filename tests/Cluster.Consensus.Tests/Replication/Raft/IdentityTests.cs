@@ -130,6 +130,22 @@ public sealed class IdentityTests : IDisposable
         Assert.Equal(identity, cluster[0].Identity);
     }
 
+    [Fact]
+    public async Task The_whole_pinset_of_another_cluster_is_not_fetched()
+    {
+        await using var cluster = await RaftTestCluster.StartAsync(1, Patient);
+        var other = await cluster.StartOtherAsync(Patient);
+        await cluster[0].PinAsync(0);
+        await other.PinAsync(1);
+        await other.Consensus.ShutdownAsync(_timeout.Token);
+
+        var state = new RaftStateMachine(other.Consensus.State, static error => Assert.Fail(error.Message));
+        using var protocol = new RaftStateProtocol(other.Host, other.Consensus.State, state);
+        var error = await Assert.ThrowsAsync<IOException>(() => protocol.FetchAsync(cluster[0].Id, _timeout.Token));
+        Assert.Equal("it is the pinset of another Raft cluster", error.Message);
+        Assert.False(state.Installer.IsReady(0));
+    }
+
     private static RaftOptions Patient(RaftOptions options) => options with { WaitForLeader = TimeSpan.FromMinutes(2) };
 
     private static IEnumerable<int> GetPins(RaftTestPeer peer) => Enumerable.Range(0, 10).Where(peer.Has);
