@@ -3,7 +3,7 @@ namespace Cluster.Repository.Tests;
 /// <summary>The files of this repository without what builds, tests and package managers write into it.</summary>
 internal static class RepositoryFiles
 {
-    private static readonly string[] GeneratedFolders = [".git", ".idea", ".run", ".test", ".vs", "bin", "node_modules", "obj", "out", "TestResults"];
+    private static readonly string[] GeneratedFolders = [".git", ".idea", ".programs", ".release", ".run", ".test", ".vs", "bin", "node_modules", "obj", "out", "TestResults"];
 
     public static string Root { get; } = RepositoryPaths.Root;
 

@@ -28,5 +28,5 @@ public sealed class IpfsDaemonTests(IpfsDaemonFixture fixture) : IClassFixture<I
 
     [Fact]
     public async Task A_daemon_that_cannot_start_is_a_failure() =>
-        await Assert.ThrowsAsync<InvalidOperationException>(() => IpfsDaemon.StartAsync(new() { Repository = "/proc/no-repository" }));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => IpfsDaemon.StartAsync(new() { Repository = "/dev/null/repository" }));
 }

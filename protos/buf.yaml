@@ -1,0 +1,13 @@
+version: v2
+lint:
+  use:
+    - STANDARD
+  except:
+    # New services are named like the released ones, and share their messages.
+    - SERVICE_SUFFIX
+    - RPC_REQUEST_RESPONSE_UNIQUE
+    - RPC_REQUEST_STANDARD_NAME
+    - RPC_RESPONSE_STANDARD_NAME
+breaking:
+  use:
+    - FILE
