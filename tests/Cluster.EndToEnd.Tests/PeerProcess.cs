@@ -61,6 +61,9 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
     /// <summary>Variables of the environment for the next start.</summary>
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The executable for the next start.</summary>
+    public string Program { get; set; } = PublishedPrograms.Service;
+
     /// <summary>The process id of the supervisor.</summary>
     public int Pid => daemon?.Id ?? throw new InvalidOperationException("The peer does not run.");
 
@@ -81,11 +84,11 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
     }
 
     /// <summary>Initialises a folder for a peer that does not run yet.</summary>
-    public static async Task<PeerProcess> InitialiseAsync(string ipfsApi, Action<JsonObject>? configure = null)
+    public static async Task<PeerProcess> InitialiseAsync(string ipfsApi, Action<JsonObject>? configure = null, string? program = null)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-peer-").FullName;
-        var peer = new PeerProcess(folder, PortReservation.Take());
-        var init = await PublishedPrograms.RunAsync(PublishedPrograms.Service, ["--config", folder, "init", "--force"]);
+        var peer = new PeerProcess(folder, PortReservation.Take()) { Program = program ?? PublishedPrograms.Service };
+        var init = await PublishedPrograms.RunAsync(peer.Program, ["--config", folder, "init", "--force"]);
         Assert.True(init.ExitCode == 0, $"init failed: {init.Output}");
         await peer.ConfigureAsync(json =>
         {
@@ -120,7 +123,7 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
     {
         var begin = Stopwatch.GetTimestamp();
         while (lines.Reader.TryRead(out _)) { } // output of the last run
-        daemon = PublishedPrograms.Start(PublishedPrograms.Service, ["--config", Folder, "daemon", .. options], Take, Take, variables: Variables);
+        daemon = PublishedPrograms.Start(Program, ["--config", Folder, "daemon", .. options], Take, Take, variables: Variables);
         using var deadline = new CancellationTokenSource(ReadyDeadline);
         try
         {

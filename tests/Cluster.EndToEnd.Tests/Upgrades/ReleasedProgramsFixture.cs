@@ -1,0 +1,28 @@
+namespace Cluster.EndToEnd.Tests.Upgrades;
+
+/// <summary>The programs of the last release: those in <c>CLUSTER_RELEASED_OUT</c>, or else built from the history.</summary>
+public sealed class ReleasedProgramsFixture : IAsyncLifetime
+{
+    public string Service { get; private set; } = "";
+
+    public async Task InitializeAsync() =>
+        Service = Path.Combine(RepositoryPaths.FromVariable("CLUSTER_RELEASED_OUT") ?? await BuildAsync(), "ipfs-cluster-service");
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    private static async Task<string> BuildAsync()
+    {
+        var sources = await RunAsync(Path.Combine(RepositoryPaths.Root, "tests", "tools", "last-release"));
+        var programs = Path.Combine(sources, "out");
+        if (!Directory.Exists(programs))
+            await RunAsync(Path.Combine(sources, "build"));
+        return programs;
+    }
+
+    private static async Task<string> RunAsync(string script)
+    {
+        var (code, output) = await PublishedPrograms.RunAsync(script, []);
+        Assert.True(code == 0, $"{script}: {output}");
+        return output.Trim();
+    }
+}
