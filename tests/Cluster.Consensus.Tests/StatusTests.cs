@@ -157,6 +157,11 @@ public sealed class StatusTests : IAsyncLifetime
         var page = FakePinTracker.Page([FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.PinError, "text")]).Message.ToArray();
         using var transcoder = new StatusTranscoder(new V1.PinInfo());
         using var batch = new RawMessage(16);
+        transcoder.Transcode(page, batch);
+        Assert.Equal("text", V1.GlobalPinInfoBatch.Parser.ParseFrom(batch.Span).Items.Single().Peers.Single().Error);
+        for (var length = 1; length < page.Length; length++)
+            Assert.ThrowsAny<FormatException>(() => transcoder.Transcode(page.AsSpan(0, length), batch));
+
         var random = new Random(3);
         for (var i = 0; i < 5000; i++)
         {

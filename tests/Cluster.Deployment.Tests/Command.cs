@@ -10,7 +10,7 @@ internal static class Command
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
     /// <summary>The output folder of <c>./build</c>, or the folder in <c>CLUSTER_OUT</c>.</summary>
-    public static string Programs { get; } = Environment.GetEnvironmentVariable("CLUSTER_OUT") ?? Path.Combine(RepositoryPaths.Root, "out");
+    public static string Programs { get; } = RepositoryPaths.Programs;
 
     /// <summary>Runs a program to its end and returns its standard output. Any exit code but 0 fails the test with all that was printed.</summary>
     public static async Task<string> RunAsync(string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? variables = null)

@@ -13,11 +13,7 @@ public sealed class GrpcClientTests
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
         var folder = Path.Combine(AppContext.BaseDirectory, "grpc-client");
-        if (!File.Exists(Path.Combine(folder, "node_modules", ".package-lock.json")))
-        {
-            var installed = await PublishedPrograms.RunAsync("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"], folder);
-            Assert.True(installed.ExitCode == 0, installed.Output);
-        }
+        await NpmInstaller.EnsureAsync(folder);
         var cid = Convert.ToHexStringLower(Cid.Parse(InlineCids.Create(500, 1)).Bytes);
         var (exitCode, output) = await PublishedPrograms.RunAsync("node",
             ["client.mjs", Path.Combine(PublishedPrograms.Repository, "protos"), Path.Combine(peer.Folder, "run"), cid], folder);

@@ -21,9 +21,13 @@ public sealed class IpfsFaultTests
         ipfs.Silent["repo/stat"] = 0;
         await using var peer = await PeerProcess.StartAsync($"/ip4/127.0.0.1/tcp/{ipfs.Daemon.Port}");
         ipfs.PinTakes = TimeSpan.FromMilliseconds(20);
-        var poster = new PinPoster(peer, family: 90, connections: 16, limit: Pins);
+        var poster = new PinPoster(peer, family: 90, connections: 16, limit: Pins - 100);
         await poster.RunAsync(CancellationToken.None);
-        Assert.Equal(Pins, poster.Acknowledged.Count);
+        // These still wait at the stop, however slowly they are posted.
+        ipfs.PinTakes = Patience;
+        var last = new PinPoster(peer, family: 89, connections: 16, limit: 100);
+        await last.RunAsync(CancellationToken.None);
+        Assert.Equal(Pins, poster.Acknowledged.Count + last.Acknowledged.Count);
         ipfs.ShutDown();
         await ipfs.StopAsync();
 

@@ -11,14 +11,13 @@ public sealed class JavaScriptClientTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
     private static readonly string Folder = Path.Combine(PublishedPrograms.Repository, "tests", "js-clients");
-    private static readonly Lazy<Task> Clients = new(InstallAsync);
 
     [Fact]
     [Trait("Category", "Long")]
     public async Task The_nftstorage_client_works_unchanged()
     {
         var recording = GoldenFiles.GetPath("kubo", "js-clients", "nftstorage-ipfs-cluster.json");
-        await Clients.Value;
+        await NpmInstaller.EnsureAsync(Folder);
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
         var (code, text) = await RunAsync("node", ["nftstorage.mjs", recording, peer.Rest.ToString()]);
@@ -32,18 +31,12 @@ public sealed class JavaScriptClientTests(ITestOutputHelper output)
     public async Task Clients_of_IPFS_daemons_work_unchanged_with_the_IPFS_proxy(string client)
     {
         var recording = GoldenFiles.GetCommittedPath("kubo", "js-clients", client + ".json");
-        await Clients.Value;
+        await NpmInstaller.EnsureAsync(Folder);
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
         var (code, text) = await RunAsync("node", ["ipfs-proxy.mjs", client, peer.Proxy.ToString().TrimEnd('/'), recording]);
         output.WriteLine(text);
         Assert.True(code == 0, $"{text}\n{peer.Log}");
-    }
-
-    private static async Task InstallAsync()
-    {
-        var (code, text) = await RunAsync("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"]);
-        Assert.True(code == 0, text);
     }
 
     private static async Task<(int ExitCode, string Text)> RunAsync(string program, IEnumerable<string> arguments)

@@ -24,8 +24,7 @@ public sealed class PinningClientTests(ITestOutputHelper output) : IAsyncLifetim
 
     public async Task InitializeAsync()
     {
-        var install = await RunAsync("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"]);
-        Assert.True(install.ExitCode == 0, install.Text);
+        await NpmInstaller.EnsureAsync(Folder);
         _ipfs = await IpfsDaemon.StartAsync();
         _peer = await PeerProcess.StartAsync(
             _ipfs.ApiMultiaddress, json => json["api"]!["pinsvcapi"]!["basic_auth_credentials"] = new JsonObject { ["user"] = "password" });

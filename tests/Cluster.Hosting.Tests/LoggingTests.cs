@@ -134,16 +134,19 @@ public sealed class LoggingTests
         using (var output = new LogOutput([reader], LogFormat.Plain, [], TimeProvider.System, buffered: true))
         {
             var text = new string('x', 10_000);
-            for (; written < 1000; written++)
+            // Lines that were dropped before the writer stalls would get a notice of their own.
+            output.Write(LogLevel.Information, "cluster", "Ready", text, []);
+            await reader.Stalled.WaitAsync(TimeSpan.FromMinutes(1));
+            for (written = 1; written < 1000; written++)
                 output.Write(LogLevel.Information, "cluster", "Ready", text, []);
             reader.Resume();
-            await reader.Reading;
+            await reader.Notified.WaitAsync(TimeSpan.FromMinutes(1));
         }
 
         var lines = Encoding.UTF8.GetString(reader.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var kept = lines.Count(static line => line.EndsWith('x'));
         var notice = Assert.Single(lines, static line => !line.EndsWith('x'));
-        Assert.InRange(kept, 400, 900);
+        Assert.InRange(kept, 400, 420);
         Assert.Contains($"{written - kept} lines were dropped", notice, StringComparison.Ordinal);
     }
 
@@ -165,17 +168,22 @@ public sealed class LoggingTests
     private sealed class StalledStream : MemoryStream
     {
         private readonly ManualResetEventSlim _resumed = new();
-        private readonly TaskCompletionSource _reading = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _stalled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _notified = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task Reading => _reading.Task;
+        public Task Stalled => _stalled.Task;
+
+        public Task Notified => _notified.Task;
 
         public void Resume() => _resumed.Set();
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
+            _stalled.TrySetResult();
             _resumed.Wait();
             base.Write(buffer);
-            _reading.TrySetResult();
+            if (buffer.IndexOf("dropped"u8) >= 0)
+                _notified.TrySetResult();
         }
     }
 

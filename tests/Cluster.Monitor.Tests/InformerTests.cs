@@ -87,7 +87,7 @@ public sealed class InformerTests
         var slow = new TaskCompletionSource<(ulong, ulong)?>();
         var answers = new Queue<Task<(ulong, ulong)?>>([Task.FromResult<(ulong, ulong)?>((100, 1000)), slow.Task]);
         var holds = TimeSpan.FromMilliseconds(400);
-        var disk = new DiskInformer(DiskMetric.FreeSpace, holds, _ => answers.Dequeue());
+        var disk = new DiskInformer(DiskMetric.FreeSpace, holds, _ => answers.TryDequeue(out var answer) ? answer : slow.Task);
         var loop = new InformerLoop(disk, TestMetrics.Peer(1), hub, TimeProvider.System, failure => Assert.Fail(failure.ToString()));
         var running = loop.RunAsync(stop.Token);
 

@@ -37,7 +37,7 @@ internal sealed partial class ServiceProcessFixture : IAsyncDisposable
     }
 
     /// <summary>The output folder of <c>./build</c>, or the folder in <c>CLUSTER_OUT</c>.</summary>
-    public static string BuiltPrograms { get; } = Environment.GetEnvironmentVariable("CLUSTER_OUT") ?? Path.Combine(RepositoryPaths.Root, "out");
+    public static string BuiltPrograms { get; } = RepositoryPaths.Programs;
 
     /// <summary>The built program, in a folder with stubs for the services.</summary>
     public static string Program => Path.Combine(programs.Value, "ipfs-cluster-service");

@@ -11,23 +11,23 @@ public sealed class StateCommandsTests
         {"replication_factor_min":-1,"replication_factor_max":-1,"name":"one","mode":"recursive","shard_size":0,"user_allocations":null,"expire_at":"0001-01-01T00:00:00Z","metadata":null,"pin_update":null,"origins":[],"cid":"QmV4STRyo1dygxGhZcr877TQ1M9AZuXhfm6HrXjxW1TYNP","type":"pin","allocations":[],"max_depth":-1,"reference":null,"timestamp":"2024-01-02T03:04:05Z"}
         """;
 
-    [Theory]
-    [InlineData("export")]
-    [InlineData("import", "-f")]
-    [InlineData("cleanup", "-f")]
-    [InlineData("crdt", "info")]
-    public async Task A_state_command_is_refused_while_the_daemon_runs(params string[] command)
+    [Fact]
+    public async Task A_state_command_is_refused_while_the_daemon_runs()
     {
         var folder = await ServiceProcessFixture.InitialisedAsync();
         await using var daemon = ServiceProcessFixture.Start(folder, ["daemon"]);
         await daemon.ReadyAsync();
-        var (code, _, errors) = await RunAsync(folder, command);
-        Assert.Equal(1, code);
-        Assert.EndsWith(
-            $"error obtaining execution lock: lock {folder}/cluster.lock: someone else has the lock. If no other ipfs-cluster-service process is running, "
-            + $"remove {folder}/cluster.lock, or make sure that the config folder is writable for the user running ipfs-cluster-service.\n",
-            errors,
-            StringComparison.Ordinal);
+        foreach (var command in (string[][])[["export"], ["import", "-f"], ["cleanup", "-f"], ["crdt", "info"]])
+        {
+            var (code, _, errors) = await RunAsync(folder, command);
+            Assert.Equal(1, code);
+            Assert.EndsWith(
+                $"error obtaining execution lock: lock {folder}/cluster.lock: someone else has the lock. If no other ipfs-cluster-service process is running, "
+                + $"remove {folder}/cluster.lock, or make sure that the config folder is writable for the user running ipfs-cluster-service.\n",
+                errors,
+                StringComparison.Ordinal);
+        }
+
         daemon.Signal(ServiceProcessFixture.SigTerm);
         Assert.Equal(0, await daemon.ExitAsync());
     }

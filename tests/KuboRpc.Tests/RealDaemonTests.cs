@@ -38,18 +38,6 @@ public abstract class RealDaemonTests(IpfsDaemonFixture fixture)
     }
 
     [Fact]
-    public async Task Imported_blocks_are_stored_and_their_root_is_pinned()
-    {
-        await using var client = Client();
-        if (!await client.CanImportAsync())
-            return;
-        var blocks = BlockStreamTests.Blocks(300, Guid.NewGuid().ToString());
-        await client.ImportAsync(blocks.ToAsyncEnumerable(), ImportTests.Pinning(blocks[^1].Cid));
-        Assert.Equal(blocks[0].Data.ToArray(), await client.GetBlockAsync(blocks[0].Cid));
-        Assert.Equal(KuboPinStatus.Recursive, await client.CheckPinAsync(blocks[^1].Cid, direct: false));
-    }
-
-    [Fact]
     public async Task A_direct_pin_is_direct()
     {
         await using var client = Client();
@@ -150,6 +138,17 @@ public abstract class RealDaemonTests(IpfsDaemonFixture fixture)
 
 public sealed class KuboLikeDaemonTests(IpfsDaemonFixture fixture) : RealDaemonTests(fixture), IClassFixture<IpfsDaemonFixture>
 {
+    [KuboFact]
+    public async Task Imported_blocks_are_stored_and_their_root_is_pinned()
+    {
+        await using var client = Client();
+        Assert.True(await client.CanImportAsync());
+        var blocks = BlockStreamTests.Blocks(300, Guid.NewGuid().ToString());
+        await client.ImportAsync(blocks.ToAsyncEnumerable(), ImportTests.Pinning(blocks[^1].Cid));
+        Assert.Equal(blocks[0].Data.ToArray(), await client.GetBlockAsync(blocks[0].Cid));
+        Assert.Equal(KuboPinStatus.Recursive, await client.CheckPinAsync(blocks[^1].Cid, direct: false));
+    }
+
     [Fact]
     public async Task A_cancelled_pin_stops_at_the_daemon()
     {

@@ -21,6 +21,7 @@ public sealed class FailedMemberTests(ThreePeerFixture three)
         try
         {
             // At first the dead one still counts as a member; then its metrics expire, and its pins move.
+            var killed = Stopwatch.StartNew();
             for (var (round, dead) = (0, false); round < 8 || !dead; round++)
             {
                 foreach (var member in (ClusterMember[])[three.First, three.Second])
@@ -34,7 +35,7 @@ public sealed class FailedMemberTests(ThreePeerFixture three)
                 }
 
                 dead = (await three.First.Peer.LinesAsync("peers")).Length == 2;
-                Assert.True(round < 60, "the dead peer is still listed");
+                Assert.True(dead || killed.Elapsed < patience, "the dead peer is still listed");
             }
         }
         finally

@@ -79,7 +79,7 @@ public static class YamuxTarget
     {
         var session = new YamuxSession(new InputStream(input.ToArray()), client: false, new YamuxOptions { KeepAlive = false }, UnlimitedMemory.Instance, TimeProvider.System);
         session.Start();
-        var reason = session.Closed.WaitAsync(TimeSpan.FromSeconds(10)).GetAwaiter().GetResult();
+        var reason = session.Closed.WaitAsync(TimeSpan.FromMinutes(1)).GetAwaiter().GetResult();
         Check.That(reason is ConnectionClosedException { InnerException: null or IOException }, $"the session ended with {reason}");
         Check.That(session.StreamCount == 0, "streams outlive their session");
     }

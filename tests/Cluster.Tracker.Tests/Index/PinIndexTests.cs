@@ -39,6 +39,24 @@ public sealed class PinIndexTests : IDisposable
     [Fact]
     public void A_damaged_row_is_reported_as_an_error()
     {
+        var random = new Random(4);
+        for (var i = 0; i < 20; i++)
+        {
+            var row = Random(random, i);
+            var writer = new System.Buffers.ArrayBufferWriter<byte>();
+            TrackedPinCodec.Write(row, writer);
+            var bytes = writer.WrittenSpan.ToArray();
+            // The details have no length: only a cut before them can be noticed.
+            var cut = Enumerable.Range(0, bytes.Length - row.Details.Length).Select(length => bytes[..length]);
+            byte[][] unknownStates = [[0, .. bytes[1..]], [255, .. bytes[1..]]];
+            Assert.All(cut.Concat(unknownStates), damaged => Assert.Contains(
+                $"{row.Cid} is damaged", Assert.Throws<InvalidDataException>(() => TrackedPinCodec.Read(row.Cid, damaged)).Message));
+        }
+    }
+
+    [Fact]
+    public void Random_damage_of_a_row_causes_no_other_error()
+    {
         var random = new Random(3);
         for (var i = 0; i < 20_000; i++)
         {

@@ -10,6 +10,7 @@ namespace Libp2p.Tests.Pubsub;
 public sealed class HostileGossipTests
 {
     private const string Topic = "monitor.metrics";
+    private const int FloodFrames = 20;
 
     private static readonly GossipsubOptions Options = new() { MessageIdOf = MessageId.ShortAuthor(16), HeartbeatInterval = TimeSpan.FromMilliseconds(200) };
 
@@ -67,16 +68,49 @@ public sealed class HostileGossipTests
     });
 
     [Fact]
-    public Task A_flood_of_topics_offers_and_unsigned_messages_is_bounded() => WithAttackAsync(async (_, stream, _) =>
+    public Task A_flood_is_not_delivered_and_stops_no_other_peer() => WithAttackAsync(async (_, stream, log) =>
     {
-        for (int i = 0; i < 20; i++)
+        foreach (var flood in Floods())
+        {
+            stream.Output.WriteFrame(flood.Encode());
+            await stream.Output.FlushAsync(TestHosts.Deadline());
+        }
+        await TestHosts.EventuallyAsync(() => log.Lines.Count(line => line.Id == 2102) == FloodFrames, "not all unsigned messages are rejected");
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_flood_of_topics_and_offers_is_bounded(bool isKnown)
+    {
+        var (enemy, now, output) = (PrivateKey.GenerateEd25519().PeerId, DateTimeOffset.UnixEpoch, new GossipsubOutput());
+        var core = new GossipsubCore(PrivateKey.GenerateEd25519().PeerId, Options, new Random(1));
+        core.Subscribe(Topic, now, output);
+        if (isKnown) core.AddPeer(enemy, PubsubProtocols.All[0], outbound: false, now, output);
+        var floods = Floods().ToList();
+        floods.ForEach(flood => core.Receive(enemy, flood, now, output));
+        if (!isKnown) core.AddPeer(enemy, PubsubProtocols.All[0], outbound: false, now, output);
+
+        Assert.Equal(Options.MaxTopicsPerPeer, floods.SelectMany(flood => flood.Subscriptions).Count(change => core.PeersOf(change.Topic).Any()));
+        Assert.Equal(isKnown ? Options.MaxIHaveLength : 0, output.Frames.Sum(frame => frame.Rpc.IWant.Count));
+        Assert.Empty(output.Frames.SelectMany(frame => frame.Rpc.Prune));
+        Assert.Equal([Topic], core.Topics);
+    }
+
+    private static IEnumerable<PubsubRpc> Floods()
+    {
+        var author = PrivateKey.GenerateEd25519();
+        for (int i = 0; i < FloodFrames; i++)
         {
             var flood = new PubsubRpc();
             for (int k = 0; k < 5000; k++) flood.Subscriptions.Add(new SubscriptionChange($"topic {i} {k}", true));
             flood.IHave.Add(new IHave(Topic, [.. Enumerable.Range(0, 5000).Select(k => new MessageId(BitConverter.GetBytes(i * 5000 + k)))]));
             for (int k = 0; k < 1000; k++) flood.Graft.Add($"topic {k}");
-            stream.Output.WriteFrame(flood.Encode());
-            await stream.Output.FlushAsync(TestHosts.Deadline());
+            // The signature is the last field, after its tag and length.
+            var signed = PubsubMessage.Create(author, Topic, "flood"u8.ToArray(), (ulong)i);
+            Assert.True(PubsubMessage.TryParse(signed.Encoded.Span[..^(signed.Signature.Length + 2)], out var unsigned));
+            flood.Publish.Add(unsigned);
+            yield return flood;
         }
-    });
+    }
 }

@@ -23,7 +23,26 @@ public sealed class EntryTests
     }
 
     [Fact]
-    public void A_damaged_entry_is_refused_and_nothing_worse()
+    public void A_damaged_entry_is_refused()
+    {
+        var header = RaftEntry.Join(TestPeer.Id(7), new RaftWriteId(8, 9), []).Length;
+        foreach (var operation in operations)
+        {
+            var entry = RaftEntry.Join(TestPeer.Id(7), new RaftWriteId(8, 9), [RaftEntry.Encode(operation)]);
+            // The header alone is an entry without operations.
+            foreach (var length in Enumerable.Range(0, entry.Length).Except([header]))
+                Assert.Throws<FormatException>(() => RaftEntry.Parse(entry.AsSpan(0, length)));
+            // The version, the length of the peer ID, and the length and kind of the operation.
+            foreach (var at in new[] { 0, 17, header + 3, header + 4 })
+            {
+                byte[] damaged = [.. entry[..at], 255, .. entry[(at + 1)..]];
+                Assert.Throws<FormatException>(() => RaftEntry.Parse(damaged));
+            }
+        }
+    }
+
+    [Fact]
+    public void Random_damage_of_an_entry_causes_no_other_error()
     {
         var random = new Random(1);
         var entry = Encode();

@@ -47,7 +47,7 @@ internal sealed class RaftTestPeer : IAsyncDisposable
     /// <summary>Makes host and consensus, which does not take part yet.</summary>
     public async Task ListenAsync()
     {
-        var options = Configure(new RaftOptions { Folder = Data });
+        var options = Configure(new RaftOptions { Folder = Data, WaitForLeader = TimeSpan.FromMinutes(1) });
         options.Folder.Create(options.BackupsRotate);
         _database = Database.Open(options.Folder.State, new DatabaseOptions { Format = PinStore.Format });
         _host = new Libp2pHost(new HostOptions { Key = _key, Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] });

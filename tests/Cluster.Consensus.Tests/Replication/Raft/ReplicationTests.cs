@@ -103,8 +103,11 @@ public sealed class ReplicationTests
     [Fact]
     public async Task One_of_two_peers_takes_pins_again_when_the_other_one_is_back()
     {
-        await using var cluster = await RaftTestCluster.StartAsync(2, static options => options with { WaitForLeader = TimeSpan.FromSeconds(5) });
+        await using var cluster = await RaftTestCluster.StartAsync(2);
         await cluster[0].PinAsync(0);
+        // Only the peer whose pin is to fail is impatient, and not during the first election.
+        await cluster.RestartAsync(cluster[0], static options => options with { WaitForLeader = TimeSpan.FromSeconds(5) });
+        await cluster[1].Consensus.SynchronizeAsync(CancellationToken.None);
         await cluster.HavePinsAsync(1);
         await cluster[1].StopAsync();
         await Assert.ThrowsAsync<ClusterException>(() => cluster[0].PinAsync(1).AsTask());

@@ -17,13 +17,16 @@ public sealed class SettingTests
         await cluster[0].PinAsync(0);
         var leader = cluster.Leader;
         var term = leader.Consensus.Term;
+        // Both others hear of this pin, so their last sign of the leader is not older than the start of the watch.
         var stopped = Stopwatch.StartNew();
+        await leader.PinAsync(1);
+        await cluster.HavePinsAsync(2);
         await leader.StopAsync();
         var other = cluster.First(peer => peer != leader);
-        await other.PinAsync(1);
+        await other.PinAsync(3);
         Assert.True(other.Consensus.Term > term);
 
-        // The last heartbeat is up to a quarter of the time old. With the default, the election would have come after 1.5 s at most.
+        // With the default, the election would have come after 1.5 s at most.
         Assert.InRange(stopped.Elapsed, TimeSpan.FromSeconds(2.9), TimeSpan.MaxValue);
     }
 
