@@ -17,7 +17,6 @@ internal static class CliReplay
     /// <param name="prepare">Called with each of them before.</param>
     public static async Task<IReadOnlyList<string>> PlayAsync(string transcript, int daemons, Func<IpfsDaemon, Task>? prepare = null)
     {
-        await NpmInstaller.EnsureAsync();
         var running = new List<IpfsDaemon>();
         try
         {

@@ -30,6 +30,12 @@ internal static class RelaxedTimeoutScenario
             config["monitor"] = new JsonObject { ["pubsubmon"] = new JsonObject { ["check_interval"] = "2s" } };
         }
 
+        // Scenarios name origins on other machines. Kubo may dial no network that differs from 127.0.0.0/8 in one of its eight bits.
+        (scenario["needs"]!["ipfsConfig"] ??= new JsonObject())["Swarm"] = new JsonObject
+        {
+            ["AddrFilters"] = new JsonArray([.. Enumerable.Range(0, 8).Select(bit => (JsonNode)$"/ip4/{((127 >> bit) ^ 1) << bit}.0.0.0/ipcidr/{8 - bit}")]),
+        };
+
         // Six requests need the status of a pin with missing content before it fails.
         if ((kind, name) == ("rest", "tracker-errors.json")) scenario["needs"]!["config"]!["ipfs_connector"]!["ipfshttp"]!["pin_timeout"] = "5s";
         foreach (JsonNode? step in scenario["steps"]!.AsArray())

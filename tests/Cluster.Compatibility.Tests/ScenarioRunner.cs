@@ -15,7 +15,9 @@ internal static class ScenarioRunner
     /// <summary>Replays a scenario; returns the lines that the lab printed and its exit code.</summary>
     public static async Task<(int ExitCode, IReadOnlyList<string> Lines)> ReplayAsync(string scenario)
     {
-        await NpmInstaller.EnsureAsync();
+        // The scenarios were recorded beside Kubo, which also starts much sooner than JS-IPFS.
+        string[] ipfs = KuboCommand.IsInstalled ? ["--kubo", KuboCommand.Executable] : ["--jsipfs", NpmInstaller.Folder];
+        if (!KuboCommand.IsInstalled) await NpmInstaller.EnsureAsync();
         string run = Directory.CreateTempSubdirectory("lab-").FullName;
         using var ports = PortReservation.Take(MostPeers);
         // The first peer and its daemon listen in the hundred after the port that is named, the second in the next (lab.mjs, --ports).
@@ -29,7 +31,7 @@ internal static class ScenarioRunner
                 RedirectStandardInput = true,
                 WorkingDirectory = run,
             };
-            foreach (string argument in (string[])[GoldenFiles.GetPath("http", "lab.mjs"), "--bin", RepositoryPaths.Programs, "--jsipfs", NpmInstaller.Folder, "--run", Path.Combine(run, "lab"), "--ports", before, scenario])
+            foreach (string argument in (string[])[GoldenFiles.GetPath("http", "lab.mjs"), "--bin", RepositoryPaths.Programs, .. ipfs, "--run", Path.Combine(run, "lab"), "--ports", before, scenario])
                 start.ArgumentList.Add(argument);
             using Process lab = Process.Start(start) ?? throw new InvalidOperationException("node did not start");
             lab.StandardInput.Close();
