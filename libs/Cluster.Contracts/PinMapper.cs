@@ -26,7 +26,9 @@ public static class PinMapper
             Reference = pin.Reference.ToByteString(),
             Timestamp = pin.Timestamp.ToMessage(),
             Options = pin.Options.ToMessage(),
+            HasUserAllocations = pin.HasUserAllocations,
         };
+        AddPeers(message.LeavingPeers, pin.LeavingPeers);
         AddPeers(message.Allocations, pin.Allocations);
         return message;
     }

@@ -87,6 +87,14 @@ public sealed partial class StateSnapshot : IDisposable
         return new IndexCursor(Database.CreateCursor(range, Native), prefix.Length, descending: false);
     }
 
+    /// <summary>CIDs of pins with leaving peers, after an <see cref="IndexCursor.Position"/> if one is given.</summary>
+    public IndexCursor Moving(ReadOnlySpan<byte> after = default)
+    {
+        var prefix = new KeyBuilder().Begin(Totals.Generation, StateKeys.Moving).Span;
+        var range = CursorRange.FromRange(GetStart(prefix, after), KeyRange.EndOfPrefix(prefix));
+        return new IndexCursor(Database.CreateCursor(range, Native), prefix.Length, descending: false);
+    }
+
     /// <summary>The peers that any pin names among its allocations, in the order of the index. Costs a lookup a peer.</summary>
     public IReadOnlyList<PeerId> GetAllocatedPeers()
     {

@@ -3,6 +3,7 @@ using System.Text;
 namespace Crdt;
 
 /// <summary>Keys of the stored state. The layout is specific to this library: replicas exchange only blocks.</summary>
+/// <remarks>Keys that begin with a capital letter are left to the owner of the store.</remarks>
 internal static class CrdtKeys
 {
     public static ReadOnlySpan<byte> Heads => "h"u8;

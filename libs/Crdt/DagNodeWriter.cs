@@ -24,11 +24,14 @@ public sealed class DagNodeWriter(MerkleCrdt core, ICrdtTransaction transaction,
     {
         _builder.DropElements(key);
         foreach (var id in DeltaBuilder.CommittedAdditions(transaction, key))
-        {
-            var tombstone = new DeltaTombstone(key, id);
-            MakeRoom(Delta.SizeOf(tombstone));
-            _builder.Remove(tombstone);
-        }
+            Remove(new DeltaTombstone(key, id));
+    }
+
+    /// <summary>Removes one addition, which need not be merged yet.</summary>
+    public void Remove(DeltaTombstone tombstone)
+    {
+        MakeRoom(Delta.SizeOf(tombstone));
+        _builder.Remove(tombstone);
     }
 
     /// <summary>Commits what is collected, if anything is.</summary>

@@ -8,7 +8,7 @@ internal static class KeyValueSet
         transaction.TryGet(CrdtKeys.KeyRecord(key), out var bytes) ? KeyRecord.Parse(bytes) : null;
 
     /// <summary>Merges a node: tombstones first, then elements. The node must not have been merged before.</summary>
-    public static void Merge(ICrdtTransaction transaction, BlockId id, Delta delta, List<KeyChange> changes)
+    public static void Merge(ICrdtTransaction transaction, BlockId id, Delta delta, CrdtOutput output)
     {
         Dictionary<string, KeyRecord> touched = [];
         KeyRecord Record(string key)
@@ -18,8 +18,8 @@ internal static class KeyValueSet
         }
 
         foreach (var group in delta.Tombstones.GroupBy(tombstone => tombstone.Key, StringComparer.Ordinal))
-            Remove(transaction, group.Key, Record(group.Key), group, changes);
-        Add(id, delta, Record, changes);
+            Remove(transaction, group.Key, Record(group.Key), group, output.Changes);
+        Add(id, delta, Record, output);
         foreach (var (key, record) in touched)
         {
             if (record.IsEmpty) transaction.Delete(CrdtKeys.KeyRecord(key));
@@ -42,7 +42,7 @@ internal static class KeyValueSet
         if (record.Value is { } survivor) changes.Add(new KeyChange(key, survivor, false, true));
     }
 
-    private static void Add(BlockId id, Delta delta, Func<string, KeyRecord> find, List<KeyChange> changes)
+    private static void Add(BlockId id, Delta delta, Func<string, KeyRecord> find, CrdtOutput output)
     {
         // Compare with the state before this delta: of several equal keys in one delta, the last that wins against it counts.
         Dictionary<string, (byte[]? Value, ulong Priority, bool Removed)> before = new(StringComparer.Ordinal);
@@ -55,12 +55,16 @@ internal static class KeyValueSet
                 before.Add(element.Key, old);
                 if (!old.Removed) record.Additions.Add(id);
             }
-            if (old.Removed || delta.Priority < old.Priority) continue;
-            if (delta.Priority == old.Priority && element.Value.Span.SequenceCompareTo(old.Value) <= 0) continue;
+            if (old.Removed) continue;
+            if (delta.Priority < old.Priority || (delta.Priority == old.Priority && element.Value.Span.SequenceCompareTo(old.Value) <= 0))
+            {
+                output.Outranked.Add(element.Key);
+                continue;
+            }
             var existed = record.Value is not null;
             record.Value = element.Value.ToArray();
             record.Priority = delta.Priority;
-            changes.Add(new KeyChange(element.Key, record.Value, existed, false));
+            output.Changes.Add(new KeyChange(element.Key, record.Value, existed, false));
         }
     }
 

@@ -195,7 +195,7 @@ public sealed class MerkleCrdt
 
     private void Merge(ICrdtTransaction transaction, BlockId id, DagNode node, BlockId root, ulong height, CrdtOutput output)
     {
-        KeyValueSet.Merge(transaction, id, node.Delta, output.Changes);
+        KeyValueSet.Merge(transaction, id, node.Delta, output);
         transaction.Put(CrdtKeys.Processed(id), []);
         output.Merged.Add(id);
         if (_missing.Remove(id)) transaction.Delete(CrdtKeys.MissingBlock(id));

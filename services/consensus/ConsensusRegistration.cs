@@ -77,7 +77,7 @@ internal static class ConsensusRegistration
             consensus.State, p.GetRequiredService<IPinAllocator>(), settings, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddSingleton(p => new UnpinPlanner(
             consensus.State, p.GetRequiredService<IClusterDagReader>(), p.GetRequiredService<PinPlanner>(), logger));
-        parts.AddSingleton<PinOperations>();
+        service.AddPinning(identity.Id);
         parts.AddSingleton<PinInfoBuilder>();
         parts.AddSingleton<GlobalStatus>();
         parts.AddSingleton<GlobalStatusListing>();

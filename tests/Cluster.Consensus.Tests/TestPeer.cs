@@ -38,7 +38,7 @@ internal sealed class TestPeer : IAsyncDisposable
         var allocator = new MetricAllocator(Metrics, Consensus, Settings, Clock, new Random(1), logger);
         Planner = new PinPlanner(State, allocator, Settings, Clock, logger);
         Unpins = new UnpinPlanner(State, Daemon, Planner, logger);
-        Operations = new PinOperations(Consensus, Planner, Unpins, Daemon);
+        Operations = new PinOperations(Consensus, Planner, Unpins, Daemon, new LoweringPlanner(allocator, _ => Tracker, Clock, logger));
         SelfPeer = new LocalPeer(self, Settings.PeerName, () => [Multiaddr.Parse($"/ip4/127.0.0.1/tcp/9096/p2p/{self}")], Consensus, Remote, Daemon);
         var reports = new PinInfoBuilder(SelfPeer, Metrics, Clock);
         Status = new GlobalStatus(Consensus, Tracker, Remote, SelfPeer, reports, Daemon, Settings);
@@ -125,7 +125,7 @@ internal sealed class TestPeer : IAsyncDisposable
         var expire = GoTime.Now(Clock).UnixNanoseconds + 3_600_000_000_000;
         Metrics.Reset(peers.SelectMany(n => new[]
         {
-            new Metric { Name = "freespace", Peer = Id(n), Value = $"{1000 - n}", Weight = 1000 - n, Valid = true, Expire = expire },
+            new Metric { Name = "freespace", Peer = Id(n), Value = $"{1000 - n}", Weight = (long)(1e15 * Math.Pow(0.9, n)), Valid = true, Expire = expire },
             new Metric { Name = "ping", Peer = Id(n), Value = $"{{\"peername\":\"p{n}\",\"ipfs_id\":\"ipfs{n}\",\"ipfs_addresses\":[\"/ip4/192.168.1.{n}/tcp/4001\"]}}", Valid = true, Expire = expire },
         }));
     }

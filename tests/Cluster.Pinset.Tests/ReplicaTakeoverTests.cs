@@ -101,6 +101,24 @@ public sealed class ReplicaTakeoverTests : IDisposable
         Assert.Equal(0ul, _own.Store.Totals.Count);
     }
 
+    [Fact]
+    public void An_automatic_write_whose_base_is_removed_is_not_taken_over_as_a_pin()
+    {
+        Pin(_other, 1, 2);
+        var node = _other.Heads.Keys.Single();
+        Unpin(_other, 1);
+        Change(_other, (core, set, output) =>
+        {
+            var delta = new DeltaBuilder();
+            foreach (var pin in new[] { StateFixture.Pin(1), StateFixture.Pin(2) })
+                delta.Put(CrdtPinEntry.FromCid(pin.Cid), BasedOnCodec.Write(PinProtobuf.ToBytes(pin), node));
+            core.Commit(set, delta, output);
+        });
+        TakeOver(GoStore.From(_other));
+        Assert.False(_own.Store.Contains(StateFixture.Pin(1).Cid));
+        Assert.True(_own.Store.Contains(StateFixture.Pin(2).Cid));
+    }
+
     private static void Change(StateFixture state, Action<MerkleCrdt, CrdtTransaction, CrdtOutput> change)
     {
         var core = MerkleCrdt.Open(new CrdtStoreReader(state.Store));

@@ -17,6 +17,12 @@ public sealed record Pin
     /// </summary>
     public IReadOnlyList<PeerId>? Allocations { get; init; }
 
+    /// <summary>Those of the allocations that are removed when the others have confirmed their copies. Not part of the JSON form.</summary>
+    public IReadOnlyList<PeerId> LeavingPeers { get; init; } = [];
+
+    /// <summary>Whether a user chose the allocations, so that rebalancing leaves them alone. Not part of the JSON form.</summary>
+    public bool HasUserAllocations { get; init; }
+
     /// <summary>Number of levels of the DAG to pin, or a constant of <see cref="PinDepth"/>.</summary>
     public int MaxDepth { get; init; }
 

@@ -13,6 +13,10 @@ public static class PinProtobuf
 {
     private const string Malformed = "proto: cannot parse invalid wire-format data";
 
+    // v1.1.6 skips these fields. Field 100 belongs to the CRDT store.
+    private const int LeavingPeersField = 101;
+    private const int HasUserAllocationsField = 102;
+
     /// <summary>Writes <paramref name="pin"/> to <paramref name="output"/>.</summary>
     public static void Write(IBufferWriter<byte> output, Pin pin)
     {
@@ -73,6 +77,8 @@ public static class PinProtobuf
         var depth = 0;
         var options = new OptionFields();
         string? badAllocation = null;
+        List<PeerId>? leaving = null;
+        var hasUserAllocations = false;
 
         var reader = new ProtobufReader(bytes);
         while (reader.Next())
@@ -91,6 +97,10 @@ public static class PinProtobuf
                 case (5, 2): reference = reader.Content; break;
                 case (6, 2): options.Read(reader.Content); break;
                 case (7, 0): timestamp = reader.Number; break;
+                case (LeavingPeersField, 2) when GoAddressParser.TryReadPeerId(reader.Content, out var leavingPeer, out _):
+                    (leaving ??= []).Add(leavingPeer);
+                    break;
+                case (HasUserAllocationsField, 0): hasUserAllocations = reader.Number != 0; break;
             }
         }
 
@@ -103,6 +113,8 @@ public static class PinProtobuf
             Cid = ReadCid(cid),
             Type = PinTypes.FromStoredIndex(type),
             Allocations = allocations,
+            LeavingPeers = leaving?.ToArray() ?? [],
+            HasUserAllocations = hasUserAllocations,
             MaxDepth = depth,
             Reference = ReadCid(reference),
             Timestamp = ReadTime(timestamp),
@@ -134,6 +146,9 @@ public static class PinProtobuf
         OptionsOf(ref fields, pin.Options);
 
         fields.Varint(7, pin.Timestamp.IsZero ? 0 : unchecked((ulong)pin.Timestamp.UnixSeconds));
+        for (var i = 0; i < pin.LeavingPeers.Count; i++)
+            fields.BytesAlways(LeavingPeersField, pin.LeavingPeers[i].Bytes);
+        fields.Varint(HasUserAllocationsField, pin.HasUserAllocations ? 1UL : 0);
     }
 
     private static void OptionsOf(ref ProtobufWriter fields, PinOptions options)

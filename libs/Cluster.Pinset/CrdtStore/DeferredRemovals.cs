@@ -72,6 +72,7 @@ public sealed class DeferredRemovals
     {
         var start = BeginKey().AddNumber(_start).Span.ToArray();
         using var cursor = _store.Database.CreateCursor(CursorRange.FromRange(start, BeginKey().AddNumber(_end).Span), fillCache: false);
+        var writes = new AutomaticWrites(set);
         var more = cursor.MoveNext();
         _start = more ? GetNumber(cursor) : _end;
         for (var count = 0; more && count < MaxPerTransaction; count++)
@@ -80,7 +81,7 @@ public sealed class DeferredRemovals
             var key = CrdtPinEntry.FromCid(Cid.FromBytes(cursor.Value));
 
             // The CID may have been pinned again meanwhile.
-            if (MerkleCrdt.Get(set, key) is null)
+            if (writes.GetVisible(key) is null)
                 changes.Add(CreateRemoval(key));
             more = cursor.MoveNext();
         }

@@ -19,10 +19,10 @@ public sealed class PinProjection
 {
     private readonly Dictionary<string, Outcome> _outcomes = new(StringComparer.Ordinal);
 
-    /// <summary>Adds changes, in order.</summary>
-    public void Add(IReadOnlyList<KeyChange> changes)
+    /// <summary>Adds changes from an index on, in order. <see cref="AutomaticWrites"/> must have resolved them.</summary>
+    public void Add(IReadOnlyList<KeyChange> changes, int start = 0)
     {
-        for (var i = 0; i < changes.Count; i++)
+        for (var i = start; i < changes.Count; i++)
         {
             var change = changes[i];
             ref var outcome = ref CollectionsMarshal.GetValueRefOrAddDefault(_outcomes, change.Key, out _);

@@ -19,6 +19,8 @@ internal sealed class IndexWriter(WriteBatch batch)
 
         if (!pin.HasAllocations)
             return;
+        if (pin.HasLeavingPeers)
+            batch.Put(_key.Begin(generation, StateKeys.Moving).Add(pin.Cid).Span, default);
         foreach (var peer in pin.Allocations)
             batch.Put(_key.Begin(generation, StateKeys.ByAllocation).AddPeer(peer).Add(pin.Cid).Span, default);
     }
@@ -33,6 +35,8 @@ internal sealed class IndexWriter(WriteBatch batch)
 
         if (!pin.HasAllocations)
             return;
+        if (pin.HasLeavingPeers)
+            batch.Delete(_key.Begin(generation, StateKeys.Moving).Add(pin.Cid).Span);
         foreach (var peer in pin.Allocations)
             batch.Delete(_key.Begin(generation, StateKeys.ByAllocation).AddPeer(peer).Add(pin.Cid).Span);
     }

@@ -38,6 +38,9 @@ internal static class StateKeys
     /// <summary>length of a peer id, peer id, cid → nothing.</summary>
     internal const byte ByAllocation = (byte)'a';
 
+    /// <summary>cid of a pin with leaving peers → nothing.</summary>
+    internal const byte Moving = (byte)'m';
+
     /// <summary>type, cid → nothing; data pins are the rule and have no entry.</summary>
     internal const byte ByType = (byte)'t';
 

@@ -19,8 +19,8 @@ public static class PinRecord
     {
         var options = pin.Options;
         var optionsSize = OptionsSize(pin);
-        var size = SizeOfBytes(pin.Cid.Bytes.Length) + 2 + SizeOfAllocations(pin) + 6 + SizeOfBytes(pin.Reference.Bytes.Length)
-            + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true);
+        var size = SizeOfBytes(pin.Cid.Bytes.Length) + 2 + SizeOfPeers(pin.Allocations) + 6 + SizeOfBytes(pin.Reference.Bytes.Length)
+            + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2;
         var bytes = new byte[size];
         var writer = new ProtobufWriter(bytes);
         writer.Bytes(1, pin.Cid.Bytes);
@@ -36,6 +36,9 @@ public static class PinRecord
         WriteTime(ref writer, 6, pin.Timestamp);
         writer.Header(7, optionsSize);
         WriteOptions(ref writer, pin, options);
+        for (var i = 0; i < pin.LeavingPeers.Count; i++)
+            writer.BytesAlways(8, pin.LeavingPeers[i].Bytes);
+        writer.Varint(9, pin.HasUserAllocations ? 1UL : 0);
         return writer.Length == bytes.Length ? bytes : bytes[..writer.Length];
     }
 
@@ -48,7 +51,8 @@ public static class PinRecord
         var depth = 0;
         GoTime timestamp = default;
         ReadOnlySpan<byte> options = default;
-        List<PeerId>? allocations = null;
+        List<PeerId>? allocations = null, leaving = null;
+        var hasUserAllocations = false;
         var reader = new ProtobufReader(record, Name);
         while (reader.Next())
         {
@@ -61,6 +65,8 @@ public static class PinRecord
                 case 5: reference = Cid.FromBytes(reader.Content); break;
                 case 6: timestamp = ReadTime(reader.Content); break;
                 case 7: options = reader.Content; break;
+                case 8: (leaving ??= []).Add(PeerId.FromBytes(reader.Content)); break;
+                case 9: hasUserAllocations = reader.Number != 0; break;
             }
         }
 
@@ -69,6 +75,8 @@ public static class PinRecord
             Cid = cid,
             Type = type,
             Allocations = allocations is null ? [] : allocations,
+            LeavingPeers = leaving?.ToArray() ?? [],
+            HasUserAllocations = hasUserAllocations,
             MaxDepth = depth,
             Reference = reference,
             Timestamp = timestamp,
@@ -217,15 +225,11 @@ public static class PinRecord
 
     private static int EntrySize(in KeyValuePair<string, string> entry) => SizeOfText(entry.Key) + SizeOfText(entry.Value);
 
-    private static int SizeOfAllocations(Pin pin)
+    private static int SizeOfPeers(IReadOnlyList<PeerId>? peers)
     {
         var size = 0;
-        if (pin.Allocations is not null)
-        {
-            for (var i = 0; i < pin.Allocations.Count; i++)
-                size += SizeOfBytes(pin.Allocations[i].Bytes.Length, evenEmpty: true);
-        }
-
+        for (var i = 0; i < peers?.Count; i++)
+            size += SizeOfBytes(peers[i].Bytes.Length, evenEmpty: true);
         return size;
     }
 

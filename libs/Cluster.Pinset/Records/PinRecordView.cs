@@ -25,6 +25,8 @@ public readonly ref struct PinRecordView
                 case 4: MaxDepth = reader.Signed; break;
                 case 6: Created = PinRecord.ReadTime(reader.Content).UnixSeconds; break;
                 case 7: options = reader.Content; break;
+                case 8: HasLeavingPeers = true; break;
+                case 9: HasUserAllocations = reader.Number != 0; break;
             }
         }
 
@@ -77,6 +79,12 @@ public readonly ref struct PinRecordView
 
     /// <summary>Whether any peer is named.</summary>
     public bool HasAllocations { get; }
+
+    /// <summary>Whether a move is in progress.</summary>
+    public bool HasLeavingPeers { get; }
+
+    /// <summary>Whether a user chose the allocations.</summary>
+    public bool HasUserAllocations { get; }
 
     /// <summary>The named peers in binary, one after another.</summary>
     public AllocationEnumerator Allocations => new(_record);

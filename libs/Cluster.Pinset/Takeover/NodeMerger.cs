@@ -27,6 +27,7 @@ internal static class NodeMerger
             var output = new CrdtOutput();
             core.HeadsReceived(set, [id], output);
             core.BlockArrived(set, id, block, output);
+            new AutomaticWrites(set).Resolve(output);
             var projection = new PinProjection();
             projection.Add(output.Changes);
             projection.ApplyTo(transaction, unreadable);

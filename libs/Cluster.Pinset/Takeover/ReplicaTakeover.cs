@@ -126,6 +126,7 @@ internal sealed class ReplicaTakeover : IDisposable
 
     private void CopyKeys(CrdtData source, CancellationToken cancellationToken)
     {
+        var writes = new AutomaticWrites(_set);
         foreach (var key in source.ReadKeys())
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -133,9 +134,9 @@ internal sealed class ReplicaTakeover : IDisposable
             var additions = key.Additions.Select(Parse).Where(id => !removals.Contains(id)).ToList();
             _unfinished.UnionWith(additions.Where(id => !MerkleCrdt.IsMerged(_set, id)));
             StoredReplica.PutKey(_set, key.Key, key.Value, key.Priority, additions, removals);
-            if (key.Value is not null)
+            if ((BasedOnCodec.Read(key.Value) is null ? key.Value : writes.Resolve(key.Key)) is { } value)
             {
-                if (CrdtPinEntry.TryRead(key.Key, key.Value, out _, out var pin, out var error))
+                if (CrdtPinEntry.TryRead(key.Key, value, out _, out var pin, out var error))
                     _pins.Add(pin!);
                 else
                     _unreadable(key.Key, error);

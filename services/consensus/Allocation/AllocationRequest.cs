@@ -1,4 +1,5 @@
 using Cluster.Model;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Allocation;
@@ -7,11 +8,17 @@ namespace Cluster.Consensus.Allocation;
 /// <param name="Replication">Effective factors, with defaults applied.</param>
 public sealed record AllocationRequest(ReplicationFactors Replication)
 {
+    /// <summary>Decides between equal peers; undefined while the root of an add is unknown.</summary>
+    public Cid Cid { get; init; }
+
     /// <summary>The stored allocations of the CID; empty for a new pin and for one that was everywhere.</summary>
     public IReadOnlyList<PeerId> Current { get; init; } = [];
 
     /// <summary>Names the current peers that count even without the metrics to allocate by, such as full ones; null for none.</summary>
     public Func<PeerId, bool>? IsServing { get; init; }
+
+    /// <summary>Names the peers that keep their copies but get no new ones; null for none.</summary>
+    public Func<PeerId, bool>? IsClosed { get; init; }
 
     /// <summary>Preferred peers: the user allocations. Peers without metrics are passed over.</summary>
     public IReadOnlyList<PeerId> Priority { get; init; } = [];

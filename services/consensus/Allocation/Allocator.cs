@@ -1,3 +1,4 @@
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Allocation;
@@ -22,13 +23,10 @@ public static class Allocator
         if (minimum < 0 && maximum < 0)
             return [];
 
-        if (request is { Current.Count: 0, Priority.Count: 0, Excluded.Count: 0, Eligible: null } && metrics.FixedOrder() is { } order)
-            return order.Length < minimum ? throw NotEnoughPeers(minimum, maximum, order.Length) : order[..Math.Min(maximum, order.Length)];
-
         List<PeerId> priority = [], candidates = [];
         foreach (var peer in metrics.Peers)
         {
-            if (IsAllowed(request, peer) && !request.Current.Contains(peer))
+            if (IsAllowed(request, peer) && !request.Current.Contains(peer) && request.IsClosed?.Invoke(peer) != true)
                 (request.Priority.Contains(peer) ? priority : candidates).Add(peer);
         }
 
@@ -36,7 +34,7 @@ public static class Allocator
         PeerId[] valid =
             [.. request.Current.Where(peer => IsAllowed(request, peer) && (metrics.Has(peer) || request.IsServing?.Invoke(peer) == true))];
         if (valid.Length > maximum)
-            return valid[..maximum];
+            return Keep(valid, maximum, metrics);
         if (valid.Length >= minimum)
             return request.Current;
 
@@ -44,7 +42,37 @@ public static class Allocator
         var available = priority.Count + candidates.Count;
         if (available < needed)
             throw NotEnoughPeers(needed, wanted, available);
-        return [.. valid, .. metrics.Order(priority, random).Concat(metrics.Order(candidates, random)).Take(wanted)];
+        var seed = request.Cid.IsDefined ? PartitionTree.Hash(0, request.Cid.Bytes) : (ulong)random.NextInt64();
+        List<PeerId> allocations = [.. valid];
+        PartitionTree.Fill(allocations, maximum, priority, metrics, seed);
+        PartitionTree.Fill(allocations, maximum, candidates, metrics, seed);
+        return allocations;
+    }
+
+    /// <summary>Returns up to <paramref name="count"/> new holders, first from the regions with the fewest survivors.</summary>
+    public static IReadOnlyList<PeerId> Choose(
+        Cid cid, IReadOnlyCollection<PeerId> survivors, int count, PeerMetrics metrics, Func<PeerId, bool>? isCandidate = null)
+    {
+        List<PeerId> candidates = [.. metrics.Peers.Where(peer => !survivors.Contains(peer) && isCandidate?.Invoke(peer) != false)];
+        List<PeerId> holders = [.. survivors];
+        PartitionTree.Fill(holders, holders.Count + Math.Min(count, candidates.Count), candidates, metrics, PartitionTree.Hash(0, cid.Bytes));
+        return holders[survivors.Count..];
+    }
+
+    /// <summary>Returns the holders that stay, in their order. Good copies count first, then the number of regions.</summary>
+    public static IReadOnlyList<PeerId> Keep(
+        IReadOnlyList<PeerId> holders, int count, PeerMetrics metrics, Func<PeerId, bool>? hasGoodCopy = null)
+    {
+        List<PeerId> kept = [], rest = [.. holders.Distinct()];
+        while (kept.Count < count && rest.Count > 0)
+        {
+            var next = rest.MinBy(peer =>
+                (hasGoodCopy?.Invoke(peer) == false, kept.Count(other => metrics.GetRegion(other) == metrics.GetRegion(peer))));
+            rest.Remove(next);
+            kept.Add(next);
+        }
+
+        return [.. holders.Intersect(kept)];
     }
 
     private static bool IsAllowed(AllocationRequest request, PeerId peer) =>

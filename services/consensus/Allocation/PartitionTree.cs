@@ -4,130 +4,126 @@ using Libp2p;
 namespace Cluster.Consensus.Allocation;
 
 /// <summary>
-/// Peers partitioned by the values of one metric, each partition again by the next. Peers are taken from the partitions in turn, so that copies are spread
-/// over regions first.
+/// Peers partitioned by the values of one metric, each partition again by the next. The next peer comes from the partition with the fewest
+/// copies, then with the highest weight. Between nearly equal weights a hash decides, because metrics lag behind a burst of pins.
 /// </summary>
 internal sealed class PartitionTree
 {
-    private readonly Partition[] _parts;
-    private int _next;
+    private const double Tolerance = 0.05;
 
-    private PartitionTree(Partition[] parts) => _parts = parts;
+    private List<PartitionTree>? _parts;
+    private string? _sharedValue;
+    private PeerId _peer;
+    private double _weight;
+    private double _totalWeight;
+    private int _candidates;
+    private int _remaining;
+    private int _copies;
 
-    /// <summary>Whether no two parts are equal and every leaf holds one peer, so that the order does not depend on chance.</summary>
-    public bool IsDetermined
+    // The highest lot of the remaining peers, so that the chance of a partition grows with their number.
+    private ulong _lot;
+
+    /// <summary>Adds candidates to holders until these are <paramref name="count"/> or no candidate is left.</summary>
+    public static void Fill(List<PeerId> holders, int count, List<PeerId> candidates, PeerMetrics metrics, ulong seed)
     {
-        get
-        {
-            for (var i = 0; i < _parts.Length; i++)
-            {
-                if (i > 0 && _parts[i].CompareWeight(_parts[i - 1]) == 0)
-                    return false;
-                if (!(_parts[i].Sub?.IsDetermined ?? _parts[i].Peers.Count == 1))
-                    return false;
-            }
+        if (candidates.Count == 0 || holders.Count >= count)
+            return;
+        var root = new PartitionTree();
+        foreach (var peer in candidates)
+            root.AddCandidate(peer, metrics.Get(peer), Hash(seed, peer.Bytes));
+        foreach (var peer in holders)
+            root.AddCopy(metrics.Get(peer));
+        while (holders.Count < count && root._remaining > 0)
+            holders.Add(root.Take());
+    }
 
-            return true;
+    /// <summary>Returns a hash that is the same in every process: FNV-1a, mixed so that the last bytes reach the high bits.</summary>
+    public static ulong Hash(ulong seed, ReadOnlySpan<byte> bytes)
+    {
+        unchecked
+        {
+            var hash = seed ^ 0xCBF29CE484222325;
+            foreach (var octet in bytes)
+                hash = (hash ^ octet) * 0x100000001B3;
+            hash = (hash ^ (hash >> 30)) * 0xBF58476D1CE4E5B9;
+            hash = (hash ^ (hash >> 27)) * 0x94D049BB133111EB;
+            return hash ^ (hash >> 31);
         }
     }
 
-    /// <param name="peers">The metrics of each peer, by level.</param>
-    /// <param name="level">The metric that splits here.</param>
-    /// <param name="random">Orders equal parts, so that equal peers share the load.</param>
-    public static PartitionTree Build(IReadOnlyList<Metric[]> peers, int level, Random random)
+    private static bool IsNear(double weight, double best) => Math.Abs(best - weight) <= Math.Abs(best) * Tolerance;
+
+    private void AddCandidate(PeerId peer, ReadOnlySpan<Metric?> metrics, ulong lot)
     {
-        var parts = new List<Partition>();
-        Dictionary<string, Partition>? byValue = null;
-        foreach (var peer in peers)
+        _candidates++;
+        _remaining++;
+        _lot = Math.Max(_lot, lot);
+        if (metrics.IsEmpty && _sharedValue is null)
         {
-            var metric = peer[level];
-            // Peers of equal free space must stay apart: together they would weigh more than one with more of it.
-            if (!metric.Partitionable || !(byValue ??= new(StringComparer.Ordinal)).TryGetValue(metric.Value, out var part))
-            {
-                part = new Partition(metric.Value, random.Next());
-                parts.Add(part);
-                if (metric.Partitionable)
-                    byValue![metric.Value] = part;
-            }
-
-            part.Weight += metric.Weight;
-            part.Peers.Add(peer);
+            _peer = peer;
+            return;
         }
 
-        foreach (var part in parts)
-        {
-            part.AggregatedWeight = part.Weight;
-            if (level + 1 >= peers[0].Length)
-                continue;
-            part.Sub = Build(part.Peers, level + 1, random);
-            foreach (var sub in part.Sub._parts)
-                part.AggregatedWeight += sub.AggregatedWeight;
-        }
-
-        var sorted = parts.ToArray();
-        Array.Sort(sorted);
-        return new(sorted);
+        var metric = metrics.IsEmpty ? null : metrics[0];
+        if (FindPart(metric) is not { } part)
+            (_parts ??= []).Add(part = new PartitionTree { _sharedValue = metric is { Partitionable: true } ? metric.Value : null });
+        part._weight += metric?.Weight ?? 0;
+        foreach (var each in metrics)
+            part._totalWeight += each!.Weight;
+        part.AddCandidate(peer, metrics.IsEmpty ? metrics : metrics[1..], lot);
     }
 
-    /// <summary>Returns all peers in the order of allocation. Can be called only once.</summary>
-    public PeerId[] Order(Random random)
+    private void AddCopy(ReadOnlySpan<Metric?> metrics)
     {
-        var order = new List<PeerId>();
-        while (TryTake(random, out var peer))
-            order.Add(peer);
-        return [.. order];
+        _copies++;
+        if (!metrics.IsEmpty)
+            FindPart(metrics[0])?.AddCopy(metrics[1..]);
     }
 
-    private bool TryTake(Random random, out PeerId peer)
+    // Peers of equal free space stay apart: together they would weigh more than one with more of it.
+    private PartitionTree? FindPart(Metric? metric)
     {
-        for (var tried = 0; tried < _parts.Length; tried++)
+        if (metric is not { Partitionable: true } || _parts is null)
+            return null;
+        foreach (var part in _parts)
         {
-            var part = _parts[_next];
-            _next = (_next + 1) % _parts.Length;
-            if (part.Sub is not null ? part.Sub.TryTake(random, out peer) : part.TryTake(random, out peer))
-                return true;
+            if (part._sharedValue == metric.Value)
+                return part;
         }
 
-        peer = default;
-        return false;
+        return null;
     }
 
-    private sealed class Partition(string value, int lot) : IComparable<Partition>
+    private PeerId Take()
     {
-        private readonly string _value = value;
-        private readonly int _lot = lot;
-
-        public List<Metric[]> Peers { get; } = [];
-
-        public long Weight { get; set; }
-
-        public long AggregatedWeight { get; set; }
-
-        public PartitionTree? Sub { get; set; }
-
-        public int CompareTo(Partition? other) => CompareWeight(other!) is var order && order != 0 ? order : _lot.CompareTo(other!._lot);
-
-        public int CompareWeight(Partition other)
+        _remaining--;
+        _copies++;
+        if (_parts is null)
+            return _peer;
+        var best = _parts[0];
+        foreach (var part in _parts)
         {
-            if (other.Weight != Weight)
-                return other.Weight.CompareTo(Weight);
-            return other.AggregatedWeight != AggregatedWeight
-                ? other.AggregatedWeight.CompareTo(AggregatedWeight)
-                : string.CompareOrdinal(_value, other._value);
+            if ((-part._copies, part._weight, part._totalWeight).CompareTo((-best._copies, best._weight, best._totalWeight)) > 0)
+                best = part;
         }
 
-        public bool TryTake(Random random, out PeerId peer)
+        var chosen = best;
+        foreach (var part in _parts)
         {
-            if (Peers.Count == 0)
-            {
-                peer = default;
-                return false;
-            }
-
-            var index = Peers.Count == 1 ? 0 : random.Next(Peers.Count);
-            peer = Peers[index][0].Peer;
-            Peers.RemoveAt(index);
-            return true;
+            if (part._lot > chosen._lot && part.IsEqualTo(best))
+                chosen = part;
         }
+
+        var peer = chosen.Take();
+        if (chosen._remaining == 0)
+            _parts.Remove(chosen);
+        _lot = 0;
+        foreach (var part in _parts)
+            _lot = Math.Max(_lot, part._lot);
+        return peer;
     }
+
+    // By the sum alone, a region with fewer peers of the same size would get nothing.
+    private bool IsEqualTo(PartitionTree best) => _copies == best._copies && IsNear(_weight, best._weight)
+        && (IsNear(_totalWeight, best._totalWeight) || IsNear(_totalWeight / _candidates, best._totalWeight / best._candidates));
 }

@@ -4,21 +4,26 @@ using Libp2p;
 namespace Cluster.Consensus.Allocation;
 
 /// <summary>
-/// The metrics for allocations at one moment, of those peers that have a valid one of every required name. Immutable, and reusable for many allocations.
+/// The valid metrics for allocations at one moment. Immutable, and reusable for many allocations.
 /// </summary>
 public sealed class PeerMetrics
 {
-    private readonly Dictionary<PeerId, Metric[]> _peers;
-    private PeerId[]? _order;
+    private readonly Dictionary<PeerId, Metric?[]> _metrics;
+    private readonly HashSet<PeerId> _complete;
+    private readonly int _regionIndex;
 
-    private PeerMetrics(Dictionary<PeerId, Metric[]> peers, bool usable)
+    private PeerMetrics(Dictionary<PeerId, Metric?[]> metrics, IReadOnlyList<string> allocateBy)
     {
-        _peers = peers;
-        IsUsable = usable;
+        _metrics = metrics;
+
+        // A name that is listed twice has its metric only at the first position, so that no peer is complete: as in v1.1.6.
+        _complete = [.. metrics.Keys.Where(peer => Array.TrueForAll(metrics[peer], static metric => metric is not null))];
+        _regionIndex = allocateBy.ToList().FindIndex(static name => name.StartsWith("tag:", StringComparison.Ordinal));
+        IsUsable = allocateBy.Count > 0;
     }
 
-    /// <summary>The peers that can be allocated to.</summary>
-    public IReadOnlyCollection<PeerId> Peers => _peers.Keys;
+    /// <summary>The peers that can be allocated to: those with a metric of every required name.</summary>
+    public IReadOnlyCollection<PeerId> Peers => _complete;
 
     internal bool IsUsable { get; }
 
@@ -38,35 +43,22 @@ public sealed class PeerMetrics
                 continue;
             if (!latest.TryGetValue(metric.Peer, out var own))
                 latest[metric.Peer] = own = new Metric?[allocateBy.Count];
-            own[index] = metric;
+            own[index] = metric.IsDiscarded(now) ? null : metric;
         }
 
-        // A name that is listed twice has its metric only at the first position, so that no peer is complete: as in v1.1.6.
-        var complete = new Dictionary<PeerId, Metric[]>(latest.Count);
-        foreach (var (peer, own) in latest)
-        {
-            if (Array.TrueForAll(own, metric => metric is not null && !metric.IsDiscarded(now)))
-                complete[peer] = own!;
-        }
-
-        return new(complete, allocateBy.Count > 0);
+        return new(latest, allocateBy);
     }
 
-    internal bool Has(PeerId peer) => _peers.ContainsKey(peer);
+    /// <summary>Returns a peer's value of the first tag to allocate by, also if it is full; empty without tags, null if unknown.</summary>
+    public string? GetRegion(PeerId peer) => _regionIndex < 0 ? string.Empty : _metrics.GetValueOrDefault(peer)?[_regionIndex]?.Value;
 
-    /// <summary>Returns all peers in the order of allocation; null if the order is partly random.</summary>
-    internal PeerId[]? FixedOrder()
-    {
-        if (_order is not null)
-            return _order.Length == _peers.Count ? _order : null;
-        var tree = PartitionTree.Build([.. _peers.Values], 0, Random.Shared);
-        _order = tree.IsDetermined ? tree.Order(Random.Shared) : [];
-        return _order.Length == _peers.Count ? _order : null;
-    }
+    /// <summary>Returns the number of known regions that peers are in.</summary>
+    public int CountRegions(IEnumerable<PeerId> peers) => peers.Select(GetRegion).OfType<string>().Distinct().Count();
 
-    /// <summary>Returns the given peers in the order of allocation.</summary>
-    internal PeerId[] Order(IReadOnlyList<PeerId> peers, Random random) =>
-        peers.Count == 0 ? [] : PartitionTree.Build([.. peers.Select(peer => _peers[peer])], 0, random).Order(random);
+    internal bool Has(PeerId peer) => _complete.Contains(peer);
+
+    /// <summary>Returns the metrics of a peer in the order of partitioning; empty for an unknown peer.</summary>
+    internal ReadOnlySpan<Metric?> Get(PeerId peer) => _metrics.GetValueOrDefault(peer);
 
     private static int IndexOf(IReadOnlyList<string> names, string name)
     {

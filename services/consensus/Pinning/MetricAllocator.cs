@@ -13,25 +13,33 @@ public sealed class MetricAllocator(
 {
     // The sorted metrics are reused for many pins; new metrics arrive every few seconds at most.
     private readonly Lock _lock = new();
+    private readonly SpaceReservations _reservations = new(clock);
+    private long _meanSize;
     private PeerMetrics? _sorted;
     private (long Version, long Second) _sortedAt;
 
+    /// <inheritdoc cref="AllocationRequest.IsClosed"/>
+    public Func<PeerId, bool>? IsClosed { get; init; }
+
     /// <inheritdoc/>
-    public IReadOnlyList<PeerId> Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded)
+    public IReadOnlyList<PeerId> Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded, long size = 0)
     {
         if (pin.IsOnAllPeers)
             return [];
         var request = new AllocationRequest(pin.Options.Replication)
         {
-            Current = existing?.Allocations ?? [],
+            Cid = pin.Cid,
+            Current = existing is { LeavingPeers.Count: > 0 } ? [.. existing.Allocations!.Except(existing.LeavingPeers)] : existing?.Allocations ?? [],
+            IsClosed = IsClosed,
             IsServing = existing is null ? null : metrics.IsServing,
             Priority = pin.Options.UserAllocations ?? [],
             Excluded = [.. excluded],
-            Eligible = Eligible(),
+            Eligible = IsEligible,
         };
         try
         {
-            var allocated = Allocator.Allocate(request, Sorted(), random);
+            var allocated = Allocator.Allocate(request, GetMetrics(), random);
+            Reserve(existing is null ? allocated : [.. allocated.Where(existing.IsRemoteFor)], size);
             if (logger.IsEnabled(LogLevel.Debug))
             {
                 var (minimum, maximum) = request.Replication;
@@ -63,6 +71,8 @@ public sealed class MetricAllocator(
             return "excluded";
         if (request.Eligible?.Invoke(peer) == false)
             return "not a member, or excluded by pin_only_on_trusted_peers or pin_only_on_untrusted_peers";
+        if (IsClosed?.Invoke(peer) == true)
+            return "being drained, or in maintenance";
         if (metrics.PingOf(peer).HasNoDaemon)
             return "its IPFS daemon has not responded yet";
         var missing = settings.AllocateBy.Where(name => !metrics.Latest(name).Any(metric => metric.Peer == peer)).ToList();
@@ -72,24 +82,39 @@ public sealed class MetricAllocator(
         return $"no valid metric {string.Join(", ", missing)}{reason}";
     }
 
-    private Func<PeerId, bool>? Eligible()
+    /// <inheritdoc/>
+    public bool IsEligible(PeerId peer) => consensus.IsMember(peer)
+        && (settings.PinOnlyOnTrustedPeers ? consensus.IsTrusted(peer) : !settings.PinOnlyOnUntrustedPeers || !consensus.IsTrusted(peer));
+
+    /// <inheritdoc/>
+    public void Reserve(IReadOnlyList<PeerId> receivers, long size)
     {
-        if (settings.PinOnlyOnTrustedPeers)
-            return peer => consensus.IsTrusted(peer) && consensus.IsMember(peer);
-        return settings.PinOnlyOnUntrustedPeers ? peer => !consensus.IsTrusted(peer) && consensus.IsMember(peer) : consensus.IsMember;
+        lock (_lock)
+        {
+            for (var i = 0; i < receivers.Count; i++)
+                _reservations.Add(receivers[i], size > 0 ? size : _meanSize);
+        }
     }
 
-    private PeerMetrics Sorted()
+    /// <inheritdoc/>
+    public void SetMeanSize(long size)
+    {
+        lock (_lock)
+            _meanSize = size;
+    }
+
+    /// <inheritdoc/>
+    public PeerMetrics GetMetrics()
     {
         var now = GoTime.Now(clock);
         var at = (metrics.Version, now.UnixSeconds);
         lock (_lock)
         {
-            if (_sorted is null || _sortedAt != at)
+            if (_sorted is null || _sortedAt != at || _reservations.HasDrifted)
             {
                 // Metrics such as tags say nothing of the IPFS daemon.
                 var usable = settings.AllocateBy.SelectMany(metrics.Latest).Where(metric => !metrics.PingOf(metric.Peer).HasNoDaemon);
-                _sorted = PeerMetrics.Create(usable, settings.AllocateBy, now);
+                _sorted = PeerMetrics.Create(_reservations.Subtract(usable), settings.AllocateBy, now);
                 _sortedAt = at;
             }
 

@@ -7,7 +7,7 @@ using Ipld;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Pins and unpins: plans the operation, commits it, and returns when it is durable.</summary>
-public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, IIpfsConnector daemon)
+public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, IIpfsConnector daemon, LoweringPlanner lowering)
 {
     /// <summary>Begins a batch of users' writes that share one commit.</summary>
     public UserWriteBatch BeginBatch() => new(consensus);
@@ -20,20 +20,18 @@ public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPl
         await batch.CommitAsync(cancellationToken);
     }
 
-    /// <summary>Plans a pin and adds it to a batch; gives the pin as submitted.</summary>
-    public Pin AddPin(UserWriteBatch batch, Pin requested, string? traceContext)
+    /// <summary>Plans a pin. Completes at once, unless it lowers the number of holders: those are asked for their copies.</summary>
+    public ValueTask<Pin> PlanPinAsync(Pin requested, CancellationToken cancellationToken)
     {
-        var pin = pins.PlanPin(requested);
-        batch.Add(pin.Cid, traceContext, StateOperation.Put(pin));
-        return pin;
+        var pin = pins.PlanPin(requested, out var lowered);
+        return lowered is null ? new(pin) : new(lowering.PlanAsync(pin, lowered, cancellationToken));
     }
 
     /// <summary>Pins; gives the pin as submitted.</summary>
     public async ValueTask<Pin> PinAsync(Pin requested, CancellationToken cancellationToken)
     {
-        var batch = BeginBatch();
-        var pin = AddPin(batch, requested, Tracing.CurrentContext);
-        await batch.CommitAsync(cancellationToken);
+        var pin = await PlanPinAsync(requested, cancellationToken);
+        await WriteAsync(pin.Cid, [StateOperation.Put(pin)], cancellationToken);
         return pin;
     }
 

@@ -15,8 +15,12 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     /// <summary>Returns the pin to commit for a request.</summary>
     /// <param name="requested">The requested pin; its allocations are kept.</param>
     /// <exception cref="ClusterException">The request is invalid; the message is v1.1.6's.</exception>
-    public Pin PlanPin(Pin requested)
+    public Pin PlanPin(Pin requested) => PlanPin(requested, out _);
+
+    /// <summary>Plans a pin, and gives the stored one if that has more holders, for <see cref="LoweringPlanner"/>.</summary>
+    internal Pin PlanPin(Pin requested, out Pin? lowered)
     {
+        lowered = null;
         ThrowIfFollower();
         if (!requested.Cid.IsDefined)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, PinValidation.BadPin);
@@ -24,7 +28,14 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         if (requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || state.Find(requested.Cid) is { Type: PinType.Data }))
             return PlanUpdate(requested);
 
-        var pin = Plan(requested, NoPeers);
+        var existing = state.Find(requested.Cid);
+        var pin = Plan(requested, existing, NoPeers);
+        if (existing is not null && requested.Allocations is not { Count: > 0 } && pin.Allocations is { Count: > 0 } allocations
+            && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count))
+        {
+            lowered = existing;
+        }
+
         LogPinning(pin);
         return pin;
     }
@@ -40,7 +51,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     /// </remarks>
     public Pin? PlanRepin(Pin stored, IReadOnlyCollection<PeerId> excluded, bool permanently)
     {
-        var pin = Plan(stored with { Allocations = [] }, excluded);
+        var pin = Plan(stored with { Allocations = [] }, stored, excluded);
         if (permanently)
             pin = pin with { Allocations = [.. (pin.Allocations ?? []).Where(peer => !excluded.Contains(peer))] };
         if ((pin.Allocations ?? []).SequenceEqual(stored.Allocations ?? []))
@@ -49,9 +60,8 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         return pin;
     }
 
-    private Pin Plan(Pin requested, IReadOnlyCollection<PeerId> excluded)
+    private Pin Plan(Pin requested, Pin? existing, IReadOnlyCollection<PeerId> excluded)
     {
-        var existing = state.Find(requested.Cid);
         var pin = WithDefaults(requested);
         var now = GoTime.Now(clock);
         if (PinValidation.Check(pin, existing, now) is { } wrong)
@@ -61,15 +71,31 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         if (existing is { Options.PinUpdate.IsDefined: true } && !pin.Options.PinUpdate.IsDefined)
             pin = pin with { Options = pin.Options with { PinUpdate = existing.Options.PinUpdate } };
         if (pin.Type != PinType.Meta && pin.Allocations is null or { Count: 0 })
-            pin = pin with { Allocations = allocator.Allocate(pin, existing, excluded) };
-        return pin;
+            pin = Allocate(pin, existing, excluded);
+        var chosen = existing is { HasUserAllocations: true } ? existing.Allocations : null;
+        return IsAllocatedToAny(pin, pin.Options.UserAllocations) || IsAllocatedToAny(pin, chosen) ? pin with { HasUserAllocations = true } : pin;
+    }
+
+    private static bool IsAllocatedToAny(Pin pin, IReadOnlyList<PeerId>? peers) => peers is { Count: > 0 } && peers.Any(pin.IsAllocatedTo);
+
+    private Pin Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded)
+    {
+        var allocations = allocator.Allocate(pin, existing, excluded);
+        if (existing is not { LeavingPeers.Count: > 0 } || pin.IsOnAllPeers)
+            return pin with { Allocations = allocations };
+
+        // A move in progress goes on: its leaving peers may have the only copies.
+        PeerId[] leaving = [.. existing.LeavingPeers.Except(allocations).Except(excluded)];
+        return pin with { Allocations = [.. allocations, .. leaving], LeavingPeers = leaving };
     }
 
     /// <summary>Returns the destinations for the blocks of an add: the peers that <see cref="PlanPin"/> would allocate.</summary>
     /// <param name="requested">The pin that will follow; its CID is undefined for the first blocks.</param>
     /// <param name="everybody">Returns the destinations of a pin that is pinned everywhere.</param>
     /// <param name="excluded">Peers that have failed to store the blocks.</param>
-    public IReadOnlyList<PeerId> PlanBlocks(Pin requested, Func<IReadOnlyList<PeerId>> everybody, IReadOnlyCollection<PeerId>? excluded = null)
+    /// <param name="size">Expected bytes of the blocks; 0 if unknown.</param>
+    public IReadOnlyList<PeerId> PlanBlocks(
+        Pin requested, Func<IReadOnlyList<PeerId>> everybody, IReadOnlyCollection<PeerId>? excluded = null, long size = 0)
     {
         ThrowIfFollower();
         var existing = requested.Cid.IsDefined ? state.Find(requested.Cid) : null;
@@ -78,7 +104,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var wrong = pin.Cid.IsDefined ? PinValidation.Check(pin, existing, now) : CheckWithoutCid(pin, now);
         if (wrong is not null)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
-        return pin.Options.Replication.Minimum < 0 ? everybody() : allocator.Allocate(pin, existing, excluded ?? NoPeers);
+        return pin.Options.Replication.Minimum < 0 ? everybody() : allocator.Allocate(pin, existing, excluded ?? NoPeers, size);
     }
 
     /// <summary>Returns the minimum replication factor that a requested pin gets.</summary>

@@ -20,7 +20,7 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
         planner.ThrowIfFollower();
         if (FindRepeated(request) is { } done)
             return done;
-        var content = PlanContent(request);
+        var content = await PlanContentAsync(request, cancellationToken);
         await pins.WriteAsync(request.Cid, [StateOperation.Put(content), StateOperation.Put(request.ToPin())], cancellationToken);
         return content;
     }
@@ -35,10 +35,12 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
             return done;
         var old = Find(replaced);
         Pin content;
-        if (old.Cid == request.Cid)
-            content = old.Pin is { } own ? RequestedContent.Mark(own) : PlanContent(request);
+        if (old.Cid == request.Cid && old.Pin is { } own)
+            content = RequestedContent.Mark(own);
+        else if (old.Cid != request.Cid && consensus.State.Find(old.Cid) is { Type: PinType.Data } source)
+            content = await PlanUpdateAsync(request, source, cancellationToken);
         else
-            content = consensus.State.Find(old.Cid) is { Type: PinType.Data } source ? PlanUpdate(request, source) : PlanContent(request);
+            content = await PlanContentAsync(request, cancellationToken);
         List<StateOperation> operations = [StateOperation.Put(content), StateOperation.Put(request.ToPin())];
         if (old.Request is not null)
             operations.AddRange([StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))]);
@@ -95,22 +97,22 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     /// The pin of a request's content. It is written with every request, also when nothing about it changes: a removal in progress on
     /// another peer covers only what that peer has seen.
     /// </summary>
-    private Pin PlanContent(PinningRequest request)
+    private async ValueTask<Pin> PlanContentAsync(PinningRequest request, CancellationToken cancellationToken)
     {
         var existing = consensus.State.Find(request.Cid);
         var isOurs = existing is null || RequestedContent.IsOwned(existing);
         if (!isOurs && existing!.Type == PinType.Data && PinDepth.ToMode(existing.MaxDepth) == PinMode.Recursive)
             return existing.Options.HasExpiry ? RequestedContent.Mark(existing) : existing;
         var options = isOurs || existing!.Type != PinType.Data ? OptionsOf(request) : existing.Options with { Mode = PinMode.Recursive };
-        var pin = planner.PlanPin(Pin.WithOptions(request.Cid, options));
+        var pin = await pins.PlanPinAsync(Pin.WithOptions(request.Cid, options), cancellationToken);
         return isOurs || pin.Options.HasExpiry ? RequestedContent.Mark(pin) : pin;
     }
 
     /// <summary>The pin of a content that replaces another: it goes where that is, and the IPFS daemons fetch the difference only.</summary>
-    private Pin PlanUpdate(PinningRequest request, Pin old)
+    private async ValueTask<Pin> PlanUpdateAsync(PinningRequest request, Pin old, CancellationToken cancellationToken)
     {
         if (consensus.State.Contains(request.Cid))
-            return LinkToOldVersion(PlanContent(request), old);
+            return LinkToOldVersion(await PlanContentAsync(request, cancellationToken), old);
         var options = OptionsOf(request);
         var pin = planner.PlanPin(Pin.WithOptions(request.Cid, options with { PinUpdate = old.Cid }));
 

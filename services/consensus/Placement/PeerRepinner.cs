@@ -45,7 +45,7 @@ public sealed class PeerRepinner(
         using (var held = snapshot.AllocatedTo(peer, progress.Cursor.Span))
             page = IndexPage.Read(held, acts);
 
-        var batch = new List<StateOperation>();
+        var batch = new List<Reallocation>();
         var failed = 0;
         foreach (var cid in page.Cids)
         {
@@ -55,7 +55,7 @@ public sealed class PeerRepinner(
             try
             {
                 if (planner.PlanRepin(stored, [peer], permanently: removed) is { } pin)
-                    batch.Add(StateOperation.Put(pin));
+                    batch.Add(new Reallocation(stored, pin.Allocations!) { LeavingPeers = pin.LeavingPeers });
             }
             catch (ClusterException e)
             {
@@ -64,11 +64,10 @@ public sealed class PeerRepinner(
             }
         }
 
-        if (batch.Count > 0)
-            await consensus.CommitAsync(batch, cancellationToken);
-        foreach (var operation in batch)
-            ClusterLog.Repinned(logger, operation.Cid, peer);
-        progress = page.Advance(progress, batch.Count, failed);
+        var written = await new Reallocator(consensus).CommitAsync(batch, cancellationToken);
+        foreach (var reallocation in written)
+            ClusterLog.Repinned(logger, reallocation.Stored.Cid, peer);
+        progress = page.Advance(progress, written.Count, failed);
         if (progress is { Cursor.IsEmpty: true, Failed: > FailuresNamed })
             ClusterLog.MoreRepinsFailed(logger, progress.Failed - FailuresNamed, peer);
         return progress;

@@ -1,5 +1,6 @@
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.Records;
 using Cluster.Pinset.Transfer;
 using Ipld;
 using Libp2p;
@@ -94,6 +95,9 @@ public enum StateOperationKind
     /// <see cref="Pinset.SystemRecords.RequestWriter.TrySettle"/> finds. Decided when it is carried out, so that no concurrent request or pin is overlooked.
     /// </summary>
     Settle,
+
+    /// <summary>Changes the allocations of a pin, unless its record has changed or is gone. It never undoes a user's write.</summary>
+    Reallocate,
 }
 
 /// <summary>One entry of the log.</summary>
@@ -104,6 +108,12 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
 {
     /// <summary>Time of the request; of a <see cref="StateOperationKind.Settle"/> only.</summary>
     public GoTime Time { get; private init; }
+
+    /// <summary>The change of a <see cref="StateOperationKind.Reallocate"/>.</summary>
+    public AllocationChange? Change { get; private init; }
+
+    /// <summary>Creates an automatic write.</summary>
+    public static StateOperation Reallocate(AllocationChange change) => new(StateOperationKind.Reallocate, change.Cid, null) { Change = change };
 
     /// <summary>Adds or replaces a pin.</summary>
     public static StateOperation Put(Pin pin) => new(StateOperationKind.Pin, pin.Cid, pin);

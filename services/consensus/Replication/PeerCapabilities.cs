@@ -80,10 +80,13 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
         return [.. required.Where(kind => !Understands(joining, kind))];
     }
 
+    /// <summary>Returns whether another peer announced a kind when it was last seen.</summary>
+    internal bool Announces(PeerId peer, StateOperationKind kind) => _announced.TryGetValue(peer, out var kinds) && kinds.Contains(kind);
+
     private static string GetProtocol(StateOperationKind kind) => $"/cluster-micro/operations/{(int)kind}";
 
     private bool Understands(PeerId peer, StateOperationKind kind) =>
-        peer == _host.Id || _kinds.Assumed.Contains(kind) || (_announced.TryGetValue(peer, out var kinds) && kinds.Contains(kind));
+        peer == _host.Id || _kinds.Assumed.Contains(kind) || Announces(peer, kind);
 
     private void ThrowIfUnsupported(StateOperationKind kind, IReadOnlyList<PeerId> members)
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Telemetry;
@@ -36,8 +37,11 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
                 {
                     case V1.Call.CallOneofCase.Pin:
                         var pinSpan = StartWrite(call, ref spans);
-                        var pin = parts.Operations.AddPin(writes, call.Pin.ToModel(), pinSpan);
-                        written.Add(new V1.CallResult { Id = call.Id, Pin = pin.ToMessage() });
+                        var allocating = parts.Operations.PlanPinAsync(call.Pin.ToModel(), cancellationToken);
+                        if (allocating.IsCompletedSuccessfully)
+                            written.Add(AddPin(writes, call.Id, allocating.Result, pinSpan));
+                        else
+                            (others ??= []).Add(SendResultAsync(results, call.Id, PinAsync(allocating, pinSpan, cancellationToken)));
                         break;
                     case V1.Call.CallOneofCase.Unpin:
                         var unpinSpan = StartWrite(call, ref spans);
@@ -113,6 +117,20 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
         }
 
         results.Add(result);
+    }
+
+    private static V1.CallResult AddPin(UserWriteBatch batch, ulong id, Pin pin, string? span)
+    {
+        batch.Add(pin.Cid, span, StateOperation.Put(pin));
+        return new V1.CallResult { Id = id, Pin = pin.ToMessage() };
+    }
+
+    private async Task<V1.CallResult> PinAsync(ValueTask<Pin> planning, string? span, CancellationToken cancellationToken)
+    {
+        var batch = parts.Operations.BeginBatch();
+        var result = AddPin(batch, 0, await planning, span);
+        await batch.CommitAsync(cancellationToken);
+        return result;
     }
 
     private async Task<V1.CallResult> UnpinAsync(ValueTask<Pinning.UnpinPlan> planning, string? span, CancellationToken cancellationToken)

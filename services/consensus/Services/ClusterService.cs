@@ -197,7 +197,8 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         {
             var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
             var response = new V1.BlockAllocateResponse { ReplicationFactorMin = parts.Planner.GetMinCopies(pin) };
-            foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, [.. request.Excluded.Select(IdentifierMapper.ToPeerId)]))
+            var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
+            foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, excluded, request.Size))
                 response.Peers.Add(peer.ToByteString());
             return Task.FromResult(response);
         });

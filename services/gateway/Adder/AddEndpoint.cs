@@ -45,6 +45,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     private async ValueTask<string?> AddAsync(RequestContext exchange, AddParameters parameters, string boundary, AddResponse response)
     {
         CancellationToken cancellationToken = exchange.Aborted;
+        parameters = parameters with { Length = exchange.RequestHeaders.ContentLength ?? 0 };
         ClusterDagService session = parameters.Shard ? new ShardingDagService(peer, parameters, response, logger) : new SingleDagService(peer, parameters, logger);
         await using (session.ConfigureAwait(false))
         {

@@ -48,6 +48,9 @@ public sealed record AddParameters
     /// <summary>Whether the response is a stream. Otherwise it is one array at the end.</summary>
     public bool Stream { get; init; } = true;
 
+    /// <summary>Announced bytes of the upload; 0 if unknown.</summary>
+    public long Length { get; init; }
+
     /// <summary>Parses a query.</summary>
     /// <param name="query">The query.</param>
     /// <param name="now">Start of <c>expire-in</c>.</param>

@@ -18,7 +18,7 @@ public class AllocatorTests
         string?[] zones = ["us1", "us2", "eu1", "eu1", "eu2", "au1", "au1", null];
         long?[] queue = [0, 0, 0, 0, 0, 0, -1, null];
         string[] queueText = ["100", "200", "100", "200", "300", "100", "1000", ""];
-        long[] space = [100, 500, 200, 400, 10, 50, 600, 10_000];
+        long[] space = [100, 450, 200, 400, 10, 50, 600, 10_000];
         var metrics = Enumerable.Range(0, 8).SelectMany(i => new[]
         {
             Metric(i, "region", regions[i], 0, partitionable: true),

@@ -19,7 +19,7 @@ public sealed class WritePathTests
     public void Only_the_batch_of_user_writes_and_the_automatic_writers_commit()
     {
         var commits = Types.Where(typeof(IConsensus).IsAssignableFrom).Select(type => type.GetMethod(nameof(IConsensus.CommitAsync))!);
-        Assert.Equal([nameof(PeerRepinner), nameof(PinExpirer), nameof(PinSettlingWorker), nameof(UserWriteBatch)], FindCallers(commits));
+        Assert.Equal([nameof(PinExpirer), nameof(PinSettlingWorker), nameof(Reallocator), nameof(UserWriteBatch)], FindCallers(commits));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Pinset.Records;
 using Libp2p;
 
 namespace Cluster.Consensus.Tests;
@@ -45,7 +46,8 @@ public abstract class ConsensusContractTests : IAsyncLifetime
     public async Task Every_kind_of_operation_has_its_own_effect_on_all_peers()
     {
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
-        (StateOperation Operation, string? Name)[] cases = [(Put(0, "new"), "new"), (Remove(1), null), (Settle(2), "old")];
+        (StateOperation Operation, string? Name)[] cases =
+            [(Put(0, "new"), "new"), (Remove(1), null), (Settle(2), "old"), (Reallocate(3, holder: 7), "old")];
         Assert.Equal(Enum.GetValues<StateOperationKind>(), cases.Select(static each => each.Operation.Kind));
         await peers[0].CommitAsync([.. Enumerable.Range(0, cases.Length).Select(static i => Put(i, "old"))], Timeout);
         await WaitAsync(peers[1], () => peers[1].State.Totals.Count == (ulong)cases.Length);
@@ -55,7 +57,19 @@ public abstract class ConsensusContractTests : IAsyncLifetime
         {
             await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)));
             await WaitAsync(peer, () => cases.All(each => peer.State.Find(each.Operation.Cid)?.Options.Name == each.Name));
+            await WaitAsync(peer, () => peer.State.Find(TestPeer.Cid(3))!.IsAllocatedTo(TestPeer.Id(7)));
         }
+    }
+
+    [Fact]
+    public async Task A_reallocation_has_no_effect_on_a_record_that_changed_or_is_gone()
+    {
+        var peer = (await StartAsync(OperationKinds.Current))[0];
+        await peer.CommitAsync([Put(1, "old"), Put(2, "old"), Put(3, "old")], Timeout);
+        await peer.CommitAsync([Remove(1), Put(2, "new"), Reallocate(1, 7), Reallocate(2, 7), Reallocate(3, 7), Reallocate(3, 8)], Timeout);
+        Assert.Equal([2, 3], GetPins(peer));
+        Assert.True(peer.State.Find(TestPeer.Cid(2)) is { Options.Name: "new", Allocations: [] });
+        Assert.Equal([TestPeer.Id(7)], peer.State.Find(TestPeer.Cid(3))!.Allocations!);
     }
 
     [Fact]
@@ -137,6 +151,12 @@ public abstract class ConsensusContractTests : IAsyncLifetime
     private static StateOperation Remove(int number) => StateOperation.Remove(TestPeer.Cid(number));
 
     private static StateOperation Settle(int number) => StateOperation.Settle(TestPeer.Cid(number), GoTime.FromUnix(1_700_000_000));
+
+    private static StateOperation Reallocate(int number, int holder)
+    {
+        var stored = Put(number, "old").Pin!;
+        return StateOperation.Reallocate(AllocationChange.Create(stored, stored with { Allocations = [TestPeer.Id(holder)] }));
+    }
 
     private static IEnumerable<int> GetPins(IConsensus peer) => Enumerable.Range(0, 10).Where(i => peer.State.Contains(TestPeer.Cid(i)));
 

@@ -160,6 +160,14 @@ public sealed class AddTests
     }
 
     [Fact]
+    public async Task The_length_of_an_upload_is_passed_to_the_allocation()
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
+        Assert.Equal(File.Length, peer.Cluster.AllocatedBytes);
+    }
+
+    [Fact]
     public async Task When_all_peers_fail_a_large_add_ends_before_its_upload()
     {
         await using FakePeer peer = await FakePeer.StartAsync();

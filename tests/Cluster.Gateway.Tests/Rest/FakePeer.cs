@@ -204,8 +204,13 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
         }
     }
 
-    public override Task<BlockAllocateResponse> BlockAllocate(BlockAllocateRequest request, ServerCallContext context) =>
-        Task.FromResult(new BlockAllocateResponse { Peers = { request.Excluded.Count > 0 ? Substitutes : BlockPeers }, ReplicationFactorMin = MinCopies });
+    public override Task<BlockAllocateResponse> BlockAllocate(BlockAllocateRequest request, ServerCallContext context)
+    {
+        AllocatedBytes += request.Size;
+        return Task.FromResult(new BlockAllocateResponse { Peers = { request.Excluded.Count > 0 ? Substitutes : BlockPeers }, ReplicationFactorMin = MinCopies });
+    }
+
+    public long AllocatedBytes { get; private set; }
 
     /// <summary>The default of the minimum replication factor.</summary>
     public int MinCopies { get; set; } = -1;

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
+using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.Transfer;
+using Ipld;
 using Libp2p;
 using Libp2p.Bitswap;
 using Microsoft.Extensions.Logging;
@@ -61,7 +63,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
             _trusted[peer] = true;
         _reader = new CrdtStoreReader(state);
         _inbox = new CrdtInputQueue(() => _commits!.RequestCommit());
-        _writer = new CrdtWriter(state, _inbox, logger);
+        _writer = new CrdtWriter(state, _inbox, logger, settings.IsFollower ? null : GetResponsibility);
         Blocks = new CrdtBlockStore(_reader);
         var batching = settings.Batching;
         _commits = batching.IsEnabled
@@ -208,7 +210,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
         var value = operation.Kind switch
         {
             StateOperationKind.Pin => PinProtobuf.ToBytes(operation.Pin!),
-            StateOperationKind.Unpin or StateOperationKind.Settle => [],
+            StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate => [],
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),
         };
         return value.Length <= MaxPinBytes
@@ -241,6 +243,14 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
         var replace = new CrdtInput.ReplaceState(replacement, new TaskCompletionSource<ulong>(TaskCreationOptions.RunContinuationsAsynchronously));
         Deliver(replace);
         return await replace.Done.Task;
+    }
+
+    /// <summary>Returns a function that says whether the local peer is the closest to a CID of those that correct conflicts.</summary>
+    private Func<Cid, bool> GetResponsibility()
+    {
+        var rivals = _getMembers().Where(peer => IsTrusted(peer) && _capabilities?.Announces(peer, StateOperationKind.Reallocate) != false);
+        var distance = new DistanceChecker(_self, rivals);
+        return cid => distance.IsClosest(cid);
     }
 
     private void Deliver(CrdtInput input)

@@ -22,6 +22,9 @@ internal static partial class CrdtLog
     internal static void BatchCommitted(ILogger logger, BatchCommitReason end, int items) =>
         BatchCommitted(logger, end switch { BatchCommitReason.Size => "size", BatchCommitReason.Age => "max age", _ => "shutdown" }, items);
 
+    [LoggerMessage(2800, LogLevel.Information, "correcting {Count} pins that a user changed while they were reallocated")]
+    internal static partial void Correcting(ILogger logger, int count);
+
     [LoggerMessage(1106, LogLevel.Information, "batch commit ({End}): {Items} items")]
     private static partial void BatchCommitted(ILogger logger, string end, int items);
 

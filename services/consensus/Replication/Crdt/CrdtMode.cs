@@ -23,8 +23,8 @@ internal sealed class CrdtMode : IConsensusMode
         var state = PinStore.Open(OpenDatabase(folder, configuration, service.Context.Options, service.Logger("cluster")));
         var logger = service.Logger("crdt");
         CrdtLog.Started(logger, configuration.Crdt);
-        var consensus = new CrdtConsensus(
-            network.Host.Id, state, CrdtOptions.From(configuration.Crdt), metrics, TimeProvider.System, Random.Shared, logger);
+        var options = CrdtOptions.From(configuration.Crdt) with { IsFollower = configuration.Cluster.FollowerMode };
+        var consensus = new CrdtConsensus(network.Host.Id, state, options, metrics, TimeProvider.System, Random.Shared, logger);
         consensus.Start(new CrdtNetwork(network, consensus, peering.ClusterName, OperationKinds.Current, service.Context.Loggers));
         Consensus = consensus;
     }

@@ -31,7 +31,9 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
         _exchange = new BitswapExchange(network.Host, new RecentBlockCache(replica.Blocks), logger: loggers.CreateLogger("bitswap"));
         Ancestors = new AncestorProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
         _heads = new HeadsProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
-        Capabilities = new PeerCapabilities(network.Host, kinds);
+
+        // Other peers receive a reallocation as a pin with a field that they may skip.
+        Capabilities = new PeerCapabilities(network.Host, kinds with { Assumed = [.. kinds.Assumed, StateOperationKind.Reallocate] });
         _observing = network.Host.Observe(this);
         _reading = ReadBroadcastsAsync();
         network.Attach(this);

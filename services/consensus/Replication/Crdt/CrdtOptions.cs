@@ -6,6 +6,9 @@ namespace Cluster.Consensus.CrdtReplication;
 /// <summary>Options of the replicated set, from <c>consensus.crdt</c>.</summary>
 public sealed record CrdtOptions
 {
+    /// <summary>Whether the peer only follows, and so writes no corrections.</summary>
+    public bool IsFollower { get; init; }
+
     /// <summary>Whether operations of all peers are accepted.</summary>
     public bool TrustAll { get; init; } = true;
 

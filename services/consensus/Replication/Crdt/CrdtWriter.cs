@@ -27,6 +27,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     private readonly CrdtStoreReader _reader;
     private readonly PinProjection _projection = new();
     private readonly DeferredRemovals _removals;
+    private readonly ConflictCorrector _corrector;
     private readonly Queue<CrdtInput> _retryInputs = new(); // of a write that failed: each goes alone now
     private readonly List<(Cid Cid, bool Pinned)> _applied = [];
     private readonly List<BlockId> _announce = [];
@@ -37,7 +38,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     private volatile byte[] _heads = [];
     private volatile CrdtNetworking? _links;
 
-    internal CrdtWriter(PinStore store, CrdtInputQueue inbox, ILogger logger)
+    internal CrdtWriter(PinStore store, CrdtInputQueue inbox, ILogger logger, Func<Func<Cid, bool>>? getResponsibility = null)
     {
         _store = store;
         _inbox = inbox;
@@ -46,6 +47,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         _core = MerkleCrdt.Open(_reader);
         MigratePins();
         _removals = new DeferredRemovals(store);
+        _corrector = new ConflictCorrector(store, getResponsibility);
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
         CatchUp = new CrdtCatchUp(isEmpty: _core.Heads.Count == 0);
     }
@@ -139,6 +141,8 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
         _announce.AddRange(output.Broadcast.Where(_core.HeadsToBroadcast.Contains));
         Fetch(output.Merged);
+        if (_corrector.IsDue(_core))
+            _inbox.SignalWriter();
         CatchUp.OnWritten(inputs, _core.IsFetching);
         if (inputs.Count > 0)
             _stored.AddRange(output.Merged);
@@ -196,10 +200,15 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var set = new CrdtTransaction(_store.Database, transaction.Batch, transaction.DagKeyPrefix);
         foreach (var input in inputs)
             Apply(input, set, output);
+        var automatic = new AutomaticWrites(set);
+        automatic.Resolve(output);
         if (_removals.Reorder(_core, set, transaction.Batch, output.Changes))
             _inbox.SignalWriter();
+        _projection.Add(output.Changes);
         var nodes = new DagNodeWriter(_core, set, output);
+        var write = new LocalWrite(transaction, set, automatic, nodes, output);
         List<StateOperation>? settling = null;
+        List<AllocationChange>? reallocations = null;
         foreach (var request in requests)
         {
             for (var i = 0; i < request.Operations.Count; i++)
@@ -211,10 +220,14 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                         nodes.Put(key, request.Values![i]);
                         break;
                     case StateOperationKind.Unpin:
-                        Remove(key, nodes, output);
+                        automatic.Unpin(key, _core, nodes);
+                        _removals.ApplyLocalRemoval(key, output.Changes);
                         break;
                     case StateOperationKind.Settle:
                         (settling ??= []).Add(request.Operations[i]);
+                        break;
+                    case StateOperationKind.Reallocate:
+                        (reallocations ??= []).Add(request.Operations[i].Change!);
                         break;
                     default:
                         throw OperationKinds.CreateUnknownError(request.Operations[i].Kind);
@@ -222,11 +235,12 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
             }
         }
 
-        nodes.Flush();
-        _projection.Add(output.Changes);
-        _projection.ApplyTo(transaction, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error), _applied);
+        Project(write);
         if (settling is not null)
-            Settle(settling, transaction, nodes, output);
+            Settle(settling, write);
+        if (reallocations is not null)
+            Reallocate(reallocations, write);
+        Correct(write);
 
         // The tracker acts on these changes and remembers its position: they must be durable.
         var sequence = transaction.Batch.Count == 0
@@ -235,32 +249,6 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         if (wasDirty && !_core.IsDirty)
             CrdtLog.MarkedClean(_logger);
         return sequence;
-    }
-
-    private void Remove(string key, DagNodeWriter nodes, CrdtOutput output)
-    {
-        nodes.Remove(key);
-        _removals.ApplyLocalRemoval(key, output.Changes);
-    }
-
-    /// <summary>Decides when everything else of the transaction is in the pinset, which then gets what follows as well.</summary>
-    private void Settle(List<StateOperation> operations, PinTransaction transaction, DagNodeWriter nodes, CrdtOutput output)
-    {
-        var told = output.Changes.Count;
-        foreach (var operation in operations)
-        {
-            transaction.Requests.Touch(operation.Cid);
-            if (!transaction.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
-                continue;
-            if (pin is null)
-                nodes.Remove(CrdtPinEntry.FromCid(operation.Cid));
-            else
-                nodes.Put(CrdtPinEntry.FromCid(operation.Cid), PinProtobuf.ToBytes(pin));
-        }
-
-        nodes.Flush();
-        _projection.Add(output.Changes.GetRange(told, output.Changes.Count - told));
-        _projection.ApplyTo(transaction, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error), _applied);
     }
 
     private void Apply(CrdtInput input, CrdtTransaction set, CrdtOutput output)
@@ -291,6 +279,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                 MarkUnavailable(set, unavailable.Block);
                 break;
             case CrdtInput.Rebroadcast:
+                _corrector.OnIntervalElapsed();
                 _core.Rebroadcast(output);
                 _core.RetryMissing(output);
                 break;

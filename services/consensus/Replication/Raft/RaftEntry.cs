@@ -35,6 +35,8 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
                 BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), operation.Time.Nanosecond);
                 operation.Cid.Bytes.CopyTo(bytes.AsSpan(17));
                 return bytes;
+            case StateOperationKind.Reallocate:
+                return [(byte)StateOperationKind.Reallocate, .. operation.Change!.ToBytes()];
             default:
                 throw OperationKinds.CreateUnknownError(operation.Kind);
         }
@@ -107,6 +109,8 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
                 case StateOperationKind.Settle when operation.Length > 17:
                     var time = GoTime.FromUnix(BinaryPrimitives.ReadInt64LittleEndian(operation[1..]), BinaryPrimitives.ReadInt64LittleEndian(operation[9..]));
                     return StateOperation.Settle(Cid.FromBytes(operation[17..]), time);
+                case StateOperationKind.Reallocate:
+                    return StateOperation.Reallocate(AllocationChange.Parse(operation[1..]));
                 default:
                     throw new FormatException($"operation {operation[0]} in the Raft log is not known to this program");
             }

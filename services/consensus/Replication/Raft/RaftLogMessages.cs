@@ -28,7 +28,7 @@ internal static partial class RaftLogMessages
                     case StateOperationKind.Unpin:
                         RaftUnpinned(logger, operations[i].Cid);
                         break;
-                    case StateOperationKind.Settle:
+                    case StateOperationKind.Settle or StateOperationKind.Reallocate:
                         break;
                     default:
                         throw OperationKinds.CreateUnknownError(operations[i].Kind);

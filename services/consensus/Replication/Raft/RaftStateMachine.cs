@@ -112,6 +112,10 @@ internal sealed class RaftStateMachine
             case StateOperationKind.Settle:
                 Settle(transaction, operation);
                 break;
+            case StateOperationKind.Reallocate:
+                if (operation.Change!.ApplyTo(transaction.Find(operation.Cid)) is { } reallocated)
+                    transaction.Put(reallocated);
+                break;
             default:
                 throw OperationKinds.CreateUnknownError(operation.Kind);
         }

@@ -18,6 +18,10 @@ public sealed class CrdtContractTests : ConsensusContractTests
     private readonly Dictionary<int, (CrdtConsensus Consensus, ClusterNetwork Network)> _running = [];
     private PrivateKey[] _keys = [];
 
+    [Fact]
+    public async Task A_reallocation_needs_no_support_of_other_members() =>
+        Assert.True(await (await StartAsync(OperationKinds.Current, Earlier))[0].SupportsAsync(StateOperationKind.Reallocate, Timeout));
+
     public override async Task DisposeAsync()
     {
         for (var i = 0; i < _keys.Length; i++)

@@ -2,6 +2,7 @@ using Cluster.Consensus.RaftReplication;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset.RaftStore;
+using Cluster.Pinset.Records;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
@@ -11,6 +12,7 @@ public sealed class EntryTests
     [
         StateOperation.Put(TestPeer.Request(1, new PinOptions { Name = "<b>name</b>" })), StateOperation.Remove(TestPeer.Cid(2)),
         StateOperation.Settle(TestPeer.Cid(3), GoTime.FromUnix(1_700_000_000, 5)),
+        StateOperation.Reallocate(AllocationChange.Create(TestPeer.Request(4), TestPeer.Request(4) with { Allocations = [TestPeer.Id(1)] })),
     ];
 
     [Fact]
@@ -20,6 +22,7 @@ public sealed class EntryTests
         Assert.Equal((TestPeer.Id(7), new RaftWriteId(8, 9)), (read.Origin, read.Id));
         Assert.Equal(operations.Select(static o => (o.Kind, o.Cid, o.Time)), read.Operations.Select(static o => (o.Kind, o.Cid, o.Time)));
         Assert.Equal("<b>name</b>", read.Operations[0].Pin!.Options.Name);
+        Assert.Equal([TestPeer.Id(1)], read.Operations[3].Change!.ApplyTo(TestPeer.Request(4))!.Allocations!);
     }
 
     [Fact]

@@ -1,0 +1,132 @@
+using System.Text;
+using Cluster.Model;
+using Cluster.Pinset.Records;
+using Crdt;
+
+namespace Cluster.Pinset.CrdtStore;
+
+/// <summary>
+/// The rule that no automatic write undoes a user's. The set merges as in v1.1.6, where the highest addition wins. The pinset shows the
+/// highest that is, or is based on, the best user's addition. A key where the two differ is a conflict until a correcting write ends it.
+/// For one transaction. Not thread-safe.
+/// </summary>
+public sealed class AutomaticWrites(ICrdtTransaction set)
+{
+    /// <summary>First byte of the rows that name conflicts; the key follows. A row may outlast its conflict.</summary>
+    public const byte ConflictPrefix = (byte)'C';
+
+    private readonly AdditionReader _additions = new(set);
+
+    /// <summary>Whether this transaction has recorded a conflict.</summary>
+    public bool FoundConflict { get; private set; }
+
+    /// <summary>Returns the value that the pinset shows for a key; null for no pin.</summary>
+    public byte[]? GetVisible(string key)
+    {
+        var winner = MerkleCrdt.Get(set, key);
+        return BasedOnCodec.Read(winner) is null ? winner : Select(key)?.Value;
+    }
+
+    /// <summary>Returns whether peers that know only the merge show something else for a key.</summary>
+    public bool IsInConflict(string key) => !GetVisible(key).AsSpan().SequenceEqual(MerkleCrdt.Get(set, key));
+
+    /// <summary>Returns the visible value of a key whose additions have changed, and records a conflict.</summary>
+    public byte[]? Resolve(string key)
+    {
+        var visible = GetVisible(key);
+        if (!visible.AsSpan().SequenceEqual(MerkleCrdt.Get(set, key)))
+        {
+            set.Put([ConflictPrefix, .. Encoding.UTF8.GetBytes(key)], []);
+            FoundConflict = true;
+        }
+
+        return visible;
+    }
+
+    /// <summary>Turns changes of the set, from an index on, into changes of the visible values.</summary>
+    public void Resolve(CrdtOutput output, int start = 0)
+    {
+        for (var i = start; i < output.Changes.Count; i++)
+        {
+            if (output.Changes[i].Value is { } value && BasedOnCodec.Read(value.Span) is not null)
+                output.Changes[i] = CreateChange(output.Changes[i].Key);
+        }
+
+        foreach (var key in output.Outranked.Distinct())
+        {
+            if (BasedOnCodec.Read(MerkleCrdt.Get(set, key)) is not null)
+                output.Changes.Add(CreateChange(key));
+        }
+
+        output.Outranked.Clear();
+    }
+
+    /// <summary>Writes new allocations if the visible pin is the expected one. Earlier writes of the key must be flushed.</summary>
+    public bool TryReallocate(AllocationChange change, DagNodeWriter nodes)
+    {
+        var key = CrdtPinEntry.FromCid(change.Cid);
+        if (Select(key) is not { } visible || !CrdtPinEntry.TryRead(key, visible.Value, out _, out var present, out _)
+            || change.ApplyTo(present) is not { } pin)
+        {
+            return false;
+        }
+
+        nodes.Put(key, BasedOnCodec.Write(PinProtobuf.ToBytes(pin), visible.Base));
+        return true;
+    }
+
+    /// <summary>Ends a conflict: writes the visible value again, or removes the automatic writes that are left of a pin.</summary>
+    /// <returns>False if a new node would not win yet, because the winner is above the heads.</returns>
+    public bool TryCorrect(string key, MerkleCrdt core, DagNodeWriter nodes)
+    {
+        // No tombstones beside a surviving addition: v1.1.6 unpins at every tombstone.
+        if (Select(key) is not { } visible)
+            nodes.Remove(key);
+        else if (core.MaxHeight >= MerkleCrdt.GetPriority(set, key))
+            nodes.Put(key, BasedOnCodec.Write(visible.Value, visible.Base));
+        else
+            return false;
+        return true;
+    }
+
+    /// <summary>Writes a user's unpin. It also covers the additions that the user has seen only through automatic writes.</summary>
+    public void Unpin(string key, MerkleCrdt core, DagNodeWriter nodes)
+    {
+        var awaited = core.Missing.Count > 0 && BasedOnCodec.Read(MerkleCrdt.Get(set, key)) is not null
+            ? Array.FindAll(Read(key, _additions.GetNodes(key)), addition => _additions.IsAwaited(key, GetBase(addition)))
+            : [];
+        nodes.Remove(key);
+        foreach (var addition in awaited)
+            nodes.Remove(new DeltaTombstone(key, GetBase(addition).ToElementId()));
+    }
+
+    private static BlockId GetBase(Addition addition) => BasedOnCodec.Read(addition.Value) ?? addition.Node;
+
+    private static bool IsByUser(Addition addition) => BasedOnCodec.Read(addition.Value) is null;
+
+    // As a restored value, it is reported to watchers only if it differs from the stored pin.
+    private KeyChange CreateChange(string key) => Resolve(key) is { } value
+        ? new(key, value, Existed: true, Restored: true)
+        : new(key, Value: default, Existed: true, Restored: false);
+
+    private Addition[] Read(string key, IEnumerable<BlockId> nodes) => [.. nodes.Select(node => _additions.Read(key, node))];
+
+    private (byte[] Value, BlockId Base)? Select(string key)
+    {
+        var nodes = _additions.GetNodes(key);
+        if (nodes.Count == 0 || MerkleCrdt.Get(set, key) is not { } winner)
+            return null;
+        if (BasedOnCodec.Read(winner) is not { } basedOn)
+            return (winner, nodes.Count == 1 ? nodes[0] : Read(key, nodes).Where(IsByUser).Max(Addition.Rank)?.Node ?? nodes[0]);
+
+        // Most pins have one user's addition. Its block, which may hold thousands of pins, is not read then.
+        if (nodes.Contains(basedOn) && (nodes.Count == 2 || !Read(key, nodes.Where(node => node != basedOn)).Any(IsByUser)))
+            return (winner, basedOn);
+
+        // Nodes arrive out of order: a base that is not merged yet may be the best.
+        var additions = Read(key, nodes);
+        var best = additions.Where(IsByUser).Max(Addition.Rank)?.Node;
+        var visible = additions.Where(each => GetBase(each) == best || _additions.IsAwaited(key, GetBase(each))).Max(Addition.Rank);
+        return visible is null ? null : (visible.Value, GetBase(visible));
+    }
+}

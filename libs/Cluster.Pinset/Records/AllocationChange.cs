@@ -1,0 +1,48 @@
+using System.Security.Cryptography;
+using Cluster.Model;
+using Ipld;
+
+namespace Cluster.Pinset.Records;
+
+/// <summary>New allocations for one version of a pin's record. It has no effect on any other version.</summary>
+public sealed class AllocationChange
+{
+    private readonly byte[] _expectedHash;
+    private readonly Pin _placement;
+
+    private AllocationChange(byte[] expectedHash, Pin placement)
+    {
+        _expectedHash = expectedHash;
+        _placement = placement;
+    }
+
+    public Cid Cid => _placement.Cid;
+
+    /// <summary>Creates the change that gives a stored pin the allocations, leaving peers and user's mark of another.</summary>
+    public static AllocationChange Create(Pin stored, Pin result) =>
+        new(Hash(stored), WithPlacement(new Pin { Cid = stored.Cid, Type = stored.Type }, result));
+
+    /// <summary>Reads the result of <see cref="ToBytes"/>.</summary>
+    /// <exception cref="FormatException">The bytes are damaged.</exception>
+    public static AllocationChange Parse(ReadOnlySpan<byte> bytes) =>
+        bytes.Length > SHA256.HashSizeInBytes && PinRecord.Read(bytes[SHA256.HashSizeInBytes..]) is { Cid.IsDefined: true } placement
+            ? new(bytes[..SHA256.HashSizeInBytes].ToArray(), placement)
+            : throw new FormatException("a change of allocations has no CID");
+
+    /// <summary>Returns the expected hash, followed by a record without options.</summary>
+    public byte[] ToBytes() => [.. _expectedHash, .. PinRecord.ToBytes(_placement)];
+
+    /// <summary>Returns the changed pin; null if the present one is not the expected version, or is gone.</summary>
+    public Pin? ApplyTo(Pin? present) =>
+        present is not null && Hash(present).AsSpan().SequenceEqual(_expectedHash) ? WithPlacement(present, _placement) : null;
+
+    private static Pin WithPlacement(Pin pin, Pin placement) => pin with
+    {
+        Allocations = placement.Allocations,
+        LeavingPeers = placement.LeavingPeers,
+        HasUserAllocations = placement.HasUserAllocations,
+    };
+
+    // A Raft member drops these two fields until it is upgraded. With them in the hash, members would later decide differently.
+    private static byte[] Hash(Pin pin) => SHA256.HashData(PinRecord.ToBytes(pin with { LeavingPeers = [], HasUserAllocations = false }));
+}

@@ -1,0 +1,14 @@
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>Log messages of the allocation of pins.</summary>
+internal static partial class PinningLog
+{
+    [LoggerMessage(2801, LogLevel.Information, "could not ask {Peer} for its copy of {Cid} before lowering the replication: {Reason}")]
+    internal static partial void CopyUnknown(ILogger logger, PeerId peer, Cid cid, string reason);
+
+    [LoggerMessage(2802, LogLevel.Debug, "could not read the mean size of pins, keeping the last one: {Reason}")]
+    internal static partial void MeanSizeUnknown(ILogger logger, string reason);
+}

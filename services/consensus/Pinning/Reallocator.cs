@@ -1,0 +1,33 @@
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Pinset.Records;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>The only way of new allocations into the pinset besides users' writes, which win against them. Thread-safe.</summary>
+public sealed class Reallocator(IConsensus consensus)
+{
+    /// <summary>Commits reallocations as one batch.</summary>
+    /// <returns>Those that the local pinset shows afterwards. One whose record has changed or is gone has no effect.</returns>
+    /// <exception cref="ClusterException">The batch cannot be committed, for example without a Raft leader.</exception>
+    public async ValueTask<IReadOnlyList<Reallocation>> CommitAsync(
+        IReadOnlyList<Reallocation> reallocations, CancellationToken cancellationToken)
+    {
+        if (reallocations.Count == 0)
+            return [];
+
+        // Beside an older Raft member only plain pins can be written. Reading just before them leaves a race of one commit.
+        var isConditional = await consensus.SupportsAsync(StateOperationKind.Reallocate, cancellationToken);
+        if (!isConditional)
+            await consensus.SynchronizeAsync(cancellationToken);
+        var current = reallocations.Where(each => IsStored(each.Stored)).ToList();
+        var operations = current.ConvertAll(each => isConditional
+            ? StateOperation.Reallocate(AllocationChange.Create(each.Stored, each.Result))
+            : StateOperation.Put(each.Result));
+        await consensus.CommitAsync(operations, cancellationToken);
+        return current.FindAll(each => IsStored(each.Result));
+    }
+
+    private bool IsStored(Pin pin) =>
+        consensus.State.Find(pin.Cid) is { } present && PinRecord.ToBytes(present).AsSpan().SequenceEqual(PinRecord.ToBytes(pin));
+}
