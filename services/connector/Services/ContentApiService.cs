@@ -2,7 +2,6 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
 using KuboRpc;
-using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Connector.Services;
 

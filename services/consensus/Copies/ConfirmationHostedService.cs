@@ -3,7 +3,6 @@ using Cluster.Contracts;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
-using Microsoft.Extensions.Hosting;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;

@@ -1,7 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Hosting;
 using Cluster.Model;
-using Microsoft.Extensions.DependencyInjection;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;

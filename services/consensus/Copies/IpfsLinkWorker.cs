@@ -3,8 +3,6 @@ using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peering;
 using Grpc.Core;
 using Libp2p;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;

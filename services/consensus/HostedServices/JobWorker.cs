@@ -1,5 +1,4 @@
 using Cluster.Consensus.Placement;
-using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Consensus.HostedServices;
 

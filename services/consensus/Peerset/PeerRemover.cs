@@ -3,7 +3,6 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Libp2p;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Peerset;
 

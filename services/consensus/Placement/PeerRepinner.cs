@@ -2,7 +2,6 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Libp2p;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Placement;
 

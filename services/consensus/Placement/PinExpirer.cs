@@ -2,7 +2,6 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Ipld;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Placement;
 

@@ -1,5 +1,4 @@
 using Libp2p;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Placement;
 

@@ -4,7 +4,6 @@ using Cluster.Consensus.RawMessages;
 using Cluster.Pinset;
 using Cluster.Pinset.Changes;
 using Grpc.Core;
-using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Services;

@@ -5,7 +5,6 @@ using Ipld;
 using Libp2p;
 using Libp2p.Bitswap;
 using Libp2p.Pubsub;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.CrdtReplication;
 
