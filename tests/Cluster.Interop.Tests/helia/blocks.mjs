@@ -10,7 +10,7 @@ import { tcp } from '@libp2p/tcp'
 import { identify } from '@libp2p/identify'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddr } from '@multiformats/multiaddr'
-import { soon, times, connectionTimes, exchangeTimes } from '../js/patience.mjs'
+import { soon, times, connectionTimes, monitorTimes, exchangeTimes } from '../js/patience.mjs'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import * as dagPb from '@ipld/dag-pb'
@@ -26,6 +26,7 @@ const helia = withBitswap(withLibp2pLight(createHeliaLight(), {
   connectionEncrypters: [noise()],
   streamMuxers: [yamux()],
   connectionManager: connectionTimes,
+  connectionMonitor: monitorTimes,
   ...(secret ? { connectionProtector: preSharedKey({ psk: new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${secret}\n`) }) } : {}),
   peerDiscovery: [],
   services: { identify: identify(times) }
@@ -75,7 +76,9 @@ const commands = {
     let blocks = 0
     const hash = createHash('sha256')
     while (level.length > 0) {
-      const all = await Promise.all(level.map(get))
+      // Helia's work for a block grows with its open wants. With a whole level open it falls many seconds behind on a busy machine.
+      const all = []
+      while (level.length > 0) all.push(...await Promise.all(level.splice(0, 64).map(get)))
       const next = []
       for (const bytes of all) {
         blocks++

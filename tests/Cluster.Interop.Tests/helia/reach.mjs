@@ -14,6 +14,7 @@ import { ping } from '@libp2p/ping'
 import { multiaddr } from '@multiformats/multiaddr'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { WebSocket } from 'undici'
+import { times, connectionTimes, monitorTimes } from '../js/patience.mjs'
 
 // Node.js has it from version 22 on.
 globalThis.WebSocket ??= WebSocket
@@ -25,10 +26,12 @@ const node = await createLibp2p({
   transports: [tcp(), webSockets(), circuitRelayTransport()],
   connectionEncrypters: [noise()],
   streamMuxers: [yamux()],
+  connectionManager: connectionTimes,
+  connectionMonitor: monitorTimes,
   connectionGater: { denyDialMultiaddr: () => false },
   ...(secret ? { connectionProtector: preSharedKey({ psk: new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${secret}\n`) }) } : {}),
   services: {
-    identify: identify(), identifyPush: identifyPush(), ping: ping(), relay: circuitRelayServer({ reservations: { applyDefaultLimit: false } })
+    identify: identify(times), identifyPush: identifyPush(times), ping: ping(), relay: circuitRelayServer({ reservations: { applyDefaultLimit: false } })
   }
 })
 

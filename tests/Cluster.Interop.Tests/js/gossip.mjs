@@ -8,7 +8,7 @@ import { identify, identifyPush } from '@libp2p/identify'
 import { gossipsub } from '@libp2p/gossipsub'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddr } from '@multiformats/multiaddr'
-import { soon, times, connectionTimes } from './patience.mjs'
+import { soon, times, connectionTimes, monitorTimes } from './patience.mjs'
 import xsalsa20 from 'xsalsa20'
 
 // See peer.mjs.
@@ -30,6 +30,7 @@ const node = await createLibp2p({
   connectionEncrypters: [noise()],
   streamMuxers: [yamux()],
   connectionManager: connectionTimes,
+  connectionMonitor: monitorTimes,
   ...(secret ? { connectionProtector: preSharedKey({ psk: new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${secret}\n`) }) } : {}),
   services: {
     identify: identify(times),

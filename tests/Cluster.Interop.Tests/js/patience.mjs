@@ -5,6 +5,8 @@ const patience = 120000
 export const soon = () => AbortSignal.timeout(patience)
 export const times = { timeout: patience }
 export const exchangeTimes = { messageReceiveTimeout: patience, messageSendTimeout: patience }
+// By default a connection is aborted when a ping waits five seconds behind other data.
+export const monitorTimes = { pingTimeout: { minTimeout: patience, maxTimeout: patience } }
 export const connectionTimes = {
   dialTimeout: patience,
   addressDialTimeout: patience,

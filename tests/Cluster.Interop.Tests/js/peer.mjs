@@ -11,7 +11,7 @@ import { identify, identifyPush } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddr } from '@multiformats/multiaddr'
-import { soon, times, connectionTimes } from './patience.mjs'
+import { soon, times, connectionTimes, monitorTimes } from './patience.mjs'
 import { peerIdFromString } from '@libp2p/peer-id'
 import xsalsa20 from 'xsalsa20'
 
@@ -34,6 +34,7 @@ const node = await createLibp2p({
   streamMuxers: [yamux()],
   ...(secret ? { connectionProtector: preSharedKey({ psk: new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${secret}\n`) }) } : {}),
   connectionManager: { inboundConnectionThreshold: 1000, ...connectionTimes },
+  connectionMonitor: monitorTimes,
   services: { identify: identify(times), identifyPush: identifyPush(times), ping: ping({ maxInboundStreams: 8, maxOutboundStreams: 8, ...times }) }
 })
 
