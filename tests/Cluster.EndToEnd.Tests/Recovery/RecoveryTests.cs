@@ -62,6 +62,8 @@ public sealed class RecoveryTests
 
         // A new tracker, and in Raft mode a snapshot.
         Directory.Delete(cluster.Tracker, recursive: true);
+        if (mode == "raft")
+            File.Delete(Path.Combine(cluster.Data, "members"));
         await cluster.UnpinAsync(cids[0]);
         await cluster.UnpinAsync(cids[1]);
         for (var i = 0; i < 40; i++)
@@ -82,10 +84,26 @@ public sealed class RecoveryTests
         // The cluster must have the last unpin before this peer forgets it.
         await cluster.PinAsync();
         await peer.StopDaemonAsync();
+        if (mode == "raft")
+            await AssertRaftFilesAreCheckedAsync(cluster);
         RecoveryFixture.FlipBit(Directory.GetFiles(cluster.Database, "*.sst").Max()!);
         await cluster.AssertRefusesAsync();
         await RaftPeers.RunAsync(peer, "state", "cleanup", "-f");
         await cluster.JoinAsync();
         await cluster.AssertContentAsync(pins: 42);
+    }
+
+    private static async Task AssertRaftFilesAreCheckedAsync(RecoveryFixture cluster)
+    {
+        // The last bit is the sign of the term.
+        var vote = Path.Combine(cluster.Data, "log", "votes", "state");
+        var whole = await File.ReadAllBytesAsync(vote);
+        await File.WriteAllBytesAsync(vote, [.. whole[..^1], 0x80]);
+        await cluster.AssertRefusesAsync();
+        await File.WriteAllBytesAsync(vote, whole);
+
+        Directory.Move(cluster.Database, cluster.Data + ".lost");
+        await cluster.AssertRefusesAsync();
+        Directory.Move(cluster.Data + ".lost", cluster.Database);
     }
 }
