@@ -13,23 +13,14 @@ internal sealed class TraceReceiverWatcher(HttpMessageHandler inner, Uri endpoin
 
     private bool _failing;
 
-    /// <summary>Sends a request of the protocol <c>http/protobuf</c>.</summary>
-    protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var response = base.Send(request, cancellationToken);
-            Report(GetReason(response));
-            return response;
-        }
-        catch (Exception error)
-        {
-            Report(GetReason(error));
-            throw;
-        }
-    }
+    /// <summary>
+    /// Sends a request of the protocol <c>http/protobuf</c>, on the exporter's own thread. The synchronous way of the inner handler
+    /// has no cancellable read: its timeout depends on closing the socket under a blocked thread.
+    /// </summary>
+    protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        SendAsync(request, cancellationToken).GetAwaiter().GetResult();
 
-    /// <summary>Sends a request of the protocol <c>grpc</c>, whose status follows the body.</summary>
+    /// <summary>Sends a request and reads its whole response, because the status of gRPC follows the body.</summary>
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         HttpResponseMessage? response = null;
