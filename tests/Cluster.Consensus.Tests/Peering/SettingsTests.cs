@@ -83,7 +83,8 @@ public sealed class SettingsTests
             "/ipfs/id/push/1.0.0", "/ipfs/lan/kad/1.0.0", "/ipfs/ping/1.0.0", "/libp2p/autonat/1.0.0", "/libp2p/circuit/relay/0.2.0/stop",
             "/libp2p/dcutr", "/meshsub/1.0.0", "/meshsub/1.1.0", "/meshsub/1.2.0", "/meshsub/1.3.0",
         ];
-        Assert.Equal(expected, peer.Network.Host.Protocols);
+        var operations = Enum.GetValues<Cluster.Consensus.Replication.StateOperationKind>().Select(kind => $"/cluster-micro/operations/{(int)kind}");
+        Assert.Equal(expected.Concat(operations).Order(StringComparer.Ordinal), peer.Network.Host.Protocols);
     }
 
     [Fact]

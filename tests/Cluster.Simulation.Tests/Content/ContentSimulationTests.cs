@@ -23,13 +23,16 @@ public sealed class ContentSimulationTests
     [Theory]
     [InlineData(BrokenRule.ReleaseAtOnce, 1)]
     [InlineData(BrokenRule.RetainedCopiesConfirm, 1)]
-    [InlineData(BrokenRule.LateResponsesCount, 1)]
-    [InlineData(BrokenRule.NoReleaseDelay, 1)]
     [InlineData(BrokenRule.NoVerification, 1)]
     [InlineData(BrokenRule.UploadsAreNotPinned, 2)]
     [InlineData(BrokenRule.OneCopyAcknowledges, 2)]
     public void A_broken_rule_violates_an_invariant(BrokenRule rule, int invariant) =>
-        Assert.Contains($"invariant {invariant}:", Assert.Throws<ViolationException>(() => Run(2000, rule)).Message);
+        Assert.Contains($"invariant {invariant}:", Assert.Throws<ViolationException>(() => Run(10_000, rule)).Message);
+
+    [Theory, Trait("Category", "Long")]
+    [InlineData(BrokenRule.LateResponsesCount)]
+    [InlineData(BrokenRule.NoReleaseDelay)]
+    public void A_broken_rule_for_rare_races_violates_invariant_1(BrokenRule rule) => A_broken_rule_violates_an_invariant(rule, 1);
 
     /// <returns>The kinds of events that happened.</returns>
     private static HashSet<string> Run(int seeds, BrokenRule rule)
