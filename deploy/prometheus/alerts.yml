@@ -1,4 +1,5 @@
 # Each expression is a value, a comparison and a limit.
+# Every peer counts the copies of the whole cluster. The lowest count is used, because a peer that is cut off misses all others.
 groups:
   - name: ipfs-cluster
     rules:
@@ -17,12 +18,26 @@ groups:
           summary: "{{ $value }} peers fewer than at times of the last day"
           description: Run "ipfs-cluster-ctl peers ls" to see which.
       - alert: ClusterPinsUnderReplicated
-        expr: max(ipfscluster_pins_on_missing_peers) > 0
+        expr: min(ipfscluster_pins_by_health{state="degraded"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} copies are allocated to peers that are gone"
-          description: They are repinned if disable_repinning is false and other peers have room.
+          summary: "{{ $value }} pins have fewer good copies than their minimum"
+          description: Run "ipfs-cluster-ctl health copies --list". They are repaired unasked only if disable_repinning is false.
+      - alert: ClusterPinsUnavailable
+        expr: min(ipfscluster_pins_by_health{state="unavailable"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} pins have no good copy"
+          description: Run "ipfs-cluster-ctl health copies --list", and bring back the peers that it names.
+      - alert: ClusterCopiesDamaged
+        expr: ipfscluster_copies_damaged > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} damaged copies on {{ $labels.instance }} are not healed"
+          description: Check its disk. "ipfs-cluster-ctl status --filter error" names the blocks.
       - alert: ClusterPinsFailing
         expr: ipfscluster_pins_pin_error + ipfscluster_pins_unexpectedly_unpinned > 0
         for: 30m

@@ -107,6 +107,7 @@ internal static class ConsensusRegistration
             consensus, database, p.GetRequiredService<PeeringManager>(), p.GetRequiredService<ClusterLeaver>(), metrics, logger, service.Context.Options.Supervised));
         parts.AddHostedService<JobWorker>();
         parts.AddHostedService<PeerRpcHostedService>();
+        service.AddCensus();
         service.AddCopies();
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));
         mode.AddHostedServices(parts);

@@ -256,6 +256,13 @@ public sealed partial class PinTracker : IDisposable
             return (_index.Read(states), _core.RunningCids.ToDictionary(c => c, _core.View));
     }
 
+    /// <summary>Opens the rows of some states after a CID; null while a full disk keeps changes from being committed.</summary>
+    public PinIndexReader? OpenRows(IEnumerable<TrackedPinState> states, Cid? after)
+    {
+        lock (_lock)
+            return _diskFull is null ? _index.Read(states, after) : null;
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

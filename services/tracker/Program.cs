@@ -11,9 +11,11 @@ public static class Program
     public static Task<int> Main(string[] args) => ServiceHost.RunAsync(ServiceName.Tracker, args, async service =>
     {
         var parts = await TrackerFactory.OpenAsync(service.Context, TimeProvider.System, CancellationToken.None);
+        service.MapGrpc<CopyReportApiService>(Contracts.V1.CopyReportService.Descriptor);
         service.MapGrpc<TrackerService>(Contracts.V1.Tracker.Descriptor);
         service.MapGrpc<CopyApiService>(Contracts.V1.CopyService.Descriptor);
         service.AnnounceStop("pintracker", "stopping StatelessPinTracker");
+        service.Services.AddSingleton(parts.Reports);
         service.Services.AddSingleton(parts.Service);
         service.Services.AddSingleton(parts.Copies);
         service.Services.AddSingleton(_ => parts);

@@ -35,6 +35,7 @@ public sealed class TrackerComponents : IDisposable
         _unpins = new UnpinReporter(Tracker, new Contracts.V1.State.StateClient(consensus), time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
         var daemon = new PinStatusVerifier(Tracker, _link, comparison, time);
+        Reports = new CopyReportApiService(Tracker, _link, daemon, comparison, time);
         _recovery = new RecoveryScheduler(Tracker, _link, comparison, daemon, _watcher, time, logger);
         var statuses = new PinInfoFactory(Tracker, _link, peer, time);
         Service = new TrackerService(Tracker, statuses, new LocalStatusListing(Tracker, statuses, daemon), daemon, time, logger, _stopping.Token);
@@ -44,6 +45,8 @@ public sealed class TrackerComponents : IDisposable
     }
 
     public PinTracker Tracker { get; }
+
+    public CopyReportApiService Reports { get; }
 
     public TrackerService Service { get; }
 

@@ -40,6 +40,7 @@ internal static class CliTranscripts
         [("three-basic.json", "health bandwidth")] =
             "other protocols are spoken: ours asks for heads at once, does not push its identity, and counts nothing under an empty name",
         [("three-pin.json", "status --filter remote")] = "v1.1.6 lists in the order of a hash table, here it is that of the CIDs",
+        [("three-down.json", "status --filter cluster_error")] = "the pin whose only holder is down is listed; v1.1.6 omits it",
         [("three-down.json", "health graph")] = OtherDaemon,
     };
 

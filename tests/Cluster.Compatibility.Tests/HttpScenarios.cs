@@ -12,6 +12,7 @@ internal static class HttpScenarios
         [("rest/status-filters", "cids, local")] = Allocations,
         [("rest/status-filters", "status of what is not pinned, local")] = Allocations,
         [("rest/ipfs-down", "now the daemon unpins")] = Allocations,
+        [("rest3/peer-killed", "#37 list")] = "a holder that has left the peerset is listed with an error; v1.1.6 shows its pins as remote only",
         [("rest3/status", "the same, local")] = Allocations,
     };
 

@@ -11,8 +11,8 @@ public sealed partial class ConsensusFolderTests
     /// <summary>Each folder may use those before it. The first stands for the files at the top, without the registration.</summary>
     private static readonly string[] Order =
     [
-        "", "RawMessages", "Allocation", "Metrics", "Clients", "Replication", "Pinning", "Placement", "Peerset", "Alerts", "Status",
-        "PinningService", "PeerRpc", "Peering", "Copies", "Replication/Crdt", "Replication/Raft", "Services", "HostedServices",
+        "", "RawMessages", "Allocation", "Metrics", "Clients", "Replication", "Census", "Pinning", "Placement", "Peerset", "Alerts",
+        "Status", "PinningService", "PeerRpc", "Peering", "Copies", "Replication/Crdt", "Replication/Raft", "Services", "HostedServices",
         Registration,
     ];
 

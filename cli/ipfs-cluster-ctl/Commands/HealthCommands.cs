@@ -100,5 +100,5 @@ internal static class HealthCommands
         }),
     };
 
-    public static Command Group { get; } = new("health", "Cluster monitoring information") { Subcommands = [Graph, Metrics, Alerts, Bandwidth] };
+    public static Command Group { get; } = new("health", "Cluster monitoring information") { Subcommands = [Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies] };
 }

@@ -63,6 +63,7 @@ internal static class PeerCommands
                     await session.Client.RemovePeerAsync(peer, cancel);
                 }),
             },
+            CopyCommands.OkToStop,
         ],
     };
 

@@ -15,10 +15,28 @@ internal static class ContentStatus
         | TrackerStatus.UnexpectedlyUnpinned;
 
     /// <summary>
+    /// Returns the state of a pin from the statuses of its holders. It is pinned with its minimum, or for factor -1 with the trusted peers, however slow
+    /// the others are.
+    /// </summary>
+    internal static V1.PinningState Combine(Pin pin, IEnumerable<(TrackerStatus Status, bool IsTrusted)> holders)
+    {
+        var (all, trusted, pinned) = (TrackerStatus.Undefined, TrackerStatus.Undefined, 0);
+        foreach (var (status, isTrusted) in holders)
+        {
+            all |= status;
+            trusted |= isTrusted ? status : TrackerStatus.Undefined;
+            pinned += status == TrackerStatus.Pinned ? 1 : 0;
+        }
+
+        var isEnough = pin.IsOnAllPeers ? Combine(trusted) == V1.PinningState.Pinned : pinned >= Math.Max(1, pin.Options.Replication.Minimum);
+        return isEnough ? V1.PinningState.Pinned : Combine(all);
+    }
+
+    /// <summary>
     /// The state for the statuses of all peers. A peer that fails does not count as long as another one holds the content or is about to: v1.1.6
     /// answers "failed" as soon as one peer of a cluster is down.
     /// </summary>
-    internal static V1.PinningState Combine(TrackerStatus all)
+    private static V1.PinningState Combine(TrackerStatus all)
     {
         if ((all & Queued) != 0)
             return V1.PinningState.Queued;

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Status;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
@@ -117,8 +118,9 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
     public async Task<PinningItem> DescribeAsync(PinningEntry entry, CancellationToken cancellationToken)
     {
         var status = await statuses.StatusAsync(entry.Cid, local: false, cancellationToken);
-        var all = status.Peers.Aggregate(TrackerStatus.Undefined, static (sum, peer) => sum | (TrackerStatus)(int)peer.Status);
-        return new PinningItem(entry, status, status.InPinset ? ContentStatus.Combine(all) : V1.PinningState.Failed);
+        var holders = status.Peers.Select(peer => ((TrackerStatus)(int)peer.Status, consensus.IsTrusted(peer.Peer.ToPeerId())));
+        var pin = status.InPinset ? consensus.State.Find(entry.Cid) : null;
+        return new PinningItem(entry, status, pin is null ? V1.PinningState.Failed : ContentStatus.Combine(pin, holders));
     }
 
     /// <summary>Asks for the statuses of candidates and takes over those that are as wanted.</summary>

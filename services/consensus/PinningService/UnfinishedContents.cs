@@ -24,23 +24,16 @@ public sealed class UnfinishedContents(IConsensus consensus, IPinTracker tracker
         var sequence = consensus.State.Totals.Sequence;
         var members = await consensus.PeersAsync(cancellationToken);
         var reports = await Task.WhenAll(members.Select(peer => ReadAsync(peer, sequence, cancellationToken)));
-        var answered = members.Zip(reports).Where(static pair => pair.Second is not null).Select(static pair => pair.First).ToArray();
-        var states = new ContentStates(answered, isComplete: answered.Length == members.Count);
-        foreach (var report in reports)
-        {
-            foreach (var (cid, status) in report ?? [])
-                states.Add(cid, status);
-        }
-
-        return states;
+        ContentReport[] answered = [.. reports.OfType<ContentReport>()];
+        return new ContentStates(answered, isComplete: answered.Length == members.Count);
     }
 
     /// <summary>The contents of a peer; null when it does not answer.</summary>
-    private async Task<List<(Cid Cid, TrackerStatus Status)>?> ReadAsync(PeerId peer, ulong sequence, CancellationToken cancellationToken)
+    private async Task<ContentReport?> ReadAsync(PeerId peer, ulong sequence, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(PeerTimeout, timeProvider);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        var contents = new List<(Cid, TrackerStatus)>();
+        var contents = new Dictionary<Cid, TrackerStatus>();
         try
         {
             // Other peers number their changes otherwise.
@@ -52,11 +45,11 @@ public sealed class UnfinishedContents(IConsensus consensus, IPinTracker tracker
                 foreach (var item in page.Decode().Items)
                 {
                     if (Cid.TryFromBytes(item.Cid.Span, out var cid, out _))
-                        contents.Add((cid, (TrackerStatus)(int)item.Status));
+                        contents[cid] = (TrackerStatus)(int)item.Status;
                 }
             }
 
-            return contents;
+            return new ContentReport(peer, consensus.IsTrusted(peer), contents);
         }
         catch (Exception e) when (e is ClusterException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
@@ -65,12 +58,15 @@ public sealed class UnfinishedContents(IConsensus consensus, IPinTracker tracker
     }
 }
 
+/// <summary>The unfinished contents of one peer.</summary>
+internal sealed record ContentReport(PeerId Peer, bool IsTrusted, Dictionary<Cid, TrackerStatus> Contents);
+
 /// <summary>States of contents as of one moment.</summary>
 /// <param name="peers">The peers that answered.</param>
 /// <param name="isComplete">Whether these are all members.</param>
-internal sealed class ContentStates(IReadOnlyList<PeerId> peers, bool isComplete)
+internal sealed class ContentStates(IReadOnlyList<ContentReport> peers, bool isComplete)
 {
-    private readonly Dictionary<Cid, (TrackerStatus All, int Reports)> _unfinished = [];
+    private readonly HashSet<Cid> _unfinished = [.. peers.SelectMany(static peer => peer.Contents.Keys)];
 
     /// <summary>For lists that want every state.</summary>
     internal static ContentStates AllPinned { get; } = new([], isComplete: true);
@@ -78,39 +74,36 @@ internal sealed class ContentStates(IReadOnlyList<PeerId> peers, bool isComplete
     /// <summary>Whether all members answered; else <see cref="CountUnfinished"/> misses what only the others hold.</summary>
     internal bool IsComplete => isComplete;
 
-    internal void Add(Cid cid, TrackerStatus status) =>
-        _unfinished[cid] = _unfinished.TryGetValue(cid, out var known) ? (known.All | status, known.Reports + 1) : (status, 1);
-
     /// <summary>The state of an entry's content.</summary>
     /// <param name="entry">The entry.</param>
     /// <param name="snapshot">The pinset.</param>
     /// <param name="allPinned">Whether the contents of all requests are in the pinset, so that they need no looking up.</param>
     internal V1.PinningState Of(PinningEntry entry, StateSnapshot snapshot, bool allPinned)
     {
-        var isUnfinished = _unfinished.TryGetValue(entry.Cid, out var known);
+        var isUnfinished = _unfinished.Contains(entry.Cid);
         if (isComplete && allPinned && !isUnfinished)
             return V1.PinningState.Pinned;
         var pin = entry.Pin ?? snapshot.Find(entry.Cid);
-        return pin is null ? V1.PinningState.Failed : Of(known.All, known.Reports, pin);
+        return pin is null ? V1.PinningState.Failed : Of(pin);
     }
 
     /// <summary>Number of entries whose content is in the pinset and not pinned yet.</summary>
     internal long CountUnfinished(StateSnapshot snapshot)
     {
         var sum = 0L;
-        foreach (var (cid, (all, reports)) in _unfinished)
+        foreach (var cid in _unfinished)
         {
-            if (snapshot.Find(cid) is { Type: PinType.Data } pin && Of(all, reports, pin) != V1.PinningState.Pinned)
+            if (snapshot.Find(cid) is { Type: PinType.Data } pin && Of(pin) != V1.PinningState.Pinned)
                 sum += Math.Max(1, snapshot.Requests.CountFor(cid.Bytes));
         }
 
         return sum;
     }
 
-    private V1.PinningState Of(TrackerStatus all, int reports, Pin pin)
+    private V1.PinningState Of(Pin pin)
     {
         // A holder that answered and did not name the content has it pinned.
-        var holders = pin.IsOnAllPeers ? peers.Count : peers.Count(pin.IsAllocatedTo);
-        return ContentStatus.Combine(holders > reports ? all | TrackerStatus.Pinned : all);
+        var holders = peers.Where(peer => pin.IsOnAllPeers || pin.IsAllocatedTo(peer.Peer));
+        return ContentStatus.Combine(pin, holders.Select(peer => (peer.Contents.GetValueOrDefault(pin.Cid, TrackerStatus.Pinned), peer.IsTrusted)));
     }
 }

@@ -56,6 +56,12 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>The members, this peer included, sorted by id.</summary>
     ValueTask<IReadOnlyList<PeerId>> PeersAsync(CancellationToken cancellationToken);
 
+    /// <summary>Returns a position that includes every change in <see cref="State"/>. Unlike sequence numbers, positions compare between peers.</summary>
+    byte[] GetPosition() => [];
+
+    /// <summary>Returns whether <see cref="State"/> has every change of a position; false in doubt.</summary>
+    bool Includes(ReadOnlySpan<byte> position) => position.IsEmpty;
+
     /// <summary>The leader in Raft mode, as far as this peer knows.</summary>
     PeerId? Leader => null;
 

@@ -45,6 +45,15 @@ internal sealed class PeerStatusReader : IAsyncDisposable
 
     internal PeerId Peer { get; }
 
+    /// <summary>Whether the items come from the pinset, in place of the peer.</summary>
+    internal bool IsSubstitute { get; init; }
+
+    /// <summary>Whether the items only bring their CIDs into the list: the failed stream of the same peer has the entry.</summary>
+    internal bool HasNoEntries { get; init; }
+
+    /// <summary>The CID before the present item; after an error, the last one that was listed.</summary>
+    internal ReadOnlySpan<byte> PreviousCid => _previousCid.Span;
+
     /// <summary>Whether the stream has ended.</summary>
     internal bool IsCompleted { get; private set; }
 

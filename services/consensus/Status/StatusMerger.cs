@@ -2,6 +2,7 @@ using Cluster.Consensus.Clients;
 using Cluster.Consensus.RawMessages;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
+using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -17,6 +18,10 @@ internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
     private readonly RawMessage _global = new(1024);
     private readonly RawMessage _entry = new(512);
     private readonly Dictionary<PeerStatusReader, byte[]> _failed = [];
+    private readonly HashSet<PeerStatusReader> _continued = [];
+
+    /// <summary>Lists the pins of a failed peer after a CID, which a filter would hide; null to leave them out.</summary>
+    internal Func<PeerId, Cid, IAsyncEnumerable<PinInfoPage>>? ListRest { get; init; }
 
     /// <summary>Whether the next item can be made without waiting for a peer.</summary>
     internal bool HasBufferedItem => _sources.TrueForAll(s => s.IsCompleted || s.HasItem || s.IsBuffered);
@@ -25,18 +30,25 @@ internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
     internal void Add(PeerId peer, Func<CancellationToken, IAsyncEnumerable<PinInfoPage>> open, CancellationToken cancellationToken) =>
         _sources.Add(new PeerStatusReader(peer, reports.IdentityOf(peer), open, cancellationToken));
 
+    /// <summary>Adds statuses from the pinset for a peer that is not requested.</summary>
+    internal void AddSubstitute(PeerId peer, IAsyncEnumerable<PinInfoPage> pages, bool hasNoEntries = false) => _sources.Add(
+        new PeerStatusReader(peer, reports.IdentityOf(peer), _ => pages, CancellationToken.None) { IsSubstitute = true, HasNoEntries = hasNoEntries });
+
     /// <summary>Adds the global status of the next CID to a message of <c>repeated GlobalPinInfo items = 1</c>.</summary>
     /// <returns>False at the end.</returns>
     /// <exception cref="ClusterException">All peers failed; the text of the first.</exception>
     internal async ValueTask<bool> NextAsync(RawMessage batch)
     {
-        foreach (var source in _sources)
+        for (var i = 0; i < _sources.Count; i++)
         {
+            var source = _sources[i];
             if (!source.HasItem && !source.IsCompleted)
                 await source.FillAsync();
+            if (ListRest is not null && source is { Failure: not null, IsOmitted: false, IsSubstitute: false } && _continued.Add(source))
+                AddSubstitute(source.Peer, ListRest(source.Peer, source.PreviousCid.IsEmpty ? default : Cid.FromBytes(source.PreviousCid)), hasNoEntries: true);
         }
 
-        if (_sources.TrueForAll(s => s.Failure is not null))
+        if (_sources.TrueForAll(s => s.Failure is not null || s.IsSubstitute))
             throw _sources.Find(s => !s.IsOmitted)?.Failure ?? _sources[0].Failure!;
         return Merge(batch);
     }
@@ -66,6 +78,8 @@ internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
         PinInfoSplitter.Split(first.Item, _global, entry: null);
         foreach (var source in _sources)
         {
+            if (source.HasNoEntries)
+                continue;
             if (source.HasItem && source.Cid.SequenceEqual(cid))
             {
                 _entry.Clear();

@@ -38,6 +38,7 @@ public sealed class ServiceClients
     {
         Cluster = new(WithCaller(channels, ServiceName.Consensus));
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
+        Census = new(WithCaller(channels, ServiceName.Consensus));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
@@ -51,6 +52,9 @@ public sealed class ServiceClients
 
     /// <summary>Client for the requests of the Pinning Service API, which consensus keeps.</summary>
     public Contracts.V1.PinningService.PinningServiceClient PinningService { get; }
+
+    /// <summary>Client for the counted copies.</summary>
+    public CensusService.CensusServiceClient Census { get; }
 
     /// <summary>Client of the monitor service.</summary>
     public Monitor.MonitorClient Monitor { get; }

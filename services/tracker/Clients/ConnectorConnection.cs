@@ -33,6 +33,9 @@ public sealed class ConnectorConnection(
     /// <summary>Text form of the daemon's peer id; empty as long as it was never seen.</summary>
     public string DaemonId { get; private set; } = string.Empty;
 
+    /// <summary>Grows with each <see cref="IpfsAvailable"/>, before <see cref="Health"/> changes.</summary>
+    public int IpfsRun { get; private set; }
+
     /// <summary>The daemon was down, unknown or another one, and answers now. Raised on the thread of <see cref="WatchHealthAsync"/>.</summary>
     public event Action? IpfsAvailable;
 
@@ -82,11 +85,14 @@ public sealed class ConnectorConnection(
                 connected();
                 var before = _health;
                 var now = call.ResponseStream.Current;
+                var hasReturned = now.Up && (before is not { Up: true } || before.Id?.Id != now.Id?.Id);
+                if (hasReturned)
+                    IpfsRun++;
                 _health = now;
                 // The daemon keeps its name while it is away.
                 DaemonId = now.Id is { Id.Length: > 0 } id ? id.Id : DaemonId;
                 tracker.ReportGarbageCollection(now.CollectingGarbage);
-                if (now.Up && (before is not { Up: true } || before.Id?.Id != now.Id?.Id))
+                if (hasReturned)
                 {
                     TrackerLog.DaemonUp(logger);
                     tracker.ReportDaemonReturned();

@@ -64,6 +64,9 @@ public sealed partial class PinIndex
         return new PinIndexReader(_database, states, null);
     }
 
+    /// <summary>The same after a CID. Empty lists are skipped, because their deleted keys are slow to walk.</summary>
+    public PinIndexReader Read(IEnumerable<TrackedPinState> states, Cid? after) => new(_database, [.. states.Where(state => Count(state) > 0)], after);
+
     private static List<TrackedPin> ReadPage(PinIndexReader reader, int limit)
     {
         var page = new List<TrackedPin>();

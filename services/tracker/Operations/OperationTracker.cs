@@ -144,6 +144,9 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             return;
         }
 
+        // A lost copy must not count. The check that becomes due retains it again if the IPFS daemon has a pin of another type.
+        if (pin is { State: TrackedPinState.Retained, IsDamaged: false } && !pin.IsSatisfiedBy(kind))
+            index.Replace(pin, pin with { State = TrackedPinState.Remote, MayBePinned = true, RetryAt = now });
         if (!pin.RequiresVerification)
             return;
         var state = pin.IsSatisfiedBy(kind) ? TrackedPinState.Pinned : TrackedPinState.UnexpectedlyUnpinned;

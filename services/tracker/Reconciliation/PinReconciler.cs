@@ -23,6 +23,9 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
     private const int PinsInMemory = 4 << 20;
     private const int ItemsPerStep = 256;
 
+    /// <summary>The <see cref="ConnectorConnection.IpfsRun"/> in which the last complete comparison began.</summary>
+    public int ComparedRun { get; private set; }
+
     /// <summary>Updates the index; with <paramref name="recover"/> missing items are queued again.</summary>
     /// <param name="recover">Whether to pin missing items again.</param>
     /// <param name="waiting">Whether to check queued pins too.</param>
@@ -32,6 +35,7 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
     public async Task<ReconciliationResult?> RunAsync(bool recover, bool waiting, int? most, CancellationToken cancellation)
     {
         var result = default(ReconciliationResult);
+        var run = link.IpfsRun;
         var pins = new PinHashSet(PinsInMemory);
         while (true)
         {
@@ -43,7 +47,11 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
             result = new ReconciliationResult(
                 result.Compared + part.Compared, listed.Value, result.Lost + part.Lost, result.Found + part.Found, result.Spared + part.Spared);
             if (pins.To == ulong.MaxValue)
+            {
+                ComparedRun = Math.Max(ComparedRun, run);
                 return result;
+            }
+
             pins = new PinHashSet(PinsInMemory, pins.To + 1, pins.Seed);
         }
     }
@@ -71,7 +79,7 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
         TrackedPinState[] states = waiting
             ? [TrackedPinState.Pinned, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.PinQueued]
             : [TrackedPinState.Pinned, TrackedPinState.UnexpectedlyUnpinned];
-        var (reader, _) = tracker.OpenListing(states);
+        var (reader, _) = tracker.OpenListing([.. states, TrackedPinState.Retained]);
         using (reader)
         {
             while (reader.MoveNext())
@@ -86,6 +94,11 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
                     if (!has)
                         continue;
                     result = result with { Spared = result.Spared + 1 };
+                }
+                else if (pin.State == TrackedPinState.Retained)
+                {
+                    if (has)
+                        continue;
                 }
                 else
                 {

@@ -150,6 +150,12 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<PeerId>> PeersAsync(CancellationToken cancellationToken) => new(_getMembers());
 
+    /// <inheritdoc/>
+    public byte[] GetPosition() => Crdt.ReplicaPosition.Read(_reader);
+
+    /// <inheritdoc/>
+    public bool Includes(ReadOnlySpan<byte> position) => Crdt.ReplicaPosition.IsIncluded(_reader, position);
+
     /// <inheritdoc cref="IConsensus.IsTrusted"/>
     public bool IsTrusted(PeerId peer) => _settings.TrustAll || peer == _self || _trusted.ContainsKey(peer);
 

@@ -1,6 +1,8 @@
+using System.Buffers.Binary;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.RaftStore;
 using Cluster.Pinset.Transfer;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Libp2p;
@@ -131,6 +133,17 @@ public sealed class RaftConsensus : IConsensus
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<PeerId>> PeersAsync(CancellationToken cancellationToken) =>
         new(IsRemoved ? [.. _node.Members.Where(peer => peer != _self)] : _node.Members);
+
+    /// <inheritdoc/>
+    public byte[] GetPosition()
+    {
+        var position = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(position, RaftStateRows.ReadPosition(State).Applied);
+        return position;
+    }
+
+    /// <inheritdoc/>
+    public bool Includes(ReadOnlySpan<byte> position) => BinaryPrimitives.TryReadInt64LittleEndian(position, out var index) && Applied >= index;
 
     /// <inheritdoc/>
     public bool IsMember(PeerId peer) => _node.Members.Contains(peer) && !_node.Guard.IsForeign(peer);

@@ -1,0 +1,44 @@
+using System.Buffers.Binary;
+
+namespace Crdt;
+
+/// <summary>
+/// The merged nodes of a replica: all below its heads, down to the missing blocks. The format is the length of the first list (4 bytes,
+/// little-endian), then heads and missing blocks, each as a <see cref="HeadsBroadcast"/>.
+/// </summary>
+public static class ReplicaPosition
+{
+    /// <summary>Returns a position that includes all that was committed before the call. The store may be written meanwhile.</summary>
+    public static byte[] Read(ICrdtTransaction store)
+    {
+        // A root may become a head between two scans, and a head may be covered by a root.
+        var heads = HeadsBroadcast.Encode(
+            [.. Scan(store, CrdtKeys.Roots).Union(Scan(store, CrdtKeys.Heads)).Union(Scan(store, CrdtKeys.Roots))]);
+        var missing = HeadsBroadcast.Encode([.. Scan(store, CrdtKeys.Missing).Take(HeadsBroadcast.MaxHeads)]);
+        byte[] position = [0, 0, 0, 0, .. heads, .. missing];
+        BinaryPrimitives.WriteInt32LittleEndian(position, heads.Length);
+        return position;
+    }
+
+    /// <summary>Returns whether a replica has merged all nodes of a position. False in doubt, and for a malformed position.</summary>
+    public static bool IsIncluded(ICrdtTransaction store, ReadOnlySpan<byte> position)
+    {
+        if (!BinaryPrimitives.TryReadInt32LittleEndian(position, out var length) || length < 0 || length > position.Length - 4)
+            return false;
+        try
+        {
+            var missing = Parse(position[(4 + length)..]);
+            return Parse(position.Slice(4, length)).All(head => MerkleCrdt.IsMerged(store, head))
+                && Scan(store, CrdtKeys.Missing).All(missing.Contains);
+        }
+        catch (CrdtFormatException)
+        {
+            return false;
+        }
+    }
+
+    private static HashSet<BlockId> Parse(ReadOnlySpan<byte> list) => list.IsEmpty ? [] : [.. HeadsBroadcast.Parse(list)];
+
+    private static IEnumerable<BlockId> Scan(ICrdtTransaction store, ReadOnlySpan<byte> prefix) =>
+        store.Scan(prefix.ToArray()).Select(row => CrdtKeys.Id(row.Key));
+}

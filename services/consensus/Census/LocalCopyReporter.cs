@@ -1,0 +1,41 @@
+using System.Runtime.CompilerServices;
+using Cluster.Consensus.Replication;
+using Google.Protobuf;
+using Grpc.Core;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Census;
+
+/// <summary>Streams the report of the local tracker, and relates it to the pinset of the peer that requests it. Thread-safe.</summary>
+public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService.CopyReportServiceClient tracker, TimeProvider timeProvider)
+{
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(6);
+
+    /// <summary>Creates the whole report of a peer whose copies do not count.</summary>
+    public static V1.ReportCopiesResponse CreateError(V1.PeerPresence presence, string error) =>
+        new() { Header = new() { Presence = presence, Error = error }, Complete = true };
+
+    /// <summary>Streams the report. If the request has a position, so has the header.</summary>
+    /// <exception cref="RpcException">The tracker failed.</exception>
+    public async IAsyncEnumerable<V1.ReportCopiesResponse> ReadAsync(
+        V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (!request.Position.IsEmpty && !await consensus.TryReachAsync(request.Position.Memory, timeProvider, cancellationToken))
+        {
+            yield return CreateError(V1.PeerPresence.Lagging, "its pinset is behind that of the counting peer");
+            yield break;
+        }
+
+        // A report of given CIDs lists good copies, so it is true at any position.
+        var local = request.Clone();
+        using (var snapshot = consensus.State.CreateSnapshot())
+            local.AtLeastSequence = request.Cids.Count == 0 ? snapshot.Totals.Sequence : 0;
+        using var call = tracker.ReportCopies(local, null, DateTime.UtcNow + MaxDuration, cancellationToken);
+        await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            if (page.Header is { } header && !request.Position.IsEmpty)
+                header.Position = ByteString.CopyFrom(consensus.GetPosition());
+            yield return page;
+        }
+    }
+}

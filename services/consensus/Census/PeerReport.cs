@@ -1,0 +1,96 @@
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Census;
+
+/// <summary>A cursor on the report of one peer, which holds one page. Does no I/O. Not thread-safe.</summary>
+public sealed class PeerReport(PeerId peer)
+{
+    private V1.ReportedCopy[] _page = [];
+    private ReadOnlyMemory<byte> _lastCid;
+    private int _next;
+    private bool _isComplete;
+
+    public PeerId Peer { get; } = peer;
+
+    /// <summary>Whether pins with replication factor -1 need a copy on the peer.</summary>
+    public bool IsMember { get; init; } = true;
+
+    public bool IsLeaving { get; init; }
+
+    /// <summary>Whether another peer may stop because this one claims a copy.</summary>
+    public bool IsReliable { get; init; } = true;
+
+    /// <summary>Whether new copies can be allocated to the peer.</summary>
+    public bool IsCandidate { get; init; }
+
+    /// <summary>Null if it is unknown.</summary>
+    public string? Region { get; init; }
+
+    public PeerPresence Presence { get; private set; }
+
+    public string Error { get; private set; } = string.Empty;
+
+    public string IpfsId { get; private set; } = string.Empty;
+
+    /// <summary>The entry for the CID of the last <see cref="TrySeek"/>, if the report has one.</summary>
+    public V1.ReportedCopy? Current { get; private set; }
+
+    /// <summary>Takes the first page, or the next one after <see cref="TrySeek"/> returned false.</summary>
+    public void Add(V1.ReportCopiesResponse page)
+    {
+        if (page.Header is { } header)
+            (Presence, Error, IpfsId) = ((PeerPresence)header.Presence, header.Error, header.IpfsPeerId);
+        (_page, _next, _isComplete) = ([.. page.Copies], 0, page.Complete);
+        var isValid = Enum.IsDefined(Presence);
+        foreach (var copy in _page)
+        {
+            isValid &= copy.Cid.Span.SequenceCompareTo(_lastCid.Span) > 0 && copy.State is >= V1.CopyState.Good and <= V1.CopyState.Unknown;
+            _lastCid = copy.Cid.Memory;
+        }
+
+        if (!isValid)
+            Fail(PeerPresence.Unreachable, "its report is malformed");
+        else if (Presence is not (PeerPresence.Present or PeerPresence.Legacy))
+            Fail(Presence, Error);
+    }
+
+    /// <summary>Ends the report: no further copy of the peer counts.</summary>
+    public void Fail(PeerPresence presence, string error) => (Presence, Error, _page, _isComplete) = (presence, error, [], true);
+
+    /// <summary>Moves forward to a CID. Returns false if only the next page can tell whether the report has it.</summary>
+    public bool TrySeek(ReadOnlySpan<byte> cid)
+    {
+        Current = null;
+        for (; _next < _page.Length; _next++)
+        {
+            var order = _page[_next].Cid.Span.SequenceCompareTo(cid);
+            if (order == 0)
+                Current = _page[_next];
+            if (order >= 0)
+                return true;
+        }
+
+        return _isComplete;
+    }
+
+    /// <summary>Returns the state of the copy at the cursor.</summary>
+    /// <param name="isAllocated">Whether the local pinset allocates the CID to the peer.</param>
+    /// <param name="isCovered">Whether the report lists exceptions only, and the peer knew of the allocation when it made it.</param>
+    internal CopyState GetState(bool isAllocated, bool isCovered)
+    {
+        var reported = Current is null ? CopyState.None : (CopyState)Current.State;
+        var isHeld = reported is CopyState.Good or CopyState.Retained;
+        if (!isAllocated)
+            return Presence == PeerPresence.Present && isHeld ? CopyState.Retained : reported == CopyState.Damaged ? reported : default;
+        if (reported != CopyState.None)
+            return isHeld ? CopyState.Good : reported;
+        return Presence switch
+        {
+            PeerPresence.Present when isCovered => CopyState.Good,
+            PeerPresence.Present or PeerPresence.Legacy => CopyState.Waiting,
+            PeerPresence.Lagging or PeerPresence.Rejecting => CopyState.Unknown,
+            _ => CopyState.Absent,
+        };
+    }
+}

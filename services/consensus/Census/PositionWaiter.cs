@@ -1,0 +1,26 @@
+using Cluster.Consensus.Replication;
+
+namespace Cluster.Consensus.Census;
+
+/// <summary>Gives changes that are on their way the time to arrive, so that a busy peer is not taken for a lagging one.</summary>
+internal static class PositionWaiter
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Returns whether the local pinset includes the position of another peer in time.</summary>
+    public static async Task<bool> TryReachAsync(
+        this IConsensus consensus, ReadOnlyMemory<byte> position, TimeProvider timeProvider, CancellationToken cancellationToken)
+    {
+        // Polled: a merge that changes no pin gives no signal.
+        var start = timeProvider.GetTimestamp();
+        while (!consensus.Includes(position.Span))
+        {
+            if (timeProvider.GetElapsedTime(start) >= Timeout)
+                return false;
+            await Task.Delay(Interval, timeProvider, cancellationToken);
+        }
+
+        return true;
+    }
+}

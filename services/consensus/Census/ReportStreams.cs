@@ -1,0 +1,37 @@
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Census;
+
+/// <summary>The open streams of one census. Different reports may be read at the same time.</summary>
+internal sealed class ReportStreams(
+    ICopyReportSource source, IEnumerable<PeerReport> reports, V1.ReportCopiesRequest request, CancellationToken cancellationToken)
+    : IAsyncDisposable
+{
+    private readonly Dictionary<PeerReport, IAsyncEnumerator<V1.ReportCopiesResponse>> _streams = reports.ToDictionary(
+        report => report, report => source.ReadAsync(report.Peer, request, cancellationToken).GetAsyncEnumerator(cancellationToken));
+
+    /// <summary>Gives a report its next page, or ends it with the error of its peer.</summary>
+    /// <returns>The page; null after an error.</returns>
+    public async Task<V1.ReportCopiesResponse?> ReadAsync(PeerReport report)
+    {
+        var stream = _streams[report];
+        try
+        {
+            if (await stream.MoveNextAsync())
+            {
+                report.Add(stream.Current);
+                return stream.Current;
+            }
+
+            report.Fail(PeerPresence.Unreachable, "its report was cut off");
+        }
+        catch (ClusterException error)
+        {
+            report.Fail(error.Kind == ClusterErrorKind.NotTrusted ? PeerPresence.Rejecting : PeerPresence.Unreachable, error.Message);
+        }
+
+        return null;
+    }
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_streams.Values.Select(stream => stream.DisposeAsync().AsTask()));
+}

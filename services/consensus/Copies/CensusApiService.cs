@@ -1,0 +1,140 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Model;
+using Google.Protobuf;
+using Grpc.Core;
+using Libp2p;
+using Microsoft.Extensions.Logging;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>The contract <c>CensusService</c>.</summary>
+public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, LocalPeer local, MetricCache metrics, ILoggerFactory loggers)
+    : V1.CensusService.CensusServiceBase
+{
+    private const int MaxPageBytes = 64 << 10;
+
+    private readonly ILogger _logger = loggers.CreateLogger("cluster");
+
+    /// <inheritdoc/>
+    public override Task<V1.CountCopiesResponse> CountCopies(V1.CountCopiesRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
+            var summary = await census.TakeAsync(query, null, context.CancellationToken);
+            return new V1.CountCopiesResponse
+            {
+                Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
+                LastCopies = summary.LastCopies,
+                Peers = { summary.Peers.Select(ToMessage) },
+            };
+        });
+
+    /// <inheritdoc/>
+    public override Task ListCopies(
+        V1.ListCopiesRequest request, IServerStreamWriter<V1.ListCopiesResponse> responseStream, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            var (page, bytes) = (new V1.ListCopiesResponse(), 0);
+            var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
+            await census.TakeAsync(query, AddAsync, context.CancellationToken);
+            await responseStream.WriteAsync(page, context.CancellationToken);
+
+            async ValueTask<bool> AddAsync(PinCensus pin)
+            {
+                page.Pins.Add(ToMessage(pin));
+                bytes += page.Pins[^1].CalculateSize();
+                if (bytes >= MaxPageBytes)
+                {
+                    await responseStream.WriteAsync(page, context.CancellationToken);
+                    (page, bytes) = (new V1.ListCopiesResponse(), 0);
+                }
+
+                return true;
+            }
+        });
+
+    /// <inheritdoc/>
+    public override Task<V1.GetCopiesResponse> GetCopies(V1.GetCopiesRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            var cid = request.Cid.ToCid();
+            if (consensus.State.Find(cid) is { Type: PinType.Meta })
+                throw new ClusterException(ClusterErrorKind.InvalidArgument, "the content is sharded: only its shards have copies");
+            var response = new V1.GetCopiesResponse();
+            await census.TakeAsync(new CensusQuery { Cids = [cid], Refresh = true }, SetAsync, context.CancellationToken);
+            return response.Pin is null ? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset) : response;
+
+            ValueTask<bool> SetAsync(PinCensus pin)
+            {
+                response.Pin = ToMessage(pin);
+                return new(true);
+            }
+        });
+
+    /// <inheritdoc/>
+    public override Task<V1.ListPeerNamesResponse> ListPeerNames(V1.ListPeerNamesRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+            new V1.ListPeerNamesResponse { Peers = { (await GetPeersAsync(context.CancellationToken)).Select(ToMessage) } });
+
+    private async Task<PeerId[]> GetPeersAsync(CancellationToken cancellationToken)
+    {
+        var members = await consensus.PeersAsync(cancellationToken);
+        using var snapshot = consensus.State.CreateSnapshot();
+        return [.. members.Union(snapshot.GetAllocatedPeers())];
+    }
+
+    private async Task<CensusQuery> CreateQueryAsync(IEnumerable<ByteString> stopping, CancellationToken cancellationToken)
+    {
+        PeerId[] peers = [.. stopping.Select(peer => peer.ToPeerId())];
+
+        // A wrong ID, such as that of an IPFS daemon, holds nothing and would always be safe to stop.
+        if (peers.Except(await GetPeersAsync(cancellationToken)).ToArray() is [var unknown, ..])
+            throw new ClusterException(ClusterErrorKind.NotFound, $"{unknown} is not a peer of this cluster, and has no allocations");
+        return new CensusQuery
+        {
+            Leaving = peers,
+            Refresh = true,
+            Filter = count => peers.Length > 0 ? count.LosesLastCopy : count.Health != PinHealth.Healthy,
+        };
+    }
+
+    private V1.NamedPeer ToMessage(PeerId peer) =>
+        new() { Id = peer.ToByteString(), Name = peer == local.Id ? local.Name : metrics.PingOf(peer).PeerName };
+
+    private V1.CountCopiesResponse.Types.Holder ToMessage(PeerCensus peer) => new()
+    {
+        Peer = ToMessage(peer.Peer),
+        Presence = (V1.PeerPresence)peer.Presence,
+        Error = peer.Error,
+        Copies = { peer.Copies.ToDictionary(copies => (int)copies.Key, copies => copies.Value) },
+    };
+
+    private V1.CountedPin ToMessage(PinCensus pin) => new()
+    {
+        Cid = pin.Pin.Cid.ToByteString(),
+        Name = pin.Pin.Options.Name,
+        Health = (V1.PinHealth)pin.Count.Health,
+        Good = pin.Count.Good,
+        Needed = pin.Count.Needed,
+        Holders = { pin.Copies.Select(ToMessage) },
+    };
+
+    private V1.CountedPin.Types.Holder ToMessage(PeerCopy copy) => new()
+    {
+        Peer = ToMessage(copy.Peer),
+        Copy = new()
+        {
+            State = (V1.CopyState)copy.State,
+            Error = copy.Error,
+            Since = copy.Since?.ToMessage(),
+            Size = copy.Size,
+            CheckedAt = copy.CheckedAt?.ToMessage(),
+            Verified = copy.IsVerified,
+        },
+    };
+}

@@ -1,0 +1,97 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Tracker.Clients;
+using Cluster.Tracker.Operations;
+using Cluster.Tracker.Reconciliation;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Tracker.Services;
+
+/// <summary>The contract <c>CopyReportService</c>.</summary>
+public sealed class CopyReportApiService(
+    PinTracker tracker, ConnectorConnection connector, PinStatusVerifier verifier, PinReconciler reconciler, TimeProvider timeProvider)
+    : CopyReportService.CopyReportServiceBase
+{
+    private const int MaxPageBytes = 64 << 10;
+    private const string DiskFull = "the disk of its tracker is full";
+
+    private static readonly TimeSpan SequenceTimeout = TimeSpan.FromSeconds(5);
+
+    // The IPFS daemon may have returned with an empty repository.
+    private bool IsIndexOutdated => reconciler.ComparedRun != connector.IpfsRun
+        && tracker.Count(TrackedPinState.Pinned) + tracker.Count(TrackedPinState.Retained) > 0;
+
+    /// <inheritdoc/>
+    public override async Task ReportCopies(
+        ReportCopiesRequest request, IServerStreamWriter<ReportCopiesResponse> responseStream, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Cids.Count);
+        var cancellationToken = context.CancellationToken;
+        Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
+        var (presence, error) = await PrepareAsync(request, cids, cancellationToken);
+        var page = new ReportCopiesResponse { Header = new() { Presence = presence, Error = error, IpfsPeerId = connector.DaemonId } };
+        var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : ListExceptions(request.After.ToOptionalCid());
+        var (now, bytes) = (timeProvider.GetUtcNow(), 0);
+        foreach (var row in rows)
+        {
+            if (CopyReportMapper.ToMessage(row, TimeSpan.FromHours(720), now) is not { } copy)
+                continue;
+            page.Copies.Add(copy);
+            bytes += copy.CalculateSize();
+            if (bytes < MaxPageBytes)
+                continue;
+            await responseStream.WriteAsync(page, cancellationToken);
+            (page, bytes) = (new ReportCopiesResponse(), 0);
+        }
+
+        page.Complete = true;
+        await responseStream.WriteAsync(page, cancellationToken);
+    }
+
+    private IEnumerable<TrackedPin> Find(Cid[] cids) => cids.Select(cid => tracker.View(cid).Pin).OfType<TrackedPin>();
+
+    private IEnumerable<TrackedPin> ListExceptions(Cid after)
+    {
+        using var reader = tracker.OpenRows(CopyReportMapper.Exceptions, after.IsDefined ? after : null)
+            ?? throw new RpcException(new Status(StatusCode.Unavailable, DiskFull));
+        while (reader.MoveNext())
+            yield return reader.Current;
+    }
+
+    /// <summary>Brings the index up to date, and returns whether it can stand for the copies.</summary>
+    private async Task<(PeerPresence, string)> PrepareAsync(ReportCopiesRequest request, Cid[] cids, CancellationToken cancellationToken)
+    {
+        if (connector.Health is not { Up: true })
+            return (PeerPresence.IpfsDown, "its IPFS daemon does not respond");
+        if (cids.Length == 0 && !tracker.DiskSpaceAvailable.IsCompleted)
+            return (PeerPresence.Lagging, DiskFull);
+        if (!await TryReachAsync(request.AtLeastSequence, cancellationToken) || tracker.InSnapshot)
+            return (PeerPresence.Lagging, "its tracker is behind its pinset");
+        if (((request.Refresh && cids.Length == 0) || IsIndexOutdated) && await verifier.RefreshAsync(cancellationToken) is { } error)
+            return (PeerPresence.IpfsDown, error);
+        foreach (var row in Find(request.Refresh ? cids : []).Where(row => row.State is TrackedPinState.Pinned or TrackedPinState.Retained))
+        {
+            if (await verifier.VerifyAsync(row, cancellationToken) is { Error: { } reason })
+                return (PeerPresence.IpfsDown, reason);
+        }
+
+        return IsIndexOutdated
+            ? (PeerPresence.Lagging, "it has not compared its pins with its IPFS daemon since one of them started")
+            : (PeerPresence.Present, string.Empty);
+    }
+
+    private async Task<bool> TryReachAsync(ulong sequence, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await tracker.Sequence.WaitAsync(sequence, cancellationToken).AsTask()
+                .WaitAsync(SequenceTimeout, timeProvider, cancellationToken);
+            return true;
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
+}

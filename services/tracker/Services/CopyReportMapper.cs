@@ -1,0 +1,41 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Tracker.Operations;
+
+namespace Cluster.Tracker.Services;
+
+/// <summary>Maps rows of the index to the copies of a report.</summary>
+public static class CopyReportMapper
+{
+    /// <summary>The states that a report lists. An allocated copy in any other state counts as good.</summary>
+    public static IReadOnlyList<TrackedPinState> Exceptions { get; } =
+        [TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.Retained];
+
+    /// <summary>Returns the copy of a row; null if the peer neither has nor fetches one.</summary>
+    public static ReportedCopy? ToMessage(TrackedPin pin, TimeSpan scrubInterval, DateTimeOffset now)
+    {
+        var (state, error) = pin.State switch
+        {
+            TrackedPinState.Pinned => (CopyState.Good, string.Empty),
+            TrackedPinState.Retained => (CopyState.Retained, string.Empty),
+            TrackedPinState.PinQueued => (CopyState.Waiting, pin.Error),
+            TrackedPinState.PinError => (CopyState.Failed, pin.Error),
+            TrackedPinState.UnexpectedlyUnpinned => (CopyState.Failed, "its IPFS daemon has lost the pin"),
+            _ => (CopyState.Unspecified, string.Empty),
+        };
+        if (state == CopyState.Unspecified)
+            return null;
+        if (pin.IsDamaged)
+            (state, error) = (CopyState.Damaged, pin.Verification!.Damage);
+        return new ReportedCopy
+        {
+            Cid = pin.Cid.ToByteString(),
+            State = state,
+            Error = error,
+            Since = pin.Since.ToMessage(),
+            Size = (ulong)pin.Size,
+            CheckedAt = pin.Verification?.StartedAt.ToMessage(),
+            Verified = state is CopyState.Good or CopyState.Retained && now - pin.Verification?.StartedAt < scrubInterval,
+        };
+    }
+}

@@ -1,0 +1,214 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Model;
+using Google.Protobuf;
+using Microsoft.Extensions.Logging.Abstractions;
+using static Cluster.Consensus.Census.CopyState;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Census;
+
+public sealed class CopyCensusTests : IAsyncLifetime
+{
+    private readonly TestPeer _peer = new(new ClusterOptions(), wrap: inner => new FakePeersetConsensus(inner, TestPeer.Self));
+    private readonly FakeReportSource _reports = new();
+
+    private FakePeersetConsensus Consensus => (FakePeersetConsensus)_peer.Consensus;
+
+    private CopyCensus Census => new(Consensus, _reports, _peer.Metrics, _peer.Settings, _peer.Clock);
+
+    public Task InitializeAsync()
+    {
+        for (var peer = 0; peer < 3; peer++)
+        {
+            Consensus.Members.Add(TestPeer.Id(peer));
+            Consensus.Trusted.Add(TestPeer.Id(peer));
+            _reports.Set(peer);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+
+    [Theory]
+    [InlineData(2, None, None, None, "Healthy 2/2")]
+    [InlineData(1, None, Damaged, None, "Healthy 1/1")]
+    [InlineData(2, None, Waiting, Retained, "Misplaced 2/2")]
+    [InlineData(2, None, Waiting, None, "Degraded 1/2")]
+    [InlineData(2, None, Failed, Damaged, "Degraded 1/2")]
+    [InlineData(2, Waiting, Failed, None, "Pending 0/2")]
+    [InlineData(2, Waiting, Damaged, None, "Unavailable 0/2")]
+    [InlineData(2, Waiting, Absent, None, "Unavailable 0/2")]
+    [InlineData(2, Failed, Failed, None, "Unavailable 0/2")]
+    [InlineData(-1, None, None, None, "Healthy 3/3")]
+    [InlineData(-1, None, None, Waiting, "Degraded 2/3")]
+    public async Task The_exceptions_decide_the_health(int minimum, CopyState first, CopyState second, CopyState other, string expected)
+    {
+        await _peer.ForceAsync(CreatePin(1, minimum, minimum < 0 ? [] : [0, 1]), TestPeer.Request(2) with { Type = PinType.Meta });
+        foreach (var (peer, state) in new[] { first, second, other }.Index().Where(copy => copy.Item != None))
+            _reports.Set(peer, (0, Failed), (1, state), (3, Failed));
+        Assert.Equal([expected], await ListAsync());
+    }
+
+    [Fact]
+    public async Task The_copies_of_a_departed_peer_are_absent()
+    {
+        await _peer.ForceAsync(CreatePin(1, 1, 7), CreatePin(2, 2, 0, 7), CreatePin(3, 2, 0, 1), CreatePin(4, -1));
+        Assert.Equal(["Unavailable 0/1", "Degraded 1/2", "Healthy 2/2", "Healthy 3/3"], await ListAsync());
+        var departed = (await Census.TakeAsync(new(), null, default)).Peers.Single(peer => peer.Peer == TestPeer.Id(7));
+        Assert.Equal((PeerPresence.Unreachable, "down", 2L), (departed.Presence, departed.Error, departed.Copies[Absent]));
+    }
+
+    [Theory]
+    [InlineData(V1.PeerPresence.Lagging, Unknown)]
+    [InlineData(V1.PeerPresence.Rejecting, Unknown)]
+    [InlineData(V1.PeerPresence.IpfsDown, Absent)]
+    [InlineData(V1.PeerPresence.Legacy, Waiting)]
+    [InlineData(V1.PeerPresence.Unspecified, Absent)]
+    public async Task An_unlisted_copy_is_good_only_on_a_present_peer(V1.PeerPresence presence, CopyState expected)
+    {
+        await _peer.ForceAsync(CreatePin(1, 1, 1));
+        _reports.Set(1)[0].Header.Presence = presence;
+        Assert.Equal(1, (await Census.TakeAsync(new(), null, default)).Peers[1].Copies[expected]);
+    }
+
+    [Fact]
+    public async Task A_report_that_fails_is_cut_off_or_unsorted_counts_no_further_copy()
+    {
+        await _peer.ForceAsync(CreatePin(1, 2, 1, 2), CreatePin(3, 2, 0, 1, 2));
+        _reports.Set(0, (2, Waiting))[2] = LocalCopyReporter.CreateError(V1.PeerPresence.Unreachable, "its tracker failed");
+        _reports.Set(1, (2, Waiting)).RemoveAt(2);
+        _reports.Set(2, (2, Waiting), (0, Waiting));
+        Assert.Equal(["Healthy 2/2", "Unavailable 0/2"], await ListAsync());
+    }
+
+    [Fact]
+    public async Task A_peer_whose_pinset_is_ahead_has_unknown_copies()
+    {
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 1));
+        _reports.Set(1)[0].Header.Position = ByteString.CopyFrom(1);
+        var listing = ListAsync();
+        await _peer.Clock.PassUntilAsync(listing, TimeSpan.FromSeconds(1));
+        Assert.Equal(["Degraded 1/2"], await listing);
+    }
+
+    [Fact]
+    public async Task An_allocation_made_during_the_count_is_no_copy()
+    {
+        await _peer.ForceAsync(CreatePin(1, 1, 0), CreatePin(3, 1, 0));
+        _reports.BeforeEach = () => _peer.ForceAsync(CreatePin(1, 3, 0, 1, 9), CreatePin(2, 1, 1)).AsTask();
+        Assert.Equal(["Degraded 1/3", "Pending 0/1", "Healthy 1/1"], await ListAsync());
+    }
+
+    [Fact]
+    public async Task Peers_that_share_an_IPFS_daemon_have_one_copy()
+    {
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 1), CreatePin(2, -1));
+        _reports.Set(1)[0].Header.IpfsPeerId = "ipfs0";
+        Assert.Equal(["Degraded 1/2", "Healthy 2/2"], await ListAsync());
+    }
+
+    [Theory]
+    [InlineData("us", "Misplaced 2/2")]
+    [InlineData("eu", "Healthy 2/2")]
+    public async Task Copies_in_one_region_are_misplaced_if_there_is_another(string third, string expected)
+    {
+        var metric = new Metric { Name = "freespace", Peer = TestPeer.Self, Valid = true, Expire = long.MaxValue };
+        _peer.Metrics.Reset(new[] { "eu", "eu", third }.SelectMany((region, peer) => new[]
+        {
+            metric with { Peer = TestPeer.Id(peer), Value = "1000", Weight = 1000 },
+            metric with { Peer = TestPeer.Id(peer), Value = region, Name = "tag:group", Partitionable = true },
+        }));
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 1), CreatePin(2, 2, 0, 2), CreatePin(3, 1, 0));
+        Assert.Equal([expected, "Healthy 2/2", "Healthy 1/1"], await ListAsync());
+    }
+
+    [Fact]
+    public async Task A_stop_needs_a_good_copy_on_another_trusted_peer()
+    {
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 1), CreatePin(2, 2, 1, 2), CreatePin(3, 1, 7));
+        Assert.Equal(0, await CountLastAsync(1));
+        Assert.Equal(1, await CountLastAsync(0, 1));
+        _reports.Set(0, (1, Damaged));
+        Assert.Equal(1, await CountLastAsync(1));
+        Consensus.Trusted.Remove(TestPeer.Id(2));
+        Assert.Equal(2, await CountLastAsync(1));
+        _reports.Set(1, (3, Retained));
+        Assert.Equal(3, await CountLastAsync(1));
+
+        async Task<long> CountLastAsync(params int[] peers) =>
+            (await Census.TakeAsync(new() { Leaving = [.. peers.Select(TestPeer.Id)] }, null, default)).LastCopies;
+    }
+
+    [Fact]
+    public async Task A_query_selects_pins_and_a_visitor_ends_the_walk()
+    {
+        await _peer.ForceAsync(CreatePin(1, 1, 0), CreatePin(2, 2, 0, 1), CreatePin(3, 1, 7));
+        Assert.Equal(["Unavailable 0/1"], await ListAsync(new() { After = TestPeer.Cid(2) }));
+        Assert.Equal(["Healthy 2/2"], await ListAsync(new() { Filter = count => count.Good == 2 }));
+        Assert.Equal(1, (await Census.TakeAsync(new(), _ => new(false), default)).Pins.Values.Sum());
+        _reports.Set(0, (2, Good));
+        Assert.Equal(["Pending 0/1", "Degraded 1/2"], await ListAsync(new() { Cids = [TestPeer.Cid(2), TestPeer.Cid(1)] }));
+    }
+
+    [Fact]
+    public async Task A_count_allocates_nothing_for_a_pin()
+    {
+        await _peer.ForceAsync([.. Enumerable.Range(0, 5000).Select(number => CreatePin(number, 2, 0, 1))]);
+        await Census.TakeAsync(new(), null, default);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var counting = Census.TakeAsync(new(), null, default);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5000 * 12);
+        Assert.True(counting.IsCompleted);
+        Assert.Equal(5000, (await counting).Pins[PinHealth.Healthy]);
+    }
+
+    [Fact]
+    public async Task A_scrape_starts_the_count_that_the_next_one_shows()
+    {
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 7));
+        _peer.Readiness.SetReady();
+        using var worker = new CensusMetricsWorker(Census, _peer.Readiness, _peer.Clock, NullLogger.Instance);
+        Assert.Empty(worker.Observe());
+        await worker.StartAsync(default);
+        while (!worker.Observe().Any() && !worker.ExecuteTask!.IsCompleted)
+            await Task.Yield();
+        Assert.Equal("degraded", worker.Observe().Single(pins => pins.Value == 1).Tags[0].Value);
+        await worker.StopAsync(default);
+    }
+
+    [Theory]
+    [InlineData(false, TrackerStatus.ClusterError, 2)]
+    [InlineData(true, TrackerStatus.ClusterError, 3)]
+    [InlineData(false, TrackerStatus.Undefined, 2)]
+    [InlineData(true, TrackerStatus.PinError, 0)]
+    [InlineData(false, TrackerStatus.PinError, 0)]
+    public async Task The_status_lists_the_pins_of_a_dead_holder(bool isMember, TrackerStatus filter, int expected)
+    {
+        Consensus.Members.IntersectWith(isMember ? [TestPeer.Self, TestPeer.Id(1)] : [TestPeer.Self]);
+        await _peer.ForceAsync(CreatePin(1, 1, 1), CreatePin(2, 2, 0, 1), CreatePin(3, -1), CreatePin(4, 1, 0));
+        var items = new List<V1.GlobalPinInfo>();
+        await _peer.Listing.StatusAllAsync((int)filter, local: false, message =>
+        {
+            items.AddRange(V1.GlobalPinInfoBatch.Parser.ParseFrom(message.Span).Items);
+            return Task.CompletedTask;
+        }, default);
+        Assert.Equal(Enumerable.Range(1, expected).Select(TestPeer.Cid), items.Select(item => Ipld.Cid.FromBytes(item.Cid.Span)));
+        Assert.All(items, item => Assert.True(item.Peers is [{ Status: V1.TrackerStatus.ClusterError, Error.Length: > 0 }]));
+    }
+
+    private static Pin CreatePin(int number, int minimum, params int[] peers) =>
+        TestPeer.Request(number, TestPeer.Factors(minimum, minimum < 0 ? -1 : 3)) with { Allocations = [.. peers.Select(TestPeer.Id)] };
+
+    private async Task<List<string>> ListAsync(CensusQuery? query = null)
+    {
+        var pins = new List<string>();
+        await Census.TakeAsync(query ?? new(), pin =>
+        {
+            pins.Add($"{pin.Count.Health} {pin.Count.Good}/{pin.Count.Needed}");
+            return new(true);
+        }, default);
+        return pins;
+    }
+}

@@ -1,0 +1,65 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
+using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Contracts;
+using Google.Protobuf;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Census;
+
+public sealed class CopyReportProtocolTests : IAsyncLifetime
+{
+    private RpcTestPeer[] _peers = [];
+
+    private RpcTestPeer Counting => _peers[0];
+
+    private RpcTestPeer Other => _peers[1];
+
+    public async Task InitializeAsync() => _peers = await RpcTestPeer.ClusterAsync(2);
+
+    public Task DisposeAsync() => Task.WhenAll(_peers.Select(peer => peer.DisposeAsync().AsTask()));
+
+    [Fact]
+    public async Task A_peer_without_the_protocol_is_counted_by_its_statuses()
+    {
+        V1.TrackerStatus[] statuses = [V1.TrackerStatus.Pinned, V1.TrackerStatus.PinError, V1.TrackerStatus.UnexpectedlyUnpinned];
+        foreach (var (number, status) in statuses.Index())
+            Other.Core.Tracker.Known[TestPeer.Cid(number)] = FakePinTracker.Report(TestPeer.Cid(number), status);
+        await Counting.Core.ForceAsync(TestPeer.Request(2) with { MaxDepth = 0 });
+
+        var all = await ReadAsync(new());
+        Assert.Equal(V1.PeerPresence.Legacy, all[0].Header.Presence);
+        Assert.True(all[^1].Complete);
+        Assert.Equal([V1.CopyState.Good, V1.CopyState.Failed, V1.CopyState.Failed], GetStates(all));
+        Assert.Equal(TestPeer.Cid(2), Assert.Single(Other.Core.Tracker.Asked).Cid);
+        var some = await ReadAsync(new() { Cids = { TestPeer.Cid(0).ToByteString(), TestPeer.Cid(5).ToByteString() } });
+        Assert.Equal([V1.CopyState.Good, V1.CopyState.Waiting], GetStates(some));
+    }
+
+    [Theory]
+    [InlineData(true, V1.PeerPresence.Lagging)]
+    [InlineData(false, V1.PeerPresence.Rejecting)]
+    public async Task A_peer_reports_only_to_a_trusted_one_whose_changes_it_has(bool isTrusted, V1.PeerPresence expected)
+    {
+        if (!isTrusted)
+            Other.Consensus.Trusted.Remove(Counting.Id);
+        await new CopyReportHostedService(Other.Host, Other.Consensus, CreateReporter(Other)).StartAsync(default);
+        var reading = ReadAsync(new() { Position = ByteString.CopyFrom(1) });
+        await Other.Core.Clock.PassUntilAsync(reading, TimeSpan.FromSeconds(1));
+        Assert.Equal(expected, Assert.Single(await reading).Header.Presence);
+    }
+
+    private static IEnumerable<V1.CopyState> GetStates(List<V1.ReportCopiesResponse> pages) =>
+        pages.SelectMany(page => page.Copies).Select(copy => copy.State);
+
+    // None of these requests may reach a tracker.
+    private static LocalCopyReporter CreateReporter(RpcTestPeer peer) => new(peer.Consensus, null!, peer.Core.Clock);
+
+    private async Task<List<V1.ReportCopiesResponse>> ReadAsync(V1.ReportCopiesRequest request)
+    {
+        await Counting.Host.DialAsync(Other.Id, default);
+        var legacy = new LegacyCopyReporter(Counting.Remote, Counting.Core.State, Counting.Core.Metrics);
+        var client = new CopyReportClient(Counting.Host, CreateReporter(Counting), legacy, Counting.Core.Metrics, Counting.Core.Clock);
+        return await client.ReadAsync(Other.Id, request, default).ToListAsync();
+    }
+}

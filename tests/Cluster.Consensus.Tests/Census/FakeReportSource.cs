@@ -1,0 +1,34 @@
+using System.Runtime.CompilerServices;
+using Cluster.Consensus.Census;
+using Cluster.Contracts;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Census;
+
+/// <summary>Prepared reports. A peer without one is unreachable.</summary>
+internal sealed class FakeReportSource : ICopyReportSource
+{
+    private readonly Dictionary<PeerId, List<V1.ReportCopiesResponse>> _reports = [];
+
+    public Func<Task> BeforeEach { get; set; } = static () => Task.CompletedTask;
+
+    /// <summary>Prepares a report with a page for each exception, and returns its pages for changes.</summary>
+    public List<V1.ReportCopiesResponse> Set(int peer, params (int Cid, CopyState State)[] copies) => _reports[TestPeer.Id(peer)] =
+    [
+        new() { Header = new() { Presence = V1.PeerPresence.Present, IpfsPeerId = $"ipfs{peer}" } },
+        .. copies.Select(copy => new V1.ReportCopiesResponse
+        {
+            Copies = { new V1.ReportedCopy { Cid = TestPeer.Cid(copy.Cid).ToByteString(), State = (V1.CopyState)copy.State } },
+        }),
+        new() { Complete = true },
+    ];
+
+    public async IAsyncEnumerable<V1.ReportCopiesResponse> ReadAsync(
+        PeerId peer, V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await BeforeEach();
+        foreach (var page in _reports.GetValueOrDefault(peer) ?? throw new ClusterException(ClusterErrorKind.Unavailable, "down"))
+            yield return page;
+    }
+}

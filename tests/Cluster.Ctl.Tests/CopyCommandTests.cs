@@ -1,0 +1,73 @@
+using System.Text.Json.Nodes;
+using Cluster.Ctl.Output;
+
+namespace Cluster.Ctl.Tests;
+
+public sealed class CopyCommandTests
+{
+    private const string Id = "12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB";
+
+    private const string Names =
+        $$"""{"peers":[{"peer":"{{Id}}","peername":"a"},{"peer":"x","peername":"twin"},{"peer":"y","peername":"twin"}]}""";
+
+    [Theory]
+    [InlineData("healthy", 0)]
+    [InlineData("misplaced", 0)]
+    [InlineData("pending", 0)]
+    [InlineData("degraded", 1)]
+    [InlineData("unavailable", 1)]
+    public async Task The_exit_code_tells_whether_copies_are_missing(string state, int exit)
+    {
+        var summary = $$"""{"pins":{"{{state}}":2},"peers":[{"peername":"old","copies":{"good":2},"state":"legacy"}]}""";
+        var pin = $$"""{"cid":"c","state":"{{state}}","good":1,"needed":2,"copies":[{"peername":"a","state":"absent","error":"down"}]}""";
+        await using var peer = new StubPeer(StubPeer.Json(summary), StubPeer.Json(summary), StubPeer.Stream([pin]));
+        var text = await CtlResult.OfAsync("--host", peer.Host, "health", "copies");
+        var json = await CtlResult.OfAsync("--host", peer.Host, "--enc", "json", "health", "copies");
+        var list = await CtlResult.OfAsync("--host", peer.Host, "health", "copies", "--list");
+
+        Assert.Equal((exit, exit, exit), (text.Exit, json.Exit, list.Exit));
+        Assert.Matches($"(?s){state} +2\n.*old +: 2 good . unverified", text.Output);
+        Assert.Equal(summary, JsonNode.Parse(json.Output)!.ToJsonString());
+        Assert.Equal($"c | {state.ToUpperInvariant()} | 1 of 2 copies\n    > a                    : ABSENT: down\n", list.Output);
+    }
+
+    [Theory]
+    [InlineData("""{"last_copies":0,"peers":[{}]}""", 0)]
+    [InlineData("""{"last_copies":3,"peers":[{}]}""", 1)]
+    [InlineData("{}", 1)]
+    public async Task A_stop_is_ok_only_without_last_copies(string summary, int exit)
+    {
+        await using var peer = new StubPeer(StubPeer.Json(Names), StubPeer.Json(summary));
+        var run = await CtlResult.OfAsync("--host", peer.Host, "peers", "ok-to-stop", "a", Id);
+        Assert.Equal((exit, exit == 0), (run.Exit, run.Output.Contains("ok to stop", StringComparison.Ordinal)));
+        Assert.StartsWith($"GET /health/copies?stopping={Id} ", peer.Requests.Last(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("twin", "Use an ID: x, y")]
+    [InlineData("b", "Known peers: a, x, y")]
+    [InlineData("", "give the name or the ID")]
+    public async Task A_name_must_belong_to_one_peer(string name, string advice)
+    {
+        await using var peer = new StubPeer(StubPeer.Json(Names));
+        var run = await CtlResult.OfAsync("--host", peer.Host, "peers", "ok-to-stop", name);
+        Assert.Equal(1, run.Exit);
+        Assert.Contains(advice, run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_time_left_follows_from_the_progress_since_the_first_report()
+    {
+        var (terminal, timeProvider) = (new StringWriter(), new FakeTimeProvider());
+        using (var bar = new ProgressBar(terminal, timeProvider))
+        {
+            bar.Report(4, 10, 4000, 10_000);
+            timeProvider.Advance(TimeSpan.FromSeconds(13));
+            bar.Report(5, 10, 5000, 10_000);
+        }
+
+        var lines = terminal.ToString().Split('\r');
+        Assert.Equal(" [========        ] 5/10 pins, 5.0 kB of 10 kB, 1m05s left", lines[2]);
+        Assert.Equal(new string(' ', lines[2].Length), lines[3]);
+    }
+}

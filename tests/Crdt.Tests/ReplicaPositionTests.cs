@@ -1,0 +1,76 @@
+using Cluster.Fuzzing;
+
+namespace Crdt.Tests;
+
+public sealed class ReplicaPositionTests
+{
+    [Fact]
+    public void A_replica_that_includes_a_position_has_all_its_keys()
+    {
+        var results = new HashSet<bool>();
+        for (var seed = 0; seed < 50; seed++)
+        {
+            var random = new Random(seed);
+            Copy[] replicas = [new(), new(), new()];
+            for (var step = 0; step < 80; step++)
+            {
+                random.Shuffle(replicas);
+                var (one, other) = (replicas[0], replicas[1]);
+                if (random.Next(4) == 0)
+                    one.Put($"/{step}");
+                else
+                    one.Fetch(other, rounds: random.Next(1, 4));
+                var position = ReplicaPosition.Read(other.Store);
+                var isIncluded = ReplicaPosition.IsIncluded(one.Store, position);
+                results.Add(isIncluded);
+                Assert.True(!isIncluded || !other.Keys.Except(one.Keys).Any(), $"seed {seed}, step {step}");
+                Assert.True(ReplicaPosition.IsIncluded(other.Store, position));
+            }
+        }
+
+        Assert.Equal(2, results.Count);
+    }
+
+    [Fact]
+    public void Any_position_is_included_or_not()
+    {
+        var replica = new Copy();
+        replica.Put("/key");
+        Assert.False(ReplicaPosition.IsIncluded(replica.Store, [9, 0, 0, 0]));
+        FuzzRunner.Run(input => ReplicaPosition.IsIncluded(replica.Store, input), [ReplicaPosition.Read(replica.Store)], 2000, seed: 1);
+    }
+
+    private sealed class Copy
+    {
+        private readonly MerkleCrdt _core;
+
+        public Copy() => _core = MerkleCrdt.Open(Store);
+
+        public MemoryStore Store { get; } = new();
+
+        public IEnumerable<string> Keys => MerkleCrdt.All(Store).Select(entry => entry.Key);
+
+        public void Put(string key)
+        {
+            var delta = new DeltaBuilder();
+            delta.Put(key, new byte[] { 1 });
+            _core.Commit(Store, delta, new CrdtOutput());
+        }
+
+        /// <summary>Merges the heads of another replica and some generations of their ancestors.</summary>
+        public void Fetch(Copy from, int rounds)
+        {
+            _core.HeadsReceived(Store, [.. from._core.HeadsToBroadcast], new CrdtOutput());
+            for (var round = 0; round < rounds; round++)
+            {
+                var wanted = new CrdtOutput();
+                _core.RetryMissing(wanted);
+                foreach (var id in wanted.Fetches)
+                {
+                    if (MerkleCrdt.TryGetBlock(from.Store, id, out var bytes))
+                        _core.BlockArrived(Store, id, bytes, new CrdtOutput());
+                }
+            }
+        }
+    }
+}
