@@ -9,7 +9,7 @@ x-service: &service
   image: ${CLUSTER_IMAGE:-localhost/ipfs-cluster}
   # A service that starts before the first configuration is written ends, and is started again.
   restart: always
-  stop_grace_period: 30s
+  stop_grace_period: 1m
   environment:
     CLUSTER_SECRET: ${CLUSTER_SECRET:?must be 64 hexadecimal digits}
     CLUSTER_PEERNAME: ${CLUSTER_PEERNAME:-cluster}

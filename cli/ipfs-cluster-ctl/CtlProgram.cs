@@ -46,7 +46,7 @@ public static class CtlProgram
         Command[] commands =
         [
             PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
-            PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group,
+            PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
             new("commands", "List all commands")
             {
                 Arguments = " ",

@@ -57,6 +57,9 @@ public sealed class PinStore
     /// <summary>The requests of the Pinning Service API.</summary>
     public RequestState Requests { get; }
 
+    /// <summary>The orders of operators.</summary>
+    public MarkState Marks { get; } = new();
+
     /// <summary>Whether there are neither pins nor system records.</summary>
     public bool IsEmpty
     {

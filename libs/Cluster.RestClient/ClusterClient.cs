@@ -44,7 +44,8 @@ public sealed class ClusterClient
 
     public IAsyncEnumerable<PeerInfo> PeersAsync(CancellationToken cancel) => StreamAsync("GET", "/peers", ApiJsonReader.ReadPeerInfo, cancel);
 
-    public Task RemovePeerAsync(PeerId peer, CancellationToken cancel) => ReadAsync<object?>("DELETE", "/peers/" + peer, _ => null, cancel);
+    public Task RemovePeerAsync(PeerId peer, CancellationToken cancel, bool force = false) =>
+        ReadAsync<object?>("DELETE", "/peers/" + peer + (force ? "?force=true" : ""), _ => null, cancel);
 
     /// <summary>Pins a path, which may be a bare CID.</summary>
     /// <exception cref="InvalidRequestException">It is no path.</exception>

@@ -68,7 +68,10 @@ public sealed class SupervisedPeer : IDisposable
         using var consul = ConsulAgent.FromEnvironment(environment.GetValueOrDefault, start.Configuration.Cluster.PeerName);
         using var channels = new ServiceChannels(endpoints, token, ServiceTls.FromEnvironment(environment.GetValueOrDefault), consul: consul);
         var systemd = new SystemdNotifier(environment.GetValueOrDefault, loggers.CreateLogger("service"));
-        _supervisor = new Supervisor(variables, new ReadinessCheck(channels), new LivenessCheck(channels, TimeProvider.System), systemd, loggers, TimeProvider.System);
+        _supervisor = new Supervisor(variables, new ReadinessCheck(channels), new LivenessCheck(channels, TimeProvider.System), systemd, loggers, TimeProvider.System)
+        {
+            LeavesOnShutdown = start.Configuration.Cluster.LeaveOnShutdown,
+        };
         var code = await _supervisor.RunAsync(_signals.Stop);
         Directory.Delete(endpoints.SocketFolder, recursive: true);
         return code;

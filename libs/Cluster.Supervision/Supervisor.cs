@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Cluster.Hosting;
+using Cluster.Hosting.Lifetime;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Supervision;
@@ -52,6 +53,9 @@ internal sealed class Supervisor
         service = loggers.CreateLogger("service");
         cluster = loggers.CreateLogger("cluster");
     }
+
+    /// <summary>Whether consensus needs time to move copies away before it stops.</summary>
+    public bool LeavesOnShutdown { get; init; }
 
     /// <summary>Runs until <paramref name="stop"/>, or until a service ends the peer.</summary>
     /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start, 65 when its data is damaged.</returns>
@@ -231,7 +235,7 @@ internal sealed class Supervisor
         process.RequestStop();
         try
         {
-            await process.Exited.WaitAsync(stopLimit, clock);
+            await process.Exited.WaitAsync(name == ServiceName.Consensus && LeavesOnShutdown ? stopLimit + IStopPreparation.Timeout : stopLimit, clock);
         }
         catch (TimeoutException)
         {

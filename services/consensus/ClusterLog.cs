@@ -82,15 +82,6 @@ internal static partial class ClusterLog
     [LoggerMessage(1022, LogLevel.Information, "repinned {Cid} out of {Peer}")]
     internal static partial void Repinned(ILogger logger, Cid cid, PeerId peer);
 
-    [LoggerMessage(1023, LogLevel.Error, "could not repin {Cid} out of {Peer}: {Error}")]
-    internal static partial void RepinFailed(ILogger logger, Cid cid, PeerId peer, string error);
-
-    [LoggerMessage(1024, LogLevel.Error, "repinning from {Peer} failed: {Error}")]
-    internal static partial void EvacuationFailed(ILogger logger, PeerId peer, string error);
-
-    [LoggerMessage(1026, LogLevel.Error, "could not repin {Count} more pins out of {Peer}")]
-    internal static partial void MoreRepinsFailed(ILogger logger, long count, PeerId peer);
-
     [LoggerMessage(1030, LogLevel.Error, "state sync: {Error}")]
     internal static partial void StateSyncFailed(ILogger logger, string error);
 

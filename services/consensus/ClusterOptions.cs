@@ -17,6 +17,15 @@ public sealed record ClusterOptions
     /// <summary>Dead peers' pins stay where they are.</summary>
     public bool DisableRepinning { get; init; } = true;
 
+    /// <summary>The setting <c>replicas.repair_delay</c>.</summary>
+    public TimeSpan RepairDelay { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>The setting <c>replicas.concurrent_moves</c>.</summary>
+    public int ConcurrentMoves { get; init; } = 4;
+
+    /// <summary>The setting <c>replicas.auto_rebalance</c>.</summary>
+    public bool AutoRebalance { get; init; }
+
     /// <summary>Whether the peer leaves the cluster and removes its state when it stops.</summary>
     public bool LeaveOnShutdown { get; init; }
 

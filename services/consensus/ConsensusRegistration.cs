@@ -16,6 +16,7 @@ using Cluster.Consensus.Services;
 using Cluster.Consensus.Status;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Lifetime;
 using Cluster.IpfsUploads;
 using Cluster.Model.Configuration;
 using Cluster.Model.PinningService;
@@ -67,12 +68,18 @@ internal static class ConsensusRegistration
         parts.AddSingleton(metrics);
         parts.AddSingleton<AlertList>();
         parts.AddSingleton<Readiness>();
-        parts.AddSingleton(p => new ClusterLeaver(identity.Id, consensus, settings, p.GetRequiredService<Readiness>(), logger));
+        parts.AddSingleton(p => new ClusterLeaver(
+            identity.Id, consensus, p.GetRequiredService<DepartureGuard>(), settings, p.GetRequiredService<Readiness>(), logger));
+        if (settings.LeaveOnShutdown)
+            parts.AddSingleton<IStopPreparation>(p => p.GetRequiredService<ClusterLeaver>());
         parts.AddSingleton(p => new LocalPeer(
             identity.Id, settings.PeerName, () => network.Addresses, consensus,
             p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<IIpfsConnector>()));
         parts.AddSingleton<IPinAllocator>(p => new MetricAllocator(
-            p.GetRequiredService<MetricCache>(), consensus, settings, p.GetRequiredService<TimeProvider>(), Random.Shared, logger));
+            p.GetRequiredService<MetricCache>(), consensus, settings, p.GetRequiredService<TimeProvider>(), Random.Shared, logger)
+        {
+            IsClosed = peer => consensus.State.Marks.IsClosed(peer, TimeProvider.System),
+        });
         parts.AddSingleton(p => new PinPlanner(
             consensus.State, p.GetRequiredService<IPinAllocator>(), settings, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddSingleton(p => new UnpinPlanner(
@@ -87,8 +94,6 @@ internal static class ConsensusRegistration
         parts.AddSingleton<PinningRequestList>();
         parts.AddSingleton<DelegateSelector>();
         parts.AddSingleton(new ClosestPeerSelector(identity.Id, consensus));
-        parts.AddSingleton<IJobHandler>(p => new PeerRepinner(
-            identity.Id, consensus, p.GetRequiredService<PinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(), metrics, settings, logger));
         parts.AddSingleton<IJobHandler>(p => new PinExpirer(
             consensus, p.GetRequiredService<UnpinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(), settings,
             p.GetRequiredService<TimeProvider>(), () => p.GetRequiredService<PeeringManager>().Metrics.ClockLead, logger));
@@ -96,9 +101,9 @@ internal static class ConsensusRegistration
             new JobStore(consensus.State.Database), p.GetServices<IJobHandler>(), p.GetRequiredService<TimeProvider>(), logger));
         parts.AddSingleton(p => new PeerRemover(
             identity.Id, consensus, p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<JobRunner>(), metrics, settings,
-            p.GetRequiredService<TimeProvider>(), logger));
+            p.GetRequiredService<DepartureGuard>(), p.GetRequiredService<TimeProvider>(), logger));
         parts.AddSingleton<PeersetService>();
-        parts.AddSingleton(p => new AlertHandler(consensus, p.GetRequiredService<AlertList>(), p.GetRequiredService<JobRunner>(), settings, logger));
+        parts.AddSingleton<AlertHandler>();
         parts.AddSingleton<ClusterServiceDependencies>();
         parts.AddSingleton<PeerRpcDependencies>();
 
@@ -111,11 +116,15 @@ internal static class ConsensusRegistration
         service.AddCopies();
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));
         mode.AddHostedServices(parts);
+        service.AddPlacement(identity.Id);
         parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());
         parts.AddHostedService(p => new IdleFlushWorker(consensus.State, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new MetricRelayWorker(
             service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<PeeringManager>().Metrics,
-            p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>()));
+            p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>())
+        {
+            IsWithheld = p.GetRequiredService<PlacementContext>().IsWithheld,
+        });
         parts.AddHostedService(p => new MonitorWatcher(
             service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<MetricCache>(), p.GetRequiredService<AlertHandler>(),
             p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>()));
@@ -123,8 +132,7 @@ internal static class ConsensusRegistration
             identity.Id, consensus, p.GetRequiredService<ClusterLeaver>(), configuration.Cluster.PeerWatchInterval.ToTimeSpan(),
             p.GetRequiredService<Readiness>(), service.Context, p.GetRequiredService<IHostApplicationLifetime>(), p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new StateSyncWorker(
-            p.GetRequiredService<JobRunner>(), new DepartedPeerRepinner(consensus, p.GetRequiredService<JobRunner>(), settings),
-            p.GetRequiredService<Readiness>(), settings, p.GetRequiredService<TimeProvider>(), logger));
+            p.GetRequiredService<JobRunner>(), p.GetRequiredService<Readiness>(), settings, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new PinSettlingWorker(
             consensus, p.GetRequiredService<Readiness>(), settings, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new StartupWorker(
@@ -155,6 +163,9 @@ internal static class ConsensusRegistration
             DefaultReplication = cluster.Replication,
             FollowerMode = cluster.FollowerMode,
             DisableRepinning = cluster.DisableRepinning,
+            RepairDelay = configuration.Replicas.RepairDelay.ToTimeSpan(),
+            ConcurrentMoves = configuration.Replicas.ConcurrentMoves,
+            AutoRebalance = configuration.Replicas.AutoRebalance,
             LeaveOnShutdown = cluster.LeaveOnShutdown,
             PinOnlyOnTrustedPeers = cluster.PinOnlyOnTrustedPeers,
             PinOnlyOnUntrustedPeers = cluster.PinOnlyOnUntrustedPeers,

@@ -62,10 +62,11 @@ public sealed class DepartureTests : IAsyncLifetime
     private async Task StopAsync()
     {
         var departure = Departure(_peer.Settings);
+        await departure.PrepareAsync(CancellationToken.None);
         await departure.LeaveAsync(CancellationToken.None);
         await _peer.Consensus.ShutdownAsync(CancellationToken.None);
         await departure.FinishAsync(CancellationToken.None);
     }
 
-    private ClusterLeaver Departure(ClusterOptions settings) => new(TestPeer.Self, _peer.Consensus, settings, _peer.Readiness, _log.CreateLogger("cluster"));
+    private ClusterLeaver Departure(ClusterOptions settings) => new(TestPeer.Self, _peer.Consensus, _peer.Guard, settings, _peer.Readiness, _log.CreateLogger("cluster"));
 }

@@ -131,7 +131,7 @@ public sealed class LifecycleTests : IAsyncLifetime
     public async Task A_network_that_fails_at_its_end_does_not_keep_the_database_open()
     {
         await using var peer = new TestPeer();
-        var departure = new ClusterLeaver(TestPeer.Self, peer.Consensus, peer.Settings, peer.Readiness, NullLogger.Instance);
+        var departure = new ClusterLeaver(TestPeer.Self, peer.Consensus, peer.Guard, peer.Settings, peer.Readiness, NullLogger.Instance);
         using var owner = new StateHostedService(peer.Consensus, peer.Database, new FailingDisposable(), departure, new MetricCache(TimeProvider.System), NullLogger.Instance, supervised: true);
         await Assert.ThrowsAsync<IOException>(() => owner.StopAsync(CancellationToken.None));
         using var again = Storage.Database.Open(peer.Database.Path, new Storage.DatabaseOptions { Format = Cluster.Pinset.PinStore.Format });
@@ -156,71 +156,16 @@ public sealed class LifecycleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_pins_of_a_dead_peer_move_and_every_alert_is_listed()
-    {
-        _peer.HaveFreeSpace(1, 2, 3);
-        await _peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)));
-        await _peer.PinAsync(TestPeer.Request(2));
-        Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        var handler = new AlertHandler(_peer.Consensus, _peer.Alerts, _peer.Jobs, _peer.Settings, NullLogger.Instance);
-
-        handler.Handle(Alert("freespace", 1));
-        Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        handler.Handle(Alert("ping", 1));
-        await _peer.State.WaitForChangeAsync(2, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
-
-        Assert.Equal([TestPeer.Id(2), TestPeer.Id(3)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        Assert.Equal(["ping", "freespace"], _peer.Alerts.NewestFirst().Select(a => a.Metric.Name));
-    }
-
-    [Fact]
-    public async Task Pins_of_a_departed_peer_are_repinned_after_the_second_check()
-    {
-        _peer.HaveFreeSpace(1, 2, 3);
-        await _peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 2)));
-        var members = new Cluster.Consensus.Tests.PeerRpc.FakePeersetConsensus(_peer.Consensus, TestPeer.Self);
-        members.Members.UnionWith([TestPeer.Id(2), TestPeer.Id(3)]);
-        var holders = new DepartedPeerRepinner(members, _peer.Jobs, _peer.Settings);
-
-        Assert.Equal(0, await holders.RunOnceAsync(CancellationToken.None));
-        Assert.Equal([TestPeer.Id(1), TestPeer.Id(2)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        Assert.Equal(1, await holders.RunOnceAsync(CancellationToken.None));
-
-        Assert.Equal([TestPeer.Id(2), TestPeer.Id(3)], _peer.State.Find(TestPeer.Cid(1))!.Allocations!);
-        Assert.Equal(0, await holders.RunOnceAsync(CancellationToken.None));
-    }
-
-    [Fact]
-    public async Task Nothing_is_written_for_a_dead_peer_while_the_others_have_enough_copies()
-    {
-        _peer.HaveFreeSpace(1, 2, 3, 4);
-        await _peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(2, 3)));
-        var pin = _peer.State.Find(TestPeer.Cid(1))!;
-        Assert.Equal([TestPeer.Id(1), TestPeer.Id(2), TestPeer.Id(3)], pin.Allocations!);
-        var members = new FakePeersetConsensus(_peer.Consensus, TestPeer.Self);
-        members.Members.UnionWith([TestPeer.Id(2), TestPeer.Id(3), TestPeer.Id(4)]);
-        var holders = new DepartedPeerRepinner(members, _peer.Jobs, _peer.Settings);
-        _peer.Clock.Advance(TimeSpan.FromMinutes(1));
-
-        Assert.Equal(0, (await _peer.Jobs.RunAsync(new JobKey(JobKind.Failover, TestPeer.Id(1)), CancellationToken.None)).Changed);
-        for (var i = 0; i < 3; i++)
-            Assert.Equal(0, await holders.RunOnceAsync(CancellationToken.None));
-
-        Assert.Equal(pin.Allocations, _peer.State.Find(TestPeer.Cid(1))!.Allocations);
-        Assert.Equal(1UL, _peer.State.Totals.Sequence);
-    }
-
-    [Fact]
     public async Task With_repinning_disabled_alerts_are_listed_all_the_same()
     {
         await using var peer = new TestPeer(new ClusterOptions { AllocateBy = ["freespace"] });
-        var handler = new AlertHandler(peer.Consensus, peer.Alerts, peer.Jobs, peer.Settings, NullLogger.Instance);
+        var handler = new AlertHandler(peer.Placement, peer.Alerts, peer.Faults);
         for (var i = 0; i < 3; i++)
             handler.Handle(Alert("ping", i));
         Assert.Equal(3, peer.Alerts.NewestFirst().Count);
 
         await using var follower = new TestPeer(new ClusterOptions { FollowerMode = true });
-        new AlertHandler(follower.Consensus, follower.Alerts, follower.Jobs, follower.Settings, NullLogger.Instance)
+        new AlertHandler(follower.Placement, follower.Alerts, follower.Faults)
             .Handle(Alert("ping", 1));
         Assert.Empty(follower.Alerts.NewestFirst());
     }
@@ -230,7 +175,7 @@ public sealed class LifecycleTests : IAsyncLifetime
     {
         var members = new FakePeersetConsensus(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
         members.Members.Add(TestPeer.Id(2));
-        var handler = new AlertHandler(members, _peer.Alerts, _peer.Jobs, _peer.Settings, NullLogger.Instance);
+        var handler = new AlertHandler(_peer.Placement with { Consensus = members }, _peer.Alerts, _peer.Faults);
         handler.Handle(Alert("ping", 1));
         handler.Handle(Alert("freespace", 2));
         Assert.Equal("freespace", Assert.Single(_peer.Alerts.NewestFirst()).Metric.Name);
@@ -247,7 +192,7 @@ public sealed class LifecycleTests : IAsyncLifetime
     }
 
     private static StateSyncWorker Sync(TestPeer peer) =>
-        new(peer.Jobs, new DepartedPeerRepinner(peer.Consensus, peer.Jobs, peer.Settings), peer.Readiness, peer.Settings, peer.Clock, NullLogger.Instance);
+        new(peer.Jobs, peer.Readiness, peer.Settings, peer.Clock, NullLogger.Instance);
 
     private async Task<long> ExpireAsync() => (await _peer.Jobs.RunAsync(new JobKey(JobKind.Expiry), CancellationToken.None)).Changed;
 

@@ -8,6 +8,7 @@ using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Status;
+using Cluster.Consensus.Tests.Placement;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Storage;
@@ -35,7 +36,7 @@ internal sealed class TestPeer : IAsyncDisposable
             Consensus = wrap(Consensus);
         var logger = NullLogger.Instance;
         Metrics = new MetricCache(Clock);
-        var allocator = new MetricAllocator(Metrics, Consensus, Settings, Clock, new Random(1), logger);
+        var allocator = new MetricAllocator(Metrics, Consensus, Settings, Clock, new Random(1), logger) { IsClosed = peer => State.Marks.IsClosed(peer, Clock) };
         Planner = new PinPlanner(State, allocator, Settings, Clock, logger);
         Unpins = new UnpinPlanner(State, Daemon, Planner, logger);
         Operations = new PinOperations(Consensus, Planner, Unpins, Daemon, new LoweringPlanner(allocator, _ => Tracker, Clock, logger));
@@ -44,10 +45,14 @@ internal sealed class TestPeer : IAsyncDisposable
         Status = new GlobalStatus(Consensus, Tracker, Remote, SelfPeer, reports, Daemon, Settings);
         Listing = new GlobalStatusListing(Consensus, Tracker, Remote, SelfPeer, reports, Settings);
         Responsibility = new ClosestPeerSelector(self, Consensus);
-        Repinner = new PeerRepinner(self, Consensus, Planner, Responsibility, Metrics, Settings, logger);
+        Copies = new FakeCopies(State);
+        Placement = new PlacementContext(self, Consensus, Copies, allocator, Metrics, Copies, Operations, new(Consensus), Settings, Clock, logger);
+        Faults = new FaultClock(Settings, Clock);
+        Guard = new DepartureGuard(Placement, new MoveSurvey(Placement));
+        Repinner = new PeerRepinner(Placement);
         var expirer = new PinExpirer(Consensus, Unpins, Responsibility, Settings, Clock, () => ClockLead, logger);
         Jobs = new JobRunner(new JobStore(Database), [Repinner, expirer], Clock, logger);
-        Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Clock, logger);
+        Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Guard, Clock, logger);
         Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Remover);
         Parts = new ClusterServiceDependencies(Consensus, Operations, Planner, Status, Listing, Membership, SelfPeer, Alerts, Readiness, Settings);
     }
@@ -89,6 +94,14 @@ internal sealed class TestPeer : IAsyncDisposable
     public GlobalStatusListing Listing { get; }
 
     public ClosestPeerSelector Responsibility { get; }
+
+    public FakeCopies Copies { get; }
+
+    public PlacementContext Placement { get; }
+
+    public FaultClock Faults { get; }
+
+    public DepartureGuard Guard { get; }
 
     public PeerRepinner Repinner { get; }
 

@@ -7,7 +7,7 @@ public sealed class CompletionTests
 {
     [Theory]
     [InlineData("ipfs-cluster-ctl pi", "pin")]
-    [InlineData("ipfs-cluster-ctl --enc=json pin ", "add rm update ls --help -h")]
+    [InlineData("ipfs-cluster-ctl --enc=json pin ", "add rm update ls move --help -h")]
     [InlineData("ipfs-cluster-ctl pin add --rm", "--rmin --rmax")]
     [InlineData("ipfs-cluster-ctl health m", "metrics")]
     public async Task Bash_completes_commands_and_options(string line, string expected)
@@ -39,7 +39,7 @@ public sealed class CompletionTests
         var manual = (await CtlResult.OfAsync("manual")).Output;
         foreach (var command in (await CtlResult.OfAsync("commands")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ', 2)[1]))
         {
-            if (command is not ("commands" or "help" or "peers" or "pin" or "health" or "ipfs"))
+            if (command is not ("commands" or "help" or "peers" or "pin" or "health" or "ipfs" or "rebalance"))
                 Assert.Contains($".SS {command}", manual, StringComparison.Ordinal);
         }
     }

@@ -152,8 +152,11 @@ public sealed class SettingEffectsTests
         pin_tracker.stateless.priority_pin_max_age           effect
         pin_tracker.stateless.priority_pin_max_retries       effect
         replicas.add_requires_minimum                        effect
+        replicas.auto_rebalance                              effect
+        replicas.concurrent_moves                            effect
         replicas.copy_before_release                         effect
         replicas.release_delay                               effect
+        replicas.repair_delay                                effect
         datastore.badger.folder                              effect
         datastore.badger.gc_discard_ratio                    explained
         datastore.badger.gc_interval                         explained

@@ -56,13 +56,11 @@ internal static class PeerCommands
             {
                 Description = HelpTexts.PeersRemove,
                 Arguments = "<peer ID>",
-                Action = CtlContext.Command(async (invocation, session, cancel) =>
-                {
-                    if (!GoAddressParser.TryParsePeerId(invocation.Argument(0), out var peer, out var error))
-                        throw new CommandException("parsing peer ID", error);
-                    await session.Client.RemovePeerAsync(peer, cancel);
-                }),
+                Options = [Option.Boolean("Remove it without a drain, even if it holds the last copy of a pin", "force")],
+                Action = CtlContext.Command(PlacementCommands.RemovePeerAsync),
             },
+            PlacementCommands.Drain,
+            PlacementCommands.Maintenance,
             CopyCommands.OkToStop,
         ],
     };

@@ -106,7 +106,7 @@ internal static class PinCommands
         }),
     };
 
-    public static Command Group { get; } = new("pin", "Pin and unpin and list items in IPFS Cluster") { Subcommands = [Add, Remove, Update, List] };
+    public static Command Group { get; } = new("pin", "Pin and unpin and list items in IPFS Cluster") { Subcommands = [Add, Remove, Update, List, PlacementCommands.Move] };
 
     /// <summary>The time that <c>--expire-in</c> names; zero without it.</summary>
     public static GoTime ParseExpiry(string text, CtlContext session)

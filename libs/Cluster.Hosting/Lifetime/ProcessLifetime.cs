@@ -10,10 +10,14 @@ namespace Cluster.Hosting.Lifetime;
 /// Stops the host on SIGTERM, on a request of the supervisor and, without a supervisor, on SIGINT and SIGHUP. (A terminal sends these two to the whole process
 /// group; the supervisor then decides the order.) If the supervisor dies, the process exits immediately and does not leave the cluster.
 /// </summary>
-internal sealed class ProcessLifetime(IHostApplicationLifetime application, ServiceOptions options, ILoggerFactory loggers, LogOutput log) : IHostLifetime, IDisposable
+internal sealed class ProcessLifetime(
+    IHostApplicationLifetime application, ServiceOptions options, ILoggerFactory loggers, LogOutput log, IStopPreparation? preparation = null)
+    : IHostLifetime, IDisposable
 {
     private readonly ILogger logger = loggers.CreateLogger("service");
     private readonly List<PosixSignalRegistration> registrations = [];
+    private readonly Lock _lock = new();
+    private Task? _preparing;
 
     public Task WaitForStartAsync(CancellationToken cancellationToken)
     {
@@ -25,7 +29,7 @@ internal sealed class ProcessLifetime(IHostApplicationLifetime application, Serv
         return Task.CompletedTask;
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken) => _preparing ?? Task.CompletedTask;
 
     public void Dispose()
     {
@@ -38,13 +42,39 @@ internal sealed class ProcessLifetime(IHostApplicationLifetime application, Serv
     private void Stop(PosixSignalContext signal)
     {
         signal.Cancel = true;
-        application.StopApplication();
+        BeginStop();
     }
 
     private void StopRequested()
     {
         LifetimeLog.StopRequested(logger);
-        application.StopApplication();
+        BeginStop();
+    }
+
+    private void BeginStop()
+    {
+        if (preparation is null)
+        {
+            application.StopApplication();
+            return;
+        }
+
+        lock (_lock)
+            _preparing ??= Task.Run(() => PrepareAndStopAsync(preparation));
+    }
+
+    private async Task PrepareAndStopAsync(IStopPreparation work)
+    {
+        try
+        {
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(application.ApplicationStopping);
+            ended.CancelAfter(IStopPreparation.Timeout);
+            await work.PrepareAsync(ended.Token);
+        }
+        finally
+        {
+            application.StopApplication();
+        }
     }
 
     /// <summary>Everything acknowledged is on disk: a hard end loses nothing.</summary>

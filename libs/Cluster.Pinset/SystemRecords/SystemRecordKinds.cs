@@ -7,7 +7,7 @@ namespace Cluster.Pinset.SystemRecords;
 /// </summary>
 public static class SystemRecordKinds
 {
-    internal static readonly ISystemRecordKind[] All = [new RequestKind()];
+    internal static readonly ISystemRecordKind[] All = [new RequestKind(), new MarkKind()];
 
     /// <summary>Returns whether a CID is that of a system record.</summary>
     public static bool IsRecord(ReadOnlySpan<byte> cid)

@@ -1,33 +1,32 @@
 using Cluster.Consensus.Placement;
-using Cluster.Consensus.Replication;
+using Cluster.Pinset.SystemRecords;
 using Libp2p;
-using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Alerts;
 
 /// <summary>
-/// Records alerts, and repins from a peer whose pings stopped. Every alert is handled, whatever happened to earlier ones; v1.1.6's handler ends with the
+/// Records alerts, and reports a peer whose pings stopped as dead. Every alert is handled, whatever happened to earlier ones; v1.1.6's handler ends with the
 /// first alert while repinning is disabled. The metrics of a peer that was removed from the peerset end, too, but that is no reason for an alert.
 /// </summary>
-public sealed class AlertHandler(IConsensus consensus, AlertList alerts, JobRunner jobs, ClusterOptions settings, ILogger logger)
+public sealed class AlertHandler(PlacementContext context, AlertList alerts, FaultClock faults)
 {
     /// <summary>Handles one alert. Repinning runs in the background.</summary>
     public void Handle(V1.Alert alert)
     {
-        if (settings.FollowerMode || !PeerId.TryFromBytes(alert.Metric.Peer.Span, out var peer, out _) || !consensus.IsMember(peer))
+        if (context.Options.FollowerMode || !PeerId.TryFromBytes(alert.Metric.Peer.Span, out var peer, out _) || !context.Consensus.IsMember(peer))
             return;
-        ClusterLog.MetricAlert(logger, alert.Metric.Name, peer);
+
+        // A draining peer withholds metrics on purpose.
+        var isPing = alert.Metric.Name == "ping";
+        if (!isPing && context.FindMark(MarkType.Drain, peer) is not null)
+            return;
+        ClusterLog.MetricAlert(context.Logger, alert.Metric.Name, peer);
         alerts.Add(alert);
-        if (alert.Metric.Name != "ping")
+        if (!isPing)
             return;
-        try
-        {
-            jobs.Start(new JobKey(JobKind.Failover, peer));
-        }
-        catch (Exception e)
-        {
-            ClusterLog.EvacuationFailed(logger, peer, e.Message);
-        }
+        faults.OnAlert(peer);
+        if (context.Options.DisableRepinning)
+            ClusterLog.RepinningDisabled(context.Logger, peer);
     }
 }

@@ -47,14 +47,19 @@ public sealed class ConfirmationClient(Libp2pHost host, IRemotePeers peers, Time
         return [.. results.Select(result => result ?? new PeerConfirmation(string.Empty, reason))];
     }
 
-    private async Task RequestBatchAsync(
-        PeerId peer, IReadOnlyList<Pin> pins, PeerConfirmation?[] results, CancellationToken cancellationToken)
+    internal static V1.ConfirmCopiesRequest CreateRequest(IEnumerable<Pin> pins)
     {
         var request = new V1.ConfirmCopiesRequest();
         foreach (var pin in pins)
             request.Copies.Add(new V1.ConfirmCopiesRequest.Types.Copy { Cid = pin.Cid.ToByteString(), Direct = pin.MaxDepth == 0 });
+        return request;
+    }
+
+    private async Task RequestBatchAsync(
+        PeerId peer, IReadOnlyList<Pin> pins, PeerConfirmation?[] results, CancellationToken cancellationToken)
+    {
         await using var stream = await host.NewStreamAsync(peer, Protocol, cancellationToken);
-        stream.Output.WriteFrame(request.ToByteArray());
+        stream.Output.WriteFrame(CreateRequest(pins).ToByteArray());
         await stream.Output.FlushAsync(cancellationToken);
         var bytes = await stream.Input.ReadFrameBytesAsync(MaxMessageBytes, cancellationToken);
         var response = V1.ConfirmCopiesResponse.Parser.ParseFrom(bytes ?? []);

@@ -1,4 +1,7 @@
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Lifetime;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -8,17 +11,20 @@ namespace Cluster.Consensus.HostedServices;
 /// Leaves the cluster, because it is configured for shutdown or because this peer was removed. Accepted operations are written and announced first; then the
 /// replica is removed, and the next start begins with an empty one.
 /// </summary>
-public sealed class ClusterLeaver(PeerId self, IConsensus consensus, ClusterOptions settings, Readiness readiness, ILogger logger)
+public sealed class ClusterLeaver(
+    PeerId self, IConsensus consensus, DepartureGuard guard, ClusterOptions settings, Readiness readiness, ILogger logger) : IStopPreparation
 {
     private bool _leaves;
+    private volatile bool _mayLeave;
 
     /// <summary>The others have removed this peer already.</summary>
     public void MarkRemoved() => _leaves = true;
 
     /// <summary>
-    /// Leaves if configured, and if the peer was ready once: one that never was keeps its state. So does the last peer, because no other peer has the pinset.
+    /// Decides to leave if configured, and if the peer was ready once: one that never was keeps its state. So does the last peer, because no other peer has the
+    /// pinset, and a peer with a last copy.
     /// </summary>
-    public async Task LeaveAsync(CancellationToken cancellationToken)
+    public async Task PrepareAsync(CancellationToken cancellationToken)
     {
         if (_leaves || !settings.LeaveOnShutdown || !readiness.IsReady)
             return;
@@ -30,6 +36,24 @@ public sealed class ClusterLeaver(PeerId self, IConsensus consensus, ClusterOpti
                 return;
             }
 
+            var lastCopies = await guard.PrepareLeaveAsync(cancellationToken);
+            _mayLeave = lastCopies == 0;
+            if (lastCopies > 0)
+                PlacementLog.LastCopiesStay(logger, lastCopies);
+        }
+        catch (Exception e) when (e is ClusterException or OperationCanceledException)
+        {
+            PlacementLog.CopiesUncounted(logger, e.Message);
+        }
+    }
+
+    /// <summary>Leaves if <see cref="PrepareAsync"/> has decided so.</summary>
+    public async Task LeaveAsync(CancellationToken cancellationToken)
+    {
+        if (_leaves || !_mayLeave)
+            return;
+        try
+        {
             _leaves = true;
             ClusterLog.Leaving(logger);
 

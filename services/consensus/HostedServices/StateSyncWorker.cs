@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.HostedServices;
 
-/// <summary>Runs the jobs for expired pins and departed peers every <c>state_sync_interval</c> after the peer is ready.</summary>
+/// <summary>Runs the job for expired pins every <c>state_sync_interval</c> after the peer is ready.</summary>
 public sealed class StateSyncWorker(
-    JobRunner jobs, DepartedPeerRepinner holders, Readiness readiness, ClusterOptions settings, TimeProvider clock, ILogger logger)
+    JobRunner jobs, Readiness readiness, ClusterOptions settings, TimeProvider clock, ILogger logger)
     : BackgroundService
 {
     /// <inheritdoc/>
@@ -21,7 +21,6 @@ public sealed class StateSyncWorker(
                 try
                 {
                     await jobs.RunAsync(new JobKey(JobKind.Expiry), stoppingToken);
-                    await holders.RunOnceAsync(stoppingToken);
                 }
                 catch (Exception e) when (!stoppingToken.IsCancellationRequested)
                 {

@@ -19,6 +19,9 @@ public sealed class MetricRelayWorker(CallInvoker monitor, MetricGossip gossip, 
     private readonly V1.Monitor.MonitorClient _client = new(monitor);
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
+    /// <summary>Returns whether the metric of a name is kept from the other peers.</summary>
+    public required Func<string, bool> IsWithheld { get; init; }
+
     /// <inheritdoc/>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         StreamReconnector.RunAsync(FollowAsync, error => ClusterLog.ServiceAway(_logger, "monitor", error), clock, stoppingToken);
@@ -40,7 +43,7 @@ public sealed class MetricRelayWorker(CallInvoker monitor, MetricGossip gossip, 
         while (await own.MoveNext(cancellationToken))
         {
             alive();
-            gossip.Publish(own.Current.Metrics.Select(MetricMapper.ToModel));
+            gossip.Publish(own.Current.Metrics.Select(MetricMapper.ToModel).Where(metric => !IsWithheld(metric.Name)));
         }
     }
 

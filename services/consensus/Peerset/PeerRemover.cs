@@ -6,10 +6,10 @@ using Libp2p;
 
 namespace Cluster.Consensus.Peerset;
 
-/// <summary>Removes a peer from the peerset and only then repins from it, so that a removal that fails has moved nothing.</summary>
+/// <summary>Removes a peer from the peerset once its last copies are safe, and then repins what is still allocated to it.</summary>
 public sealed class PeerRemover(
     PeerId self, IConsensus consensus, IRemotePeers remote, JobRunner jobs, MetricCache metrics, ClusterOptions settings,
-    TimeProvider timeProvider, ILogger logger)
+    DepartureGuard guard, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>
     /// Time that the caller waits for the repinning. It is below the deadline of the call, and below the time that a peer which removed
@@ -18,9 +18,15 @@ public sealed class PeerRemover(
     public static readonly TimeSpan RepinningTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Removes a peer. Returns when its pins are repinned, or after <see cref="RepinningTimeout"/> while that goes on.</summary>
-    /// <exception cref="ClusterException">The consensus did not confirm the removal.</exception>
-    public async Task RemoveAsync(PeerId peer, CancellationToken cancellationToken)
+    /// <exception cref="ClusterException">The peer holds a last copy, or the consensus did not confirm the removal.</exception>
+    public async Task RemoveAsync(PeerId peer, bool force, CancellationToken cancellationToken)
     {
+        if (!force)
+            await guard.PrepareRemovalAsync(peer, cancellationToken);
+
+        // The local peer can write no more afterwards.
+        if (peer == self && consensus.HasExplicitPeerset)
+            await guard.ForgetAsync(peer, cancellationToken);
         await consensus.RemovePeerAsync(peer, cancellationToken);
 
         // A caller that goes away now does not keep the repinning from starting.
@@ -30,7 +36,7 @@ public sealed class PeerRemover(
             if (peer == self && !settings.DisableRepinning && !settings.FollowerMode)
                 await HandOverAsync(timeout.Token);
             else
-                await jobs.RunAsync(new JobKey(JobKind.Removal, peer), timeout.Token);
+                await Task.WhenAll(jobs.RunAsync(new JobKey(JobKind.Removal, peer), timeout.Token), guard.ForgetAsync(peer, timeout.Token));
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
@@ -38,7 +44,7 @@ public sealed class PeerRemover(
         }
         catch (ClusterException e)
         {
-            // The members' periodic check for departed peers finds the pins.
+            // The coordinator's scan finds the pins.
             PlacementLog.RepinningUnconfirmed(logger, peer, e.Message);
         }
     }

@@ -70,8 +70,8 @@ public sealed class PeersetService(
         return info;
     }
 
-    /// <summary>Removes a member, then repins from it.</summary>
-    public Task RemoveAsync(PeerId peer, CancellationToken cancellationToken) => remover.RemoveAsync(peer, cancellationToken);
+    /// <summary>Removes a member; with <paramref name="force"/> even if it holds a last copy.</summary>
+    public Task RemoveAsync(PeerId peer, CancellationToken cancellationToken, bool force = false) => remover.RemoveAsync(peer, force, cancellationToken);
 
     /// <summary>
     /// Collects garbage on this peer, or on all members; errors are returned per peer. Members that do not trust this peer are omitted. One follows the other,

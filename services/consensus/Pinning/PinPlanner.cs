@@ -1,6 +1,7 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -24,12 +25,14 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         ThrowIfFollower();
         if (!requested.Cid.IsDefined)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, PinValidation.BadPin);
+        if (Mark.IsReserved(requested.Cid))
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "this CID is reserved for the orders of operators");
         // An update to the same CID changes the name and the expiry; v1.1.6 resets all other options.
         if (requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || state.Find(requested.Cid) is { Type: PinType.Data }))
             return PlanUpdate(requested);
 
         var existing = state.Find(requested.Cid);
-        var pin = Plan(requested, existing, NoPeers);
+        var pin = Plan(requested, existing);
         if (existing is not null && requested.Allocations is not { Count: > 0 } && pin.Allocations is { Count: > 0 } allocations
             && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count))
         {
@@ -40,27 +43,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         return pin;
     }
 
-    /// <summary>
-    /// Returns a stored pin with new allocations that exclude some peers; null if the others hold enough copies, so that its allocations stay.
-    /// </summary>
-    /// <param name="stored">The stored pin.</param>
-    /// <param name="excluded">The peers to exclude.</param>
-    /// <param name="permanently">Whether the excluded peers do not come back: then they leave the allocations even if the others hold enough copies.</param>
-    /// <remarks>
-    /// A pin that was created by an update is handled as an ordinary one; v1.1.6 copies its source again, or fails if that was removed.
-    /// </remarks>
-    public Pin? PlanRepin(Pin stored, IReadOnlyCollection<PeerId> excluded, bool permanently)
-    {
-        var pin = Plan(stored with { Allocations = [] }, stored, excluded);
-        if (permanently)
-            pin = pin with { Allocations = [.. (pin.Allocations ?? []).Where(peer => !excluded.Contains(peer))] };
-        if ((pin.Allocations ?? []).SequenceEqual(stored.Allocations ?? []))
-            return null;
-        LogPinning(pin);
-        return pin;
-    }
-
-    private Pin Plan(Pin requested, Pin? existing, IReadOnlyCollection<PeerId> excluded)
+    private Pin Plan(Pin requested, Pin? existing)
     {
         var pin = WithDefaults(requested);
         var now = GoTime.Now(clock);
@@ -71,21 +54,21 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         if (existing is { Options.PinUpdate.IsDefined: true } && !pin.Options.PinUpdate.IsDefined)
             pin = pin with { Options = pin.Options with { PinUpdate = existing.Options.PinUpdate } };
         if (pin.Type != PinType.Meta && pin.Allocations is null or { Count: 0 })
-            pin = Allocate(pin, existing, excluded);
+            pin = Allocate(pin, existing);
         var chosen = existing is { HasUserAllocations: true } ? existing.Allocations : null;
         return IsAllocatedToAny(pin, pin.Options.UserAllocations) || IsAllocatedToAny(pin, chosen) ? pin with { HasUserAllocations = true } : pin;
     }
 
     private static bool IsAllocatedToAny(Pin pin, IReadOnlyList<PeerId>? peers) => peers is { Count: > 0 } && peers.Any(pin.IsAllocatedTo);
 
-    private Pin Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded)
+    private Pin Allocate(Pin pin, Pin? existing)
     {
-        var allocations = allocator.Allocate(pin, existing, excluded);
+        var allocations = allocator.Allocate(pin, existing, NoPeers);
         if (existing is not { LeavingPeers.Count: > 0 } || pin.IsOnAllPeers)
             return pin with { Allocations = allocations };
 
         // A move in progress goes on: its leaving peers may have the only copies.
-        PeerId[] leaving = [.. existing.LeavingPeers.Except(allocations).Except(excluded)];
+        PeerId[] leaving = [.. existing.LeavingPeers.Except(allocations)];
         return pin with { Allocations = [.. allocations, .. leaving], LeavingPeers = leaving };
     }
 

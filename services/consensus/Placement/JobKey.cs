@@ -8,9 +8,6 @@ public enum JobKind : byte
     /// <summary>Unpins expired pins.</summary>
     Expiry = 1,
 
-    /// <summary>Repins from a peer that failed. Every peer runs it for the CIDs that it is closest to.</summary>
-    Failover = 2,
-
     /// <summary>Repins all CIDs from a peer that was removed from the peerset.</summary>
     Removal = 3,
 }

@@ -42,7 +42,7 @@ public sealed class PinExpirer(
     public async Task<JobProgress> StepAsync(JobKey job, JobProgress progress, CancellationToken cancellationToken)
     {
         var now = Now;
-        var acts = await responsibility.DetermineClosestAsync(default, cancellationToken);
+        var acts = await responsibility.DetermineClosestAsync(cancellationToken);
         IndexPage page;
         using (var snapshot = consensus.State.CreateSnapshot())
         using (var expired = snapshot.ExpiringBefore(now.UnixSeconds, progress.Cursor.Span))

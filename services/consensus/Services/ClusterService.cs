@@ -80,7 +80,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     /// <summary>See the contract.</summary>
     public virtual Task<V1.Empty> PeerRemove(V1.PeerRemoveRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
-        await parts.Membership.RemoveAsync(request.Peer.ToPeerId(), context.CancellationToken);
+        await parts.Membership.RemoveAsync(request.Peer.ToPeerId(), context.CancellationToken, request.Force);
         return new V1.Empty();
     });
 

@@ -40,6 +40,7 @@ public sealed class ServiceClients
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
         Census = new(WithCaller(channels, ServiceName.Consensus));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
+        Placement = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
         _calls = calls;
@@ -58,6 +59,9 @@ public sealed class ServiceClients
 
     /// <summary>Client of the monitor service.</summary>
     public Monitor.MonitorClient Monitor { get; }
+
+    /// <summary>Client for the orders that move copies.</summary>
+    public PlacementService.PlacementServiceClient Placement { get; }
 
     /// <summary>Client of the connector service, for the local IPFS daemon.</summary>
     public Connector.ConnectorClient Connector { get; }

@@ -20,6 +20,9 @@ internal sealed class PeerEndpoints(ServiceClients peer)
     // A valid body has about a hundred bytes.
     private const int MaxBodyBytes = 64 * 1024;
 
+    // A removal includes the drain of a whole peer.
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromDays(14);
+
     public IEnumerable<Route> Routes =>
     [
         new("GET", "/id", Permission.ReadCluster, x => Json(x, "Id", o => peer.Cluster.IdAsync(new IdRequest(), o), static (to, info) => ApiJsonWriter.Write(to, info.ToModel()))),
@@ -79,8 +82,8 @@ internal sealed class PeerEndpoints(ServiceClients peer)
             return;
         }
 
-        var request = new PeerRemoveRequest { Peer = id.ToByteString() };
-        await peer.UnaryAsync("PeerRemove", o => peer.Cluster.PeerRemoveAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
+        var request = new PeerRemoveRequest { Peer = id.ToByteString(), Force = exchange.Query.Get("force") == "true" };
+        await peer.UnaryAsync("PeerRemove", o => peer.Cluster.PeerRemoveAsync(request, o), RemovalTimeout, exchange.Aborted).ConfigureAwait(false);
         exchange.SendEmpty(204, json: true);
     }
 

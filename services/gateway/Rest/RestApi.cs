@@ -22,6 +22,7 @@ public sealed class RestApi
     public IEnumerable<Route> Routes =>
     [
         .. new CensusEndpoints(_peer).Routes,
+        .. new PlacementEndpoints(_peer).Routes,
         .. new PeerEndpoints(_peer).Routes,
         .. new ListEndpoints(_peer).Routes,
         .. new PinEndpoints(_peer).Routes,

@@ -1,4 +1,6 @@
+using Cluster.Consensus.Placement;
 using Cluster.Model;
+using Libp2p;
 using static Cluster.Consensus.Tests.TestPeer;
 
 namespace Cluster.Consensus.Tests.Allocation;
@@ -32,17 +34,17 @@ public sealed class FullHolderTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_full_holder_stays_when_another_holder_fails()
+    public async Task A_full_holder_stays_when_another_holder_fails()
     {
         Ping(Full);
-        Assert.Equal([Id(1), Id(3)], _peer.Planner.PlanRepin(_peer.State.Find(Cid(1))!, [Id(2)], permanently: false)!.Allocations!);
+        Assert.Equal([Id(1), Id(3)], await PlanWithoutAsync(2));
     }
 
     [Fact]
-    public void A_full_holder_is_replaced_when_it_is_removed()
+    public async Task A_full_holder_is_replaced_when_it_is_removed()
     {
         Ping(Full);
-        Assert.Equal([Id(2), Id(3)], _peer.Planner.PlanRepin(_peer.State.Find(Cid(1))!, [Id(1)], permanently: true)!.Allocations!);
+        Assert.Equal([Id(2), Id(3)], await PlanWithoutAsync(1));
     }
 
     [Fact]
@@ -61,6 +63,12 @@ public sealed class FullHolderTests : IAsyncLifetime
         if (ping is not null)
             Ping(ping);
         Assert.Equal([Id(2), Id(3)], (await _peer.PinAsync(Request(1, Factors(2, 2)))).Allocations!);
+    }
+
+    private async Task<IReadOnlyList<PeerId>> PlanWithoutAsync(int number)
+    {
+        var view = _peer.Placement.CreateView() with { Repairs = true, IsRemoved = peer => peer == Id(number) };
+        return ReplicaPlanner.Plan((await _peer.Placement.CountAsync([Cid(1)], default))[Cid(1)], view)!.Write.Allocations;
     }
 
     private void Ping(string value) =>

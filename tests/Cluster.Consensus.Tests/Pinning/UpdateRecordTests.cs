@@ -74,7 +74,7 @@ public sealed class UpdateRecordTests : IAsyncLifetime
         [
             async () => await Requests.AddAsync(CreateRequest(2), default),
             async () => await Requests.ReplaceAsync(Cid(2).ToString(), CreateRequest(2), default),
-            async () => await _peer.ForceAsync(_peer.Planner.PlanRepin(NewVersion, [Id(3)], permanently: false)!),
+            async () => await _peer.Placement.Reallocator.CommitAsync([new(NewVersion, [Id(1), Id(2)])], default),
             () => _peer.PinAsync(Request(2, Factors(2, 2) with { Name = "renamed" })),
             () => _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(2) })),
             () => _peer.PinAsync(NewVersion),

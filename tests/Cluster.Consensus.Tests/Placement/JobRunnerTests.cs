@@ -8,11 +8,11 @@ namespace Cluster.Consensus.Tests.Placement;
 public sealed class JobRunnerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
-    private static readonly JobKey Job = new(JobKind.Failover, TestPeer.Id(1));
+    private static readonly JobKey Job = new(JobKind.Removal, TestPeer.Id(1));
     private static readonly JobProgress Halfway = new(new byte[] { 7, 0 }, 3, 2, 1);
 
     private readonly TestPeer _peer = new();
-    private readonly FakeJobHandler _handler = new(JobKind.Failover);
+    private readonly FakeJobHandler _handler = new(JobKind.Removal);
     private readonly FakeJobHandler _other = new(JobKind.Expiry);
     private JobRunner _runner;
 

@@ -21,15 +21,16 @@ public sealed class RaftRemovalTests
         using var server = new PeerRpcServer(leader.Host, new PeerRpcDependencies(
             staying.Consensus, staying.Operations, staying.Tracker, staying.Daemon, staying.SelfPeer, staying.Membership, staying.Status,
             new PinInfoBuilder(staying.SelfPeer, staying.Metrics, staying.Clock), staying.Settings));
-        staying.Metrics.Reset([new Metric { Name = "freespace", Peer = leader.Id, Value = "1", Valid = true, Expire = long.MaxValue }]);
+        var space = new Metric { Name = "freespace", Peer = leader.Id, Value = "1", Valid = true, Expire = long.MaxValue };
+        staying.Metrics.Reset([space, space with { Name = "ping" }]);
         var pin = await staying.PinAsync(TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Allocations = [follower.Id] });
 
-        await leaving.Membership.RemoveAsync(follower.Id, default);
-        Assert.Equal([leader.Id], staying.State.Find(pin.Cid)!.Allocations!);
+        await leaving.Membership.RemoveAsync(follower.Id, default, force: true);
+        Assert.Equal([leader.Id], staying.State.Find(pin.Cid)!.GetStayingPeers());
 
         await Assert.ThrowsAsync<ClusterException>(() => staying.Membership.RemoveAsync(leader.Id, default));
         Assert.Empty(new JobStore(staying.Database).List());
-        Assert.Equal([leader.Id], staying.State.Find(pin.Cid)!.Allocations!);
+        Assert.Equal([leader.Id], staying.State.Find(pin.Cid)!.GetStayingPeers());
     }
 
     private static TestPeer CreateCore(RaftTestPeer peer) => new(

@@ -1,13 +1,9 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Tests.PeerRpc;
-using Cluster.Contracts;
 using Cluster.Model;
 using Libp2p;
-using Microsoft.Extensions.Logging.Abstractions;
 using static Cluster.Consensus.Tests.TestPeer;
-using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.Placement;
 
@@ -45,7 +41,7 @@ public sealed class RepinningTests : IAsyncLifetime
         foreach (var error in errors)
         {
             Peerset.RemovalError = error;
-            Assert.Same(error, await Record.ExceptionAsync(() => _peer.Membership.RemoveAsync(Id(1), default)));
+            Assert.Same(error, await Record.ExceptionAsync(() => _peer.Membership.RemoveAsync(Id(1), default, force: true)));
             Assert.Empty(new JobStore(_peer.Database).List());
             Assert.Equal([Id(1), Id(2)], Holders);
         }
@@ -55,7 +51,7 @@ public sealed class RepinningTests : IAsyncLifetime
     public async Task A_removed_peer_leaves_all_allocations_also_where_others_have_enough_copies()
     {
         await _peer.PinAsync(Request(2, Factors(2, 3)));
-        await _peer.Membership.RemoveAsync(Id(1), default);
+        await _peer.Membership.RemoveAsync(Id(1), default, force: true);
         Assert.Equal([Id(2), Id(3)], Holders);
         Assert.Equal([Id(2), Id(3)], _peer.State.Find(Cid(2))!.Allocations!);
     }
@@ -66,7 +62,7 @@ public sealed class RepinningTests : IAsyncLifetime
         await using var peer = new TestPeer(wrap: static inner => new FakePeersetConsensus(inner, Self) { RemovalError = null });
         peer.HaveFreeSpace(1, 2);
         await peer.PinAsync(Request(1, Factors(1, 1)));
-        await peer.Membership.RemoveAsync(Id(1), default);
+        await peer.Membership.RemoveAsync(Id(1), default, force: true);
         Assert.Equal([Id(1)], peer.State.Find(Cid(1))!.Allocations!);
     }
 
@@ -74,7 +70,7 @@ public sealed class RepinningTests : IAsyncLifetime
     public async Task A_removal_succeeds_while_slow_repinning_goes_on()
     {
         var commits = HoldCommits();
-        var removal = _peer.Membership.RemoveAsync(Id(1), default);
+        var removal = _peer.Membership.RemoveAsync(Id(1), default, force: true);
         await _peer.Clock.PassUntilAsync(removal, PeerRemover.RepinningTimeout);
         await removal;
         Assert.Equal([Id(1), Id(2)], Holders);
@@ -88,7 +84,7 @@ public sealed class RepinningTests : IAsyncLifetime
     public async Task A_peer_that_is_added_again_keeps_the_pins_that_have_not_moved_yet()
     {
         HoldCommits();
-        var removal = _peer.Membership.RemoveAsync(Id(1), default);
+        var removal = _peer.Membership.RemoveAsync(Id(1), default, force: true);
 
         // The peer is added; only its description cannot be fetched without a network.
         await Assert.ThrowsAsync<ClusterException>(() => _peer.Membership.AddAsync(Id(1), default));
@@ -99,39 +95,23 @@ public sealed class RepinningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Alerts_are_listed_while_repinning_waits()
-    {
-        var commits = HoldCommits();
-        var handler = new AlertHandler(Peerset, _peer.Alerts, _peer.Jobs, _peer.Settings, NullLogger.Instance);
-        foreach (var peer in new[] { Id(1), Id(4) })
-            handler.Handle(new V1.Alert { Metric = new V1.Metric { Name = "ping", Peer = peer.ToByteString() } });
-        Assert.Equal(2, _peer.Alerts.NewestFirst().Count);
-
-        commits.SetResult();
-        await _peer.State.WaitForChangeAsync(1, default).WaitAsync(Timeout);
-        Assert.Equal([Id(2), Id(3)], Holders);
-    }
-
-    [Fact]
     public void An_interrupted_job_is_resumed_only_while_its_peer_is_away()
     {
-        JobKey[] jobs = [new(JobKind.Failover, Id(1)), new(JobKind.Removal, Id(1))];
-        Assert.Equal([false, false], jobs.Select(_peer.Repinner.ShouldResume));
-        _peer.Clock.Advance(TimeSpan.FromHours(2));
-        Assert.Equal([true, false], jobs.Select(_peer.Repinner.ShouldResume));
+        var job = new JobKey(JobKind.Removal, Id(1));
+        Assert.False(_peer.Repinner.ShouldResume(job));
         Peerset.Members.Remove(Id(1));
-        Assert.Equal([true, true], jobs.Select(_peer.Repinner.ShouldResume));
+        Assert.True(_peer.Repinner.ShouldResume(job));
     }
 
     [Theory]
-    [InlineData(JobKind.Failover)]
+    [InlineData(JobKind.Removal)]
     [InlineData(JobKind.Expiry)]
     public async Task A_job_of_several_steps_examines_each_pin_once_although_some_fail(JobKind kind)
     {
-        // A shard cannot be unpinned alone, and there are no five peers: the odd pins stay in the index.
+        // A shard cannot be unpinned alone, and no peer can take a pin with invalid factors: the odd pins stay in the index.
         var expiry = kind == JobKind.Expiry ? GoTime.FromUnix(1000) : GoTime.Zero;
         var good = Request(0, Factors(1, 1) with { ExpireAt = expiry }) with { Allocations = [Id(4)] };
-        var bad = good with { Type = PinType.Shard, MaxDepth = 1, Options = Factors(5, 5) with { ExpireAt = expiry } };
+        var bad = good with { Type = PinType.Shard, MaxDepth = 1, Options = Factors(5, 4) with { ExpireAt = expiry } };
         await _peer.ForceAsync([.. Enumerable.Range(10, 1200).Select(number => (number % 2 == 0 ? good : bad) with { Cid = Cid(number) })]);
 
         var progress = await _peer.Jobs.RunAsync(new JobKey(kind, kind == JobKind.Expiry ? default : Id(4)), default).WaitAsync(Timeout);

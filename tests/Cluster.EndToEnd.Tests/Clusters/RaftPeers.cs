@@ -102,6 +102,7 @@ internal sealed class RaftPeers : IReadOnlyList<PeerProcess>, IAsyncDisposable
         var cluster = json["cluster"]!;
         cluster["secret"] = new string('7', 64);
         cluster["disable_repinning"] = false;
+        json["replicas"] = new JsonObject { ["release_delay"] = "0s" };
         cluster["monitor_ping_interval"] = "5s"; // a ping is valid for twice as long
         cluster["peer_watch_interval"] = "1s";
         cluster["state_sync_interval"] = "2s";

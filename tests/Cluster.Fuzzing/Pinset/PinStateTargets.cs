@@ -1,5 +1,6 @@
 using Cluster.Model;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
 namespace Cluster.Fuzzing.PinStateTargets;
@@ -24,6 +25,10 @@ public static class PinRecordTarget
             Check.That(e.Message.Length > 0, "a refusal without a reason");
             return;
         }
+
+        // The fuzzer would hardly find the CID of a mark.
+        if (Mark.FromPin(pin with { Cid = new Mark(MarkType.Repair).Cid, Type = PinType.Meta }) is { } mark)
+            Check.That(Mark.FromPin(mark.ToPin()) == mark, "a mark changed in a round trip");
 
         var written = PinRecord.ToBytes(pin);
         var again = PinRecord.Read(written);

@@ -7,6 +7,9 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     [
         new("copy_before_release", SettingKind.Boolean),
         new("add_requires_minimum", SettingKind.Boolean),
+        new("repair_delay", SettingKind.Text),
+        new("concurrent_moves", SettingKind.Integer),
+        new("auto_rebalance", SettingKind.Boolean),
         new("release_delay", SettingKind.Text),
     ]);
 
@@ -17,6 +20,15 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
 
     /// <summary>Whether an add fails if fewer IPFS daemons than <c>replication_factor_min</c> store it.</summary>
     public bool AddRequiresMinimum { get; init; } = true;
+
+    /// <summary>Time that a live holder has to recover from a dead IPFS daemon, a failed pin or damage.</summary>
+    public GoDuration RepairDelay { get; init; } = GoDuration.FromSeconds(600);
+
+    /// <summary>Number of moves that one peer fetches at once. Small pins count less.</summary>
+    public int ConcurrentMoves { get; init; } = 4;
+
+    /// <summary>Whether a rebalance runs without being ordered.</summary>
+    public bool AutoRebalance { get; init; }
 
     /// <summary>Minimum age of a copy that the local peer confirms. The IPFS daemon does not sync its blocks by default.</summary>
     public GoDuration ReleaseDelay { get; init; } = GoDuration.FromSeconds(60);
@@ -29,8 +41,15 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         {
             CopyBeforeRelease = raw["copy_before_release"] as bool? ?? CopyBeforeRelease,
             AddRequiresMinimum = raw["add_requires_minimum"] as bool? ?? AddRequiresMinimum,
+            RepairDelay = raw.Duration("repair_delay", "replicas", RepairDelay),
+            ConcurrentMoves = (int)Math.Clamp(raw["concurrent_moves"] as long? ?? ConcurrentMoves, 0, int.MaxValue),
+            AutoRebalance = raw["auto_rebalance"] as bool? ?? AutoRebalance,
             ReleaseDelay = raw.Duration("release_delay", "replicas", ReleaseDelay),
         };
+        if (section.RepairDelay < GoDuration.Zero)
+            throw new ConfigurationException("replicas.repair_delay is negative; use 0s or more");
+        if (section.ConcurrentMoves is < 1 or > 1024)
+            throw new ConfigurationException("replicas.concurrent_moves is out of range; use 1 to 1024");
         return section.ReleaseDelay < GoDuration.Zero
             ? throw new ConfigurationException("replicas.release_delay is negative; use 0s or more")
             : section;
@@ -40,6 +59,9 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     {
         ["copy_before_release"] = CopyBeforeRelease,
         ["add_requires_minimum"] = AddRequiresMinimum,
+        ["repair_delay"] = RepairDelay.ToString(),
+        ["concurrent_moves"] = (long)ConcurrentMoves,
+        ["auto_rebalance"] = AutoRebalance,
         ["release_delay"] = ReleaseDelay.ToString(),
     };
 }

@@ -1,0 +1,162 @@
+using Cluster.CommandLine;
+using Cluster.Model;
+using Cluster.RestClient;
+using Ipld;
+
+namespace Cluster.Ctl.Commands;
+
+/// <summary>The commands that move copies between peers.</summary>
+internal static class PlacementCommands
+{
+    private const string RebalanceTarget = "/orders/rebalance";
+    private const string ReadingArguments = "reading the arguments";
+
+    private static readonly Option Wait = Option.Boolean("Wait until the copies have moved; exit 1 if some cannot", "wait", "w");
+    private static readonly Option DryRun = Option.Boolean("Only show the work that is left", "dry-run");
+    private static readonly Option Cancel = Option.Boolean("Let the peer take copies again", "cancel");
+    private static readonly Option List = Option.Boolean("List the drains, maintenances and other orders in force", "list");
+
+    public static Command Repair { get; } = new("repair", "Replace faulty holders once")
+    {
+        Description = """
+            Gives new holders to pins below their minimum because a peer or its IPFS
+            daemon is down, a disk is full or a copy is damaged. It does not wait for
+            replicas.repair_delay, and works also with disable_repinning.
+            """,
+        Arguments = " ",
+        Options = [DryRun, Wait],
+        Action = Run(0, (invocation, orders, cancellationToken) =>
+            GetMode(invocation, "dry-run", "wait") == "dry-run"
+                ? orders.ShowAsync("/orders/repair", cancellationToken)
+                : orders.StartAsync("/orders/repair", cancellationToken)),
+    };
+
+    public static Command Rebalance { get; } = new("rebalance", "Spread the copies over regions and peers")
+    {
+        Subcommands =
+        [
+            new("plan", "Show what a rebalance would move, or has left to move")
+            {
+                Arguments = " ",
+                Action = Run(0, (_, orders, cancellationToken) => orders.ShowAsync(RebalanceTarget, cancellationToken)),
+            },
+            new("start", "Start a rebalance")
+            {
+                Description = """
+                    Puts the copies of each pin into as many regions as possible, then moves copies
+                    until every peer's used share of its StorageMax is within five points of the
+                    mean. Pins placed with --allocations or "pin move" stay. Repairs go first.
+                    """,
+                Arguments = " ",
+                Options = [Wait],
+                Action = Run(0, (_, orders, cancellationToken) => orders.StartAsync(RebalanceTarget, cancellationToken)),
+            },
+            new("stop", "Start no further moves of a rebalance")
+            {
+                Arguments = " ",
+                Action = Run(0, (_, orders, cancellationToken) => orders.ChangeAsync("DELETE", RebalanceTarget, cancellationToken)),
+            },
+        ],
+    };
+
+    public static Command Drain { get; } = new("drain", "move all copies off a peer")
+    {
+        Description = """
+            The peer gets no new copies and keeps serving while others take over its pins.
+            After --wait has exited with 0, its machine can be destroyed. The drain goes on
+            after restarts, and stays in force until --cancel or "peers rm".
+            """,
+        Arguments = "<peer ID or name>",
+        Options = [Wait, Cancel, DryRun, List],
+        Action = Run(1, async (invocation, orders, cancellationToken) =>
+        {
+            var mode = GetMode(invocation, "wait", "cancel", "dry-run", "list");
+            var target = mode == "list" ? string.Empty : await GetTargetAsync(invocation, "drain", cancellationToken);
+            await (mode switch
+            {
+                "list" => orders.ListAsync(cancellationToken),
+                "cancel" => orders.ChangeAsync("DELETE", target, cancellationToken),
+                "dry-run" => orders.ShowAsync(target, cancellationToken),
+                _ => orders.StartAsync(target, cancellationToken, staysInForce: true),
+            });
+        }),
+    };
+
+    public static Command Maintenance { get; } = new("maintenance", "let a peer be away for a time without being replaced")
+    {
+        Description = """
+            Fails if the peer holds the last good copy of a pin. Otherwise it gets no new
+            copies, and is replaced only for pins that lose another holder as well.
+            """,
+        Arguments = "<peer ID or name>",
+        Options = [Option.Duration("Length of the maintenance from now, such as 2h", "for"), Cancel, List],
+        Action = Run(1, async (invocation, orders, cancellationToken) =>
+        {
+            var mode = GetMode(invocation, "cancel", "list");
+            if (invocation.IsGiven("for") == (mode is not null))
+                throw new CommandException(ReadingArguments, "give one of --for DURATION, --cancel and --list");
+            var target = mode == "list" ? string.Empty : await GetTargetAsync(invocation, "maintenance", cancellationToken);
+            await (mode switch
+            {
+                "list" => orders.ListAsync(cancellationToken),
+                "cancel" => orders.ChangeAsync("DELETE", target, cancellationToken),
+                _ => orders.ChangeAsync("POST", $"{target}?for={invocation.Duration("for").Nanoseconds}ns", cancellationToken),
+            });
+        }),
+    };
+
+    public static Command Move { get; } = new("move", "Move a pin to other peers")
+    {
+        Description = """
+            The given peers become the only holders; their number must fit the pin's
+            replication factors. Former holders leave once all of them have confirmed.
+            """,
+        Arguments = "<CID>",
+        Options = [Option.Text("Comma-separated IDs or names of all peers that are to hold the pin", "to"), Wait],
+        Action = Run(1, async (invocation, orders, cancellationToken) =>
+        {
+            if (!Cid.TryParse(invocation.Argument(0), out var cid, out var error))
+                throw new CommandException("parsing cid", error);
+            if (!invocation.IsGiven("to"))
+                throw new CommandException(ReadingArguments, "name the holders with --to");
+            var names = invocation.Text("to").Split(',', StringSplitOptions.TrimEntries);
+            var peers = await PeerNames.ResolveAsync(CtlContext.Get(invocation), names, cancellationToken);
+            await orders.StartAsync($"/moves/{cid}?to={string.Join(',', peers)}", cancellationToken);
+        }),
+    };
+
+    /// <summary>Carries out <c>peers rm</c>. Only a terminal gets more output than from v1.1.6.</summary>
+    public static async Task RemovePeerAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        if (!GoAddressParser.TryParsePeerId(invocation.Argument(0), out var peer, out var error))
+            throw new CommandException("parsing peer ID", error);
+        var removal = context.Client.RemovePeerAsync(peer, cancellationToken, invocation.Boolean("force"));
+        var isTerminal = !context.Json && !Console.IsErrorRedirected;
+        if (isTerminal)
+            await new OrderRunner(invocation, context).ShowProgressAsync($"/orders/drain/{peer}", removal, cancellationToken);
+        try
+        {
+            await removal;
+        }
+        catch (ClusterApiException rejected) when (isTerminal && rejected.Error.Message == "crdt consensus component cannot remove peers")
+        {
+            await invocation.Error.WriteAsync($"In CRDT mode, run \"peers drain {peer} --wait\" and then stop the peer.\n");
+            throw;
+        }
+    }
+
+    private static Func<Invocation, CancellationToken, Task<int>> Run(
+        int maxArguments, Func<Invocation, OrderRunner, CancellationToken, Task> work) =>
+        CtlContext.Command((invocation, context, cancellationToken) => invocation.Arguments.Count > maxArguments
+            ? throw new CommandException(ReadingArguments, $"unexpected \"{invocation.Argument(maxArguments)}\"; see --help")
+            : work(invocation, new OrderRunner(invocation, context), cancellationToken));
+
+    private static string? GetMode(Invocation invocation, params string[] flags) => Array.FindAll(flags, invocation.Boolean) switch
+    {
+        [var first, var second, ..] => throw new CommandException(ReadingArguments, $"--{first} and --{second} exclude each other"),
+        var given => given.FirstOrDefault(),
+    };
+
+    private static async Task<string> GetTargetAsync(Invocation invocation, string type, CancellationToken cancellationToken) =>
+        $"/orders/{type}/{await PeerNames.ResolveAsync(CtlContext.Get(invocation), invocation.Argument(0), cancellationToken)}";
+}

@@ -1,0 +1,107 @@
+using Cluster.Consensus.Placement;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Peerset;
+
+/// <summary>Keeps a peer from taking the last copy of a pin out of the cluster. Thread-safe.</summary>
+public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
+{
+    /// <summary>Time for the drain at shutdown.</summary>
+    public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(250);
+
+    private bool Drains => context.Options is { DisableRepinning: false, FollowerMode: false };
+
+    /// <summary>Drains a live member if repinning is on. If that cannot save every last copy, nothing is moved.</summary>
+    /// <exception cref="ClusterException">The peer holds a last copy, or its drain was cancelled.</exception>
+    public async Task PrepareRemovalAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        // The consensus has its own response to these.
+        var consensus = context.Consensus;
+        if (!consensus.HasExplicitPeerset || !consensus.IsMember(peer) || (await consensus.PeersAsync(cancellationToken)).Count == 1)
+            return;
+        await consensus.SynchronizeAsync(cancellationToken);
+        if (Drains && context.Metrics.IsServing(peer))
+        {
+            var report = await survey.SurveyDrainAsync(peer, cancellationToken);
+            ThrowIfAny(peer, report.BlockedLastCopies);
+            if (!IsMoved(report))
+            {
+                await context.SetMarkAsync(MarkType.Drain, peer, null, cancellationToken);
+                await consensus.SynchronizeAsync(cancellationToken);
+                if (!(await WaitAsync(peer, static report => !report.Ordered || IsMoved(report), cancellationToken)).Ordered)
+                    throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"{peer} stays a member: its drain was cancelled");
+            }
+        }
+
+        ThrowIfAny(peer, await context.CountLastCopiesAsync([peer], cancellationToken));
+
+        static bool IsMoved(V1.MoveReport report) => report is { Queued: 0, Fetching: 0, Confirming: 0 };
+    }
+
+    /// <summary>Drains the local peer for a limited time if repinning is on; returns the number of last copies that it keeps.</summary>
+    public async Task<long> PrepareLeaveAsync(CancellationToken cancellationToken)
+    {
+        // The others do not report their copies to a follower.
+        if (context.Options.FollowerMode)
+            return 0;
+        var local = context.LocalPeer;
+        using var timeout = new CancellationTokenSource(LeaveTimeout, context.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            await context.Consensus.SynchronizeAsync(ended.Token);
+            if (Drains && !IsFetched(await survey.SurveyDrainAsync(local, ended.Token)))
+            {
+                // It expires, so that a peer that is killed now does not come back drained.
+                if (context.FindMark(MarkType.Drain, local) is null)
+                    await context.SetMarkAsync(MarkType.Drain, local, LeaveTimeout, ended.Token);
+                await WaitAsync(local, IsFetched, ended.Token);
+            }
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            PlacementLog.DrainIncomplete(context.Logger, LeaveTimeout.TotalSeconds);
+        }
+
+        var lastCopies = await context.CountLastCopiesAsync([local], cancellationToken);
+        if (context.Marks.All.Any(mark => mark is { Type: MarkType.Drain, Until: not null } && mark.Peer == local))
+            await context.RemoveMarkAsync(MarkType.Drain, local, cancellationToken);
+        return lastCopies;
+
+        // Confirmations take release_delay, which is longer than a shutdown. The others make the second writes.
+        static bool IsFetched(V1.MoveReport report) => report is { Queued: 0, Fetching: 0 };
+    }
+
+    /// <summary>Removes the marks of a departed peer, so that it takes copies if it joins again.</summary>
+    public async Task ForgetAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        await context.RemoveMarkAsync(MarkType.Drain, peer, cancellationToken);
+        await context.RemoveMarkAsync(MarkType.Maintenance, peer, cancellationToken);
+    }
+
+    private static void ThrowIfAny(PeerId peer, long lastCopies)
+    {
+        if (lastCopies > 0)
+        {
+            throw new ClusterException(
+                ClusterErrorKind.FailedPrecondition,
+                $"{peer} holds the last copy of {lastCopies} pins; move them with \"peers drain --wait\", or give them up with --force");
+        }
+    }
+
+    private async Task<V1.MoveReport> WaitAsync(PeerId peer, Func<V1.MoveReport, bool> isEnough, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var started = context.Time.GetTimestamp();
+            var report = await survey.SurveyDrainAsync(peer, cancellationToken);
+            if (isEnough(report))
+                return report;
+            await Task.Delay(MinPollInterval + (context.Time.GetElapsedTime(started) * 4), context.Time, cancellationToken);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using Cluster.Contracts;
+using Cluster.Model;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>Sums the stages of any number of pins in bounded memory. Not thread-safe.</summary>
+internal sealed class MoveReportBuilder(PlacementContext context, bool isOrdered)
+{
+    private const int MaxListedPerStage = 100;
+
+    private readonly V1.MoveReport _report = new() { Ordered = isOrdered };
+    private readonly List<(Cid Cid, int Transfers)> _sample = [];
+    private long _unsizedTransfers;
+
+    public void Add(Pin pin, MoveStatus status, long size, bool isLastCopy = false)
+    {
+        var count = status.Stage switch
+        {
+            MoveStage.Queued => ++_report.Queued,
+            MoveStage.Fetching => ++_report.Fetching,
+            MoveStage.Confirming => ++_report.Confirming,
+            MoveStage.Releasing => ++_report.Releasing,
+            MoveStage.Blocked => ++_report.Blocked,
+            _ => 0,
+        };
+        if (isLastCopy && status.Stage == MoveStage.Blocked)
+            _report.BlockedLastCopies++;
+        var transfers = status.Move?.Receivers.Count ?? (status.Stage == MoveStage.Fetching ? 1 : 0);
+        _report.Bytes += size * transfers;
+        if (size == 0 && transfers > 0)
+        {
+            _unsizedTransfers += transfers;
+            if (_sample.Count < CopyLimits.MaxCids)
+                _sample.Add((pin.Cid, transfers));
+        }
+
+        if (count is 0 or > MaxListedPerStage)
+            return;
+        _report.Pins.Add(new V1.MoveReport.Types.Item
+        {
+            Cid = pin.Cid.ToByteString(),
+            Stage = (V1.MoveStage)status.Stage,
+            From = { (status.Move?.Replaced ?? pin.LeavingPeers).Select(static peer => peer.ToByteString()) },
+            To = { (status.Move?.Receivers ?? pin.GetStayingPeers()).Select(static peer => peer.ToByteString()) },
+            Obstacle = status.Obstacle,
+        });
+    }
+
+    /// <summary>Completes the report. A census of all pins has no sizes, so they are estimated from a sample.</summary>
+    /// <param name="isOpen">Whether more work may follow although no pin shows any.</param>
+    /// <param name="cancellationToken">Cancels the request for sizes.</param>
+    public async Task<V1.MoveReport> BuildAsync(bool isOpen, CancellationToken cancellationToken)
+    {
+        var pins = await context.CountAsync(_sample.Select(static each => each.Cid), cancellationToken);
+        var sampled = _sample.Sum(each => (double)(pins.GetValueOrDefault(each.Cid)?.GetSize() ?? 0) * each.Transfers);
+        _report.Bytes += (long)(sampled * _unsizedTransfers / Math.Max(1, _sample.Sum(static each => each.Transfers)));
+        _report.Settled = !isOpen && _report is { Queued: 0, Fetching: 0, Confirming: 0, Releasing: 0 };
+        return _report;
+    }
+}

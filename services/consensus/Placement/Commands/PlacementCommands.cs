@@ -1,0 +1,90 @@
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>Checks and stores the orders of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
+public sealed class PlacementCommands(PlacementContext context)
+{
+    private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
+
+    /// <summary>Orders a drain, a repair or a rebalance.</summary>
+    public async Task StartAsync(MarkType type, PeerId peer, CancellationToken cancellationToken)
+    {
+        await PrepareAsync(cancellationToken);
+        if (type == MarkType.Drain)
+            await ThrowIfUnknownAsync(peer, cancellationToken);
+        await context.SetMarkAsync(type, peer, null, cancellationToken);
+    }
+
+    /// <summary>Withdraws an order. Moves that have started are completed.</summary>
+    public async Task CancelAsync(MarkType type, PeerId peer, CancellationToken cancellationToken)
+    {
+        await PrepareAsync(cancellationToken);
+        await context.RemoveMarkAsync(type, peer, cancellationToken);
+    }
+
+    /// <summary>Starts or extends the maintenance of a peer, if every pin has a good copy outside all peers in maintenance.</summary>
+    public async Task StartMaintenanceAsync(PeerId peer, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        if (duration <= TimeSpan.Zero || duration > MaxMaintenance)
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "a maintenance lasts more than 0s and at most 8760h");
+        await PrepareAsync(cancellationToken);
+        await ThrowIfUnknownAsync(peer, cancellationToken);
+        PeerId[] away = [.. context.Marks.GetPeers(MarkType.Maintenance, context.Time.GetUtcNow()).Union([peer])];
+        if (await context.CountLastCopiesAsync(away, cancellationToken) is > 0 and var count)
+        {
+            var others = away.Length > 1 ? ", with the peers in maintenance," : string.Empty;
+            throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"");
+        }
+
+        await context.SetMarkAsync(MarkType.Maintenance, peer, duration, cancellationToken);
+    }
+
+    /// <summary>Starts to move a pin to exactly the given peers, where a rebalance leaves it.</summary>
+    public async Task MoveAsync(Cid cid, IReadOnlyList<PeerId> peers, CancellationToken cancellationToken)
+    {
+        await PrepareAsync(cancellationToken);
+        var pin = context.Consensus.State.Find(cid) ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+        if (pin.Type == PinType.Meta)
+            throw Reject("the pin is sharded; move its shards");
+        if (pin.IsOnAllPeers)
+            throw Reject("the pin is on all peers; give it a replication factor with \"pin add\" first");
+        PeerId[] targets = [.. peers.Distinct()];
+        var (minimum, maximum) = pin.Options.Replication;
+        if (targets.Length < Math.Max(1, minimum) || targets.Length > maximum)
+            throw Reject($"name all peers that are to hold the pin: at least {minimum} and at most {maximum}, not {targets.Length}");
+        var view = context.CreateView();
+        foreach (var peer in targets)
+        {
+            if (view.Draining.Contains(peer) || !(pin.IsAllocatedTo(peer) || view.CanReceive(peer)))
+                throw Reject($"{peer} takes no copies: it is unknown, down, full, draining, in maintenance or excluded by the settings");
+        }
+
+        var write = ReplicaPlanner.PlanMove(pin, targets) with { HasUserAllocations = true };
+        if ((await context.Reallocator.CommitAsync([write], cancellationToken)).Count == 0
+            && context.Consensus.State.Find(cid)?.GetStayingPeers().ToHashSet().SetEquals(targets) != true)
+        {
+            throw Reject("the pin has changed meanwhile; try again");
+        }
+    }
+
+    private static ClusterException Reject(string reason) => new(ClusterErrorKind.FailedPrecondition, reason);
+
+    private async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        if (context.Options.FollowerMode)
+            throw Reject(PinValidation.FollowerMode);
+        await context.Consensus.SynchronizeAsync(cancellationToken);
+    }
+
+    private async Task ThrowIfUnknownAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var members = await context.Consensus.PeersAsync(cancellationToken);
+        using var snapshot = context.Consensus.State.CreateSnapshot();
+        if (!members.Concat(snapshot.GetAllocatedPeers()).Concat(context.Marks.All.Select(static mark => mark.Peer)).Contains(peer))
+            throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");
+    }
+}

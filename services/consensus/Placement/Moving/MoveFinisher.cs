@@ -1,0 +1,54 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Contracts;
+using Cluster.Model;
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>Makes the second write of every move in the pinset, whichever peer or command made the first. Not thread-safe.</summary>
+public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coordinator)
+{
+    private byte[] _cursor = [];
+
+    /// <summary>Whether the last step left further pages for the local peer.</summary>
+    public bool HasMore { get; private set; }
+
+    /// <summary>Handles the next page of moving pins; returns whether a move was completed.</summary>
+    public async Task<bool> StepAsync(CancellationToken cancellationToken)
+    {
+        HasMore = false;
+        var pins = ReadPage();
+        var local = context.LocalPeer;
+        foreach (var peer in pins.Where(pin => pin.LeavingPeers.Contains(local)).SelectMany(CopyFacts.GetStayingPeers).Distinct())
+            context.Peers.Link(peer);
+        if (pins.Count == 0 || !await coordinator.IsLocalAsync(cancellationToken))
+            return false;
+
+        HasMore = _cursor.Length > 0;
+        var requests = pins.Where(pin => pin.GetStayingPeers().All(context.Metrics.IsServing))
+            .SelectMany(CopyFacts.GetStayingPeers, static (pin, peer) => (Pin: pin, Peer: peer))
+            .GroupBy(static copy => copy.Peer, static copy => copy.Pin)
+            .Select(group => ConfirmAsync(group.Key, [.. group], cancellationToken));
+        var confirmed = (await Task.WhenAll(requests)).SelectMany(static copies => copies).ToHashSet();
+        var writes = pins.Select(pin => ReplicaPlanner.PlanFinish(pin, peer => confirmed.Contains((pin.Cid, peer))));
+        return (await context.Reallocator.CommitAsync([.. writes.OfType<Reallocation>()], cancellationToken)).Count > 0;
+    }
+
+    private List<Pin> ReadPage()
+    {
+        var pins = new List<Pin>();
+        using var snapshot = context.Consensus.State.CreateSnapshot();
+        using var moving = snapshot.Moving(_cursor);
+        while (pins.Count < CopyLimits.MaxCids && moving.MoveNext())
+            pins.Add(snapshot.Find(moving.Cid)!);
+        _cursor = pins.Count == CopyLimits.MaxCids ? moving.Position.ToArray() : [];
+        return pins;
+    }
+
+    private async Task<IEnumerable<(Cid, PeerId)>> ConfirmAsync(PeerId peer, Pin[] pins, CancellationToken cancellationToken)
+    {
+        var confirmations = await context.Peers.ConfirmAsync(peer, pins, cancellationToken);
+        return pins.Where((_, i) => confirmations[i]).Select(pin => (pin.Cid, peer));
+    }
+}

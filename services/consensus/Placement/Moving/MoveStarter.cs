@@ -1,0 +1,180 @@
+using Cluster.Consensus.Census;
+using Cluster.Contracts;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>
+/// Starts moves as their receivers have slots: repairs first, then drains, then a rebalance. Its queue is only a cache of the marks, the
+/// records and the census, so any peer can take over at any time. Not thread-safe, except for <see cref="GetPending"/>.
+/// </summary>
+public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordinator, FaultClock faults)
+{
+    /// <summary>Time for the metrics of the other peers to arrive after a start. Without them every holder would look dead.</summary>
+    public static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(30);
+
+    private const int MaxQueued = 1024;
+
+    private static readonly TimeSpan MinScanInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDrainScanInterval = TimeSpan.FromSeconds(10);
+
+    private readonly MoveWindow _window = new(context.Options.ConcurrentMoves, context.Time);
+    private readonly Rebalancer _rebalancer = new(context);
+    private readonly List<Move> _queue = [];
+    private volatile Dictionary<MoveReason, int> _pending = [];
+    private HashSet<PeerId> _ipfsDown = [];
+    private RepairScan? _scan;
+    private Situation? _scanned;
+    private long _scannedAt;
+    private long _unrepairable;
+    private DateTimeOffset? _startedAt;
+
+    /// <summary>Whether transfers are in progress, whose end should be noticed soon.</summary>
+    public bool IsTransferring => _scan is not null && _window.Moves.Any();
+
+    private bool IsStarting => context.Time.GetUtcNow() - _startedAt < StartDelay;
+
+    /// <summary>Returns the number of moves that are queued or being fetched.</summary>
+    public int GetPending(MoveReason reason) => _pending.GetValueOrDefault(reason);
+
+    /// <summary>Does the work that is possible now, up to one commit; returns whether it got further.</summary>
+    public async Task<bool> StepAsync(CancellationToken cancellationToken)
+    {
+        _startedAt ??= context.Time.GetUtcNow();
+        var keepsPlans = false;
+        try
+        {
+            if (Observe() is not { } situation || !await coordinator.IsLocalAsync(cancellationToken))
+                return false;
+            var progressed = await AdvanceAsync(situation, cancellationToken);
+            _pending = _queue.Concat(_rebalancer.Queue).Concat(_window.Moves).CountBy(static move => move.Reason).ToDictionary();
+            keepsPlans = true;
+            return progressed;
+        }
+        finally
+        {
+            if (!keepsPlans && _scan is not null)
+            {
+                (_scan, _pending, _ipfsDown) = (null, [], []);
+                _queue.Clear();
+                _rebalancer.Interrupt();
+            }
+        }
+    }
+
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
+
+    private static List<Move> Plan(IEnumerable<PinCensus> pins, PlacementView view) =>
+    [
+        .. pins.OrderBy(static pin => pin.Count.Good < pin.Count.Needed ? pin.Count.Good : int.MaxValue)
+            .Select(pin => ReplicaPlanner.Plan(pin, view)).OfType<Move>(),
+    ];
+
+    /// <summary>Times the faults of peers. Returns null if no allocation may change now.</summary>
+    private Situation? Observe()
+    {
+        using var snapshot = context.Consensus.State.CreateSnapshot();
+        using var moving = snapshot.Moving();
+        var now = context.Time.GetUtcNow();
+        Mark[] marks = [.. context.Marks.All.Where(mark => mark.IsActive(now))];
+        if (context.Options is { DisableRepinning: true, AutoRebalance: false } && marks.Length == 0 && !moving.MoveNext())
+        {
+            faults.Observe([], []);
+            return null;
+        }
+
+        var (holders, live) = (snapshot.GetAllocatedPeers(), context.GetLivePeers());
+        var missing = holders.Except(live).ToList();
+        faults.Observe(missing, holders.Intersect(live).Where(peer => !context.Metrics.IsServing(peer) || _ipfsDown.Contains(peer)));
+        var present = context.CreateView();
+        PeerId[] lost = [.. holders.Where(peer => faults.IsOverdue(peer) || present.IsRemoved(peer))];
+        if (IsStarting && missing.Except(lost).Any())
+            return null;
+        var view = present with { IsEligible = peer => present.IsEligible(peer) && !lost.Contains(peer) };
+        if (!marks.Any(static mark => mark.Type == MarkType.Repair))
+            view = view with { IsOverdue = faults.IsOverdue };
+        return new(view, marks, lost, [.. view.Metrics.Peers.Where(view.CanReceive).Order()], holders.Any(view.Draining.Contains));
+    }
+
+    private async Task<bool> AdvanceAsync(Situation situation, CancellationToken cancellationToken)
+    {
+        var view = situation.View;
+        await ScanAsync(situation, cancellationToken);
+        var freed = _window.Update(await context.CountAsync(_window.Moves.Select(static move => move.Cid), cancellationToken));
+        if (_queue.Count > 0 || !_scan!.IsCompleted)
+            return await StartQueuedAsync(view, cancellationToken) || freed;
+
+        if (context.FindMark(MarkType.Repair) is { } order && situation.Marks.Contains(order) && MayEnd(order))
+            await context.RemoveMarkAsync(MarkType.Repair, default, cancellationToken);
+        if (_window.Moves.Any(static move => move.Reason != MoveReason.Rebalance))
+            return freed;
+        var planned = await _rebalancer.PlanAsync(view, MayEnd, cancellationToken);
+        var fitting = _window.SelectFitting(_rebalancer.Queue);
+        _rebalancer.Queue.RemoveAll(fitting.Contains);
+        (await context.StartAsync(fitting, cancellationToken)).ForEach(_window.Add);
+        return freed || planned || fitting.Count > 0;
+    }
+
+    /// <summary>Keeps the queue filled. The scan starts again when more urgent pins may have appeared.</summary>
+    private async Task ScanAsync(Situation situation, CancellationToken cancellationToken)
+    {
+        var regular = Min(context.Options.StateSyncInterval, context.Options.RepairDelay);
+
+        // A peer that had not heard of the drain yet may have allocated more.
+        var interval = situation.IsDraining && _queue.Count == 0 ? Min(regular, MaxDrainScanInterval) : regular;
+        var elapsed = context.Time.GetElapsedTime(_scannedAt);
+        if (_scan is null || !situation.IsLike(_scanned!) || (elapsed >= interval && elapsed >= MinScanInterval))
+        {
+            (_scan, _scanned, _scannedAt) = (new RepairScan(context.Census), situation, context.Time.GetTimestamp());
+            _queue.Clear();
+            faults.ForgetCopies((regular + MinScanInterval) * 4);
+        }
+
+        if (_scan.IsCompleted || _queue.Count > MaxQueued / 2)
+            return;
+        var began = context.Time.GetTimestamp();
+        var cids = await _scan.ReadAsync(MaxQueued - _queue.Count, situation.View, cancellationToken);
+
+        // The pings of older versions do not tell of a dead IPFS daemon.
+        var down = _scan.Peers.Where(static peer => peer.Presence == PeerPresence.IpfsDown).Select(static peer => peer.Peer);
+        _ipfsDown = [.. down.Where(context.Metrics.IsServing)];
+        var pins = await context.CountAsync(cids.Except(_queue.Select(static move => move.Cid)), cancellationToken);
+        _queue.AddRange(Plan(pins.Values, situation.View));
+
+        // The interval lies between scans, however long they take.
+        _scannedAt += context.Time.GetTimestamp() - began;
+        if (_scan.IsCompleted && _scan.Unrepairable != _unrepairable && (_unrepairable = _scan.Unrepairable) > 0)
+            PlacementLog.NoRoom(context.Logger, _unrepairable);
+    }
+
+    private async Task<bool> StartQueuedAsync(PlacementView view, CancellationToken cancellationToken)
+    {
+        // A plan may have waited long, and the copy that it relied on may be gone.
+        var due = _window.SelectFitting(_queue).Take(CopyLimits.MaxCids).Select(static move => move.Cid).ToHashSet();
+        var moves = Plan((await context.CountAsync(due, cancellationToken)).Values, view);
+        var fitting = _window.SelectFitting(moves);
+        foreach (var move in await context.StartAsync(fitting, cancellationToken))
+        {
+            _window.Add(move);
+            _rebalancer.Interrupt();
+            if (move.Reason == MoveReason.Repair)
+                _rebalancer.OnRepaired(move);
+        }
+
+        var waiting = moves.Except<Move>(fitting, ReferenceEqualityComparer.Instance).ToDictionary(static move => move.Cid);
+        _queue.RemoveAll(move => due.Contains(move.Cid) && !waiting.ContainsKey(move.Cid));
+        for (var i = 0; i < _queue.Count; i++)
+            _queue[i] = waiting.GetValueOrDefault(_queue[i].Cid, _queue[i]);
+        return due.Count > 0;
+    }
+
+    /// <summary>Keeps an order from before the start until the peers that could take its moves are known.</summary>
+    private bool MayEnd(Mark order) => !IsStarting || order.Since >= _startedAt;
+
+    private sealed record Situation(PlacementView View, Mark[] Marks, PeerId[] Lost, PeerId[] Receivers, bool IsDraining)
+    {
+        public bool IsLike(Situation other) =>
+            Marks.SequenceEqual(other.Marks) && Lost.SequenceEqual(other.Lost) && Receivers.SequenceEqual(other.Receivers);
+    }
+}

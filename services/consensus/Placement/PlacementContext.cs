@@ -1,0 +1,83 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>The cluster as the parts of placement read and change it. Thread-safe.</summary>
+public sealed record PlacementContext(
+    PeerId LocalPeer, IConsensus Consensus, ICopyCensus Census, IPinAllocator Allocator, MetricCache Metrics, IMovePeers Peers,
+    PinOperations Operations, Reallocator Reallocator, ClusterOptions Options, TimeProvider Time, ILogger Logger)
+{
+    /// <summary>The replicated orders of operators.</summary>
+    public MarkState Marks => Consensus.State.Marks;
+
+    /// <summary>Returns a mark unless it has expired.</summary>
+    public Mark? FindMark(MarkType type, PeerId peer = default) => Marks.Find(type, peer, Time.GetUtcNow());
+
+    /// <summary>Sets or renews a mark, for a time or until it is removed.</summary>
+    public ValueTask SetMarkAsync(MarkType type, PeerId peer, TimeSpan? duration, CancellationToken cancellationToken)
+    {
+        var now = Time.GetUtcNow();
+        var pin = new Mark(type, peer) { Since = now, Until = now + duration }.ToPin();
+        return Operations.WriteAsync(pin.Cid, [StateOperation.Put(pin)], cancellationToken);
+    }
+
+    /// <summary>Removes a mark if it exists.</summary>
+    public async Task RemoveMarkAsync(MarkType type, PeerId peer, CancellationToken cancellationToken)
+    {
+        if (Marks.All.FirstOrDefault(mark => mark.Type == type && mark.Peer == peer) is { Cid: var cid })
+            await Operations.WriteAsync(cid, [StateOperation.Remove(cid)], cancellationToken);
+    }
+
+    /// <summary>Returns whether a drain keeps a local metric from peers that know no marks. Tags stay: they tell the region.</summary>
+    public bool IsWithheld(string metric) => Options.AllocateBy.Contains(metric) && !metric.StartsWith("tag:", StringComparison.Ordinal)
+        && FindMark(MarkType.Drain, LocalPeer) is not null;
+
+    /// <summary>Returns the peers with a valid ping, and the local one.</summary>
+    public HashSet<PeerId> GetLivePeers() => [LocalPeer, .. Metrics.Latest("ping").Select(static ping => ping.Peer)];
+
+    /// <summary>Returns the present view, in which every fault is overdue.</summary>
+    public PlacementView CreateView() => new(Allocator.GetMetrics())
+    {
+        Repairs = !Options.DisableRepinning || FindMark(MarkType.Repair) is not null,
+        Draining = Marks.GetPeers(MarkType.Drain, Time.GetUtcNow()),
+        InMaintenance = Marks.GetPeers(MarkType.Maintenance, Time.GetUtcNow()),
+        IsEligible = GetLivePeers().Where(peer => Allocator.IsEligible(peer) && Metrics.IsServing(peer)).ToHashSet().Contains,
+        IsReliable = peer => Consensus.IsTrusted(peer) || Options.PinOnlyOnUntrustedPeers,
+        IsRemoved = peer => !Consensus.IsMember(peer),
+    };
+
+    /// <summary>Counts the copies of some pins, with their sizes. Those that have left the pinset are missing.</summary>
+    public async Task<Dictionary<Cid, PinCensus>> CountAsync(IEnumerable<Cid> cids, CancellationToken cancellationToken)
+    {
+        var pins = new Dictionary<Cid, PinCensus>();
+        foreach (var page in cids.Distinct().Chunk(CopyLimits.MaxCids))
+            await Census.TakeAsync(new CensusQuery { Cids = page }, pin => new(pins.TryAdd(pin.Pin.Cid, pin)), cancellationToken);
+        return pins;
+    }
+
+    /// <summary>Returns the number of pins that have no good copy outside some peers.</summary>
+    public async Task<long> CountLastCopiesAsync(IReadOnlyCollection<PeerId> peers, CancellationToken cancellationToken) =>
+        (await Census.TakeAsync(new CensusQuery { Leaving = peers, Refresh = true }, null, cancellationToken)).LastCopies;
+
+    /// <summary>Commits the first writes of moves; returns those that took effect.</summary>
+    public async Task<List<Move>> StartAsync(List<Move> moves, CancellationToken cancellationToken)
+    {
+        var written = await Reallocator.CommitAsync(moves.ConvertAll(static move => move.Write), cancellationToken);
+        var started = moves.IntersectBy(written.Select(static write => write.Stored.Cid), static move => move.Cid).ToList();
+        foreach (var move in started)
+        {
+            Allocator.Reserve(move.Receivers, move.Size);
+            foreach (var peer in move.Replaced)
+                ClusterLog.Repinned(Logger, move.Cid, peer);
+        }
+
+        return started;
+    }
+}

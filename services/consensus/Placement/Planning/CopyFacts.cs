@@ -1,0 +1,27 @@
+using Cluster.Consensus.Census;
+using Cluster.Model;
+using Libp2p;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>Lookups in a pin and its counted copies.</summary>
+internal static class CopyFacts
+{
+    /// <summary>Bound for sizes that other peers report, so that sums do not overflow.</summary>
+    private const ulong MaxSize = 1UL << 48;
+
+    public static PeerId[] GetStayingPeers(this Pin pin) => [.. (pin.Allocations ?? []).Except(pin.LeavingPeers)];
+
+    public static PeerCopy GetCopy(this PinCensus pin, PeerId peer) =>
+        pin.Copies.FirstOrDefault(copy => copy.Peer == peer) ?? new PeerCopy(peer, CopyState.None);
+
+    /// <summary>Returns the bytes of the content; 0 if no peer has reported them.</summary>
+    public static long GetSize(this PinCensus pin) =>
+        (long)Math.Min(MaxSize, pin.Copies.Select(static copy => copy.Size).DefaultIfEmpty().Max());
+
+    public static bool IsGood(this PeerCopy copy) => copy.State is CopyState.Good or CopyState.Retained;
+
+    public static bool IsPending(this PeerCopy copy) => copy.State is CopyState.Waiting or CopyState.Unknown;
+
+    public static bool IsFaulty(this PeerCopy copy) => copy.State is CopyState.Failed or CopyState.Damaged or CopyState.Absent;
+}

@@ -1,0 +1,84 @@
+using Cluster.Consensus.Census;
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>Measures how long faults have lasted, to tell when a holder is replaced. Does no I/O. Thread-safe.</summary>
+public sealed class FaultClock(ClusterOptions options, TimeProvider timeProvider)
+{
+    /// <summary>Further copies are timed by their holder alone, whose time starts again with every retry.</summary>
+    private const int MaxCopies = 16_384;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<PeerId> _alerted = [];
+    private readonly Dictionary<PeerId, long> _missing = [];
+    private readonly Dictionary<PeerId, long> _ipfsDown = [];
+    private readonly Dictionary<(Cid, PeerId), (long First, long Last)> _copies = [];
+
+    /// <summary>Notes that the pings of a peer have stopped.</summary>
+    public void OnAlert(PeerId peer)
+    {
+        lock (_lock)
+            _alerted.Add(peer);
+    }
+
+    /// <summary>Notes the present faults of peers; all others have ended.</summary>
+    /// <param name="missing">Holders without a valid ping.</param>
+    /// <param name="ipfsDown">Holders that are up while their IPFS daemon is not.</param>
+    public void Observe(IEnumerable<PeerId> missing, IEnumerable<PeerId> ipfsDown)
+    {
+        lock (_lock)
+        {
+            Update(_missing, [.. missing]);
+            Update(_ipfsDown, [.. ipfsDown]);
+            _alerted.IntersectWith(_missing.Keys);
+        }
+    }
+
+    /// <summary>Forgets copies that were not seen to be faulty for some time. Between two failures a copy is waiting.</summary>
+    public void ForgetCopies(TimeSpan ttl)
+    {
+        lock (_lock)
+        {
+            foreach (var (key, _) in _copies.Where(copy => timeProvider.GetElapsedTime(copy.Value.Last) > ttl))
+                _copies.Remove(key);
+        }
+    }
+
+    /// <summary>Returns whether a peer or its IPFS daemon has been away for too long.</summary>
+    public bool IsOverdue(PeerId peer)
+    {
+        lock (_lock)
+        {
+            return _missing.TryGetValue(peer, out var since)
+                ? _alerted.Contains(peer) || timeProvider.GetElapsedTime(since) >= options.StateSyncInterval
+                : _ipfsDown.TryGetValue(peer, out since) && timeProvider.GetElapsedTime(since) >= options.RepairDelay;
+        }
+    }
+
+    /// <summary>Notes a faulty copy, and returns whether it has been so for too long.</summary>
+    public bool IsOverdue(Cid cid, PeerCopy copy)
+    {
+        if (copy.State == CopyState.Absent)
+            return IsOverdue(copy.Peer);
+        lock (_lock)
+        {
+            var now = timeProvider.GetTimestamp();
+            var isKnown = _copies.TryGetValue((cid, copy.Peer), out var seen);
+            var first = isKnown ? seen.First : now;
+            if (isKnown || _copies.Count < MaxCopies)
+                _copies[(cid, copy.Peer)] = (first, now);
+            return timeProvider.GetElapsedTime(first) >= options.RepairDelay
+                || timeProvider.GetUtcNow() - copy.Since >= options.RepairDelay;
+        }
+    }
+
+    private void Update(Dictionary<PeerId, long> since, HashSet<PeerId> peers)
+    {
+        foreach (var peer in since.Keys.Where(peer => !peers.Contains(peer)))
+            since.Remove(peer);
+        foreach (var peer in peers)
+            since.TryAdd(peer, timeProvider.GetTimestamp());
+    }
+}

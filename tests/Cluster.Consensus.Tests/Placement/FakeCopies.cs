@@ -1,0 +1,69 @@
+using System.Collections.Concurrent;
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Placement;
+using Cluster.Model;
+using Cluster.Pinset;
+using Ipld;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Placement;
+
+/// <summary>The copies on all peers of a pinset. They are good unless a test says otherwise.</summary>
+internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
+{
+    /// <summary>The state of all copies of a peer.</summary>
+    public ConcurrentDictionary<PeerId, CopyState> States { get; } = [];
+
+    public Dictionary<PeerId, byte> Ranks { get; } = [];
+
+    public HashSet<PeerId> Linked { get; } = [];
+
+    public ulong Size { get; set; } = 100 << 20;
+
+    public bool Confirms { get; set; } = true;
+
+    public async Task<CensusSummary> TakeAsync(
+        CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken)
+    {
+        var lastCopies = 0;
+        foreach (var pin in query.Cids?.Order().Select(state.Find).OfType<Pin>() ?? List(query.After))
+        {
+            var copies = pin.Allocations!
+                .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size }).ToList();
+            var good = copies.Where(copy => copy.State == CopyState.Good).Select(copy => copy.Peer).ToList();
+            var (needed, elsewhere) = (pin.Options.Replication.Minimum, good.Except(query.Leaving).Count());
+            var isOnLeaving = pin.Allocations!.Any(query.Leaving.Contains);
+            var health = good.Count >= needed ? PinHealth.Healthy : good.Count > 0 ? PinHealth.Degraded : PinHealth.Unavailable;
+            var count = new CopyCount(health, good.Count, needed, elsewhere, isOnLeaving, copies.Any(CopyFacts.IsFaulty))
+            {
+                LosesLastCopy = isOnLeaving && elsewhere == 0,
+            };
+            lastCopies += count.LosesLastCopy ? 1 : 0;
+            if (visit is not null && query.Filter?.Invoke(count) != false && !await visit(new PinCensus(pin, count, copies)))
+                break;
+        }
+
+        return new(new Dictionary<PinHealth, long>(), lastCopies, []);
+    }
+
+    public Task<byte> GetRankAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(Ranks.GetValueOrDefault(peer));
+
+    public Task<IReadOnlyList<bool>> ConfirmAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<bool>>([.. pins.Select(_ => Confirms && GetState(peer) == CopyState.Good)]);
+
+    public Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken) =>
+        Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = 50 * Size });
+
+    public void Link(PeerId peer) => Linked.Add(peer);
+
+    public IEnumerable<Pin> List(Cid after = default)
+    {
+        using var snapshot = state.CreateSnapshot();
+        using var pins = snapshot.List(new PinFilter { After = after });
+        while (pins.MoveNext())
+            yield return pins.Current;
+    }
+
+    private CopyState GetState(PeerId peer) => States.GetValueOrDefault(peer, CopyState.Good);
+}

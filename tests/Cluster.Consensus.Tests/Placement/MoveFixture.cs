@@ -1,0 +1,95 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Tests.PeerRpc;
+using static Cluster.Consensus.Tests.TestPeer;
+
+namespace Cluster.Consensus.Tests.Placement;
+
+/// <summary>A coordinator whose steps the test makes, in a peerset of the peers 0 (itself) to 4.</summary>
+internal sealed class MoveFixture : IAsyncDisposable
+{
+    private readonly List<int> _up;
+    private MoveFinisher _finisher = null!;
+    private int _pins;
+
+    /// <param name="options">The settings.</param>
+    /// <param name="up">The peers that have metrics.</param>
+    public MoveFixture(ClusterOptions options, params int[] up)
+    {
+        Peer = new TestPeer(
+            options, wrap: inner => new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = true, RemovalError = null });
+        Peerset.Members.UnionWith(Enumerable.Range(1, 4).Select(Id));
+        Peerset.Trusted.UnionWith(Peerset.Members);
+        Peer.Readiness.SetReady();
+        Peer.HaveFreeSpace(up);
+        _up = [.. up];
+        Restart();
+    }
+
+    public static ClusterOptions Manual { get; } = new() { AllocateBy = ["freespace"] };
+
+    public static ClusterOptions Automatic { get; } = Manual with { DisableRepinning = false };
+
+    public TestPeer Peer { get; }
+
+    public FakePeersetConsensus Peerset => (FakePeersetConsensus)Peer.Consensus;
+
+    public MoveStarter Starter { get; private set; } = null!;
+
+    public PlacementCommands Commands => new(Peer.Placement);
+
+    public MoveSurvey Survey => new(Peer.Placement);
+
+    /// <summary>Number of changes of the pinset besides the pins of the test.</summary>
+    public long Writes => (long)Peer.State.Totals.Sequence - _pins;
+
+    public void Restart()
+    {
+        var coordinator = new MoveCoordinator(Peer.Placement, Peer.Readiness);
+        (Starter, _finisher) = (new(Peer.Placement, coordinator, Peer.Faults), new(Peer.Placement, coordinator));
+    }
+
+    /// <summary>Adds pins, numbered from 1, whose factors are the number of their holders unless a minimum is given.</summary>
+    public async Task PinAsync(int[] holders, int count = 1, int? minimum = null)
+    {
+        var pin = Request(0, Factors(minimum ?? holders.Length, holders.Length)) with { Allocations = [.. holders.Select(Id)] };
+        await Peer.ForceAsync([.. Enumerable.Range(0, count).Select(_ => pin with { Cid = Cid(++_pins) })]);
+    }
+
+    public void Set(int peer, CopyState state) => Peer.Copies.States[Id(peer)] = state;
+
+    /// <summary>Lets the metrics of a peer expire, which takes an hour.</summary>
+    public void Kill(int peer, bool alerts = true)
+    {
+        _up.Remove(peer);
+        Set(peer, CopyState.Absent);
+        Pass(TimeSpan.FromMinutes(61));
+        if (alerts)
+            Peer.Faults.OnAlert(Id(peer));
+    }
+
+    public void Pass(TimeSpan time)
+    {
+        Peer.Clock.Advance(time);
+        Peer.HaveFreeSpace([.. _up]);
+    }
+
+    /// <summary>Makes steps until none gets further.</summary>
+    public async Task RunAsync()
+    {
+        for (var steps = 0; await Starter.StepAsync(default) | await _finisher.StepAsync(default); steps++)
+            Assert.InRange(steps, 0, 1000);
+    }
+
+    /// <summary>Returns the numbers of a pin's holders; those that leave are in brackets.</summary>
+    public string GetHolders(int number = 1)
+    {
+        var pin = Peer.State.Find(Cid(number))!;
+        var holders = Enumerable.Range(0, 5).Where(peer => pin.IsAllocatedTo(Id(peer)));
+        return string.Join(' ', holders.Select(peer => pin.LeavingPeers.Contains(Id(peer)) ? $"({peer})" : $"{peer}"));
+    }
+
+    public int CountPins(int peer) => Peer.Copies.List().Count(pin => pin.IsAllocatedTo(Id(peer)));
+
+    public ValueTask DisposeAsync() => Peer.DisposeAsync();
+}

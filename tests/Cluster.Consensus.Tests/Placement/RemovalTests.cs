@@ -1,0 +1,68 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.HostedServices;
+using Cluster.Consensus.Peerset;
+using Microsoft.Extensions.Logging.Abstractions;
+using static Cluster.Consensus.Tests.Placement.MoveFixture;
+using static Cluster.Consensus.Tests.TestPeer;
+
+namespace Cluster.Consensus.Tests.Placement;
+
+public sealed class RemovalTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rejected_removal_moves_nothing_and_force_overrides_it(bool repins)
+    {
+        await using var cluster = new MoveFixture(repins ? Automatic : Manual, 1, 2);
+        await cluster.PinAsync([1]);
+        await cluster.PinAsync([1, 2]);
+        cluster.Set(2, CopyState.Failed);
+        var error = await Assert.ThrowsAsync<ClusterException>(() => cluster.Peer.Membership.RemoveAsync(Id(1), default));
+        Assert.Contains($"holds the last copy of {(repins ? 1 : 2)} pins", error.Message);
+        await cluster.RunAsync();
+        Assert.Equal(0, cluster.Writes);
+        Assert.Empty(cluster.Peer.State.Marks.All);
+
+        await cluster.Peer.Membership.RemoveAsync(Id(1), default, force: true);
+        Assert.DoesNotContain(Id(1), cluster.Peerset.Members);
+    }
+
+    [Fact]
+    public async Task A_live_peer_is_removed_after_its_drain_and_its_mark_goes()
+    {
+        await using var cluster = new MoveFixture(Automatic, 1, 2);
+        await cluster.PinAsync([1]);
+        var removal = cluster.Peer.Membership.RemoveAsync(Id(1), default);
+        await cluster.Peer.Clock.SleeperAsync();
+        Assert.Contains(Id(1), cluster.Peerset.Members);
+        await cluster.RunAsync();
+        cluster.Pass(TimeSpan.FromSeconds(1));
+        await removal.WaitAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal("2", cluster.GetHolders());
+        Assert.DoesNotContain(Id(1), cluster.Peerset.Members);
+        Assert.Empty(cluster.Peer.State.Marks.All);
+    }
+
+    [Theory]
+    [InlineData(true, CopyState.Good, false)]
+    [InlineData(true, CopyState.Waiting, true)]
+    [InlineData(false, CopyState.Good, true)]
+    public async Task A_peer_with_a_last_copy_does_not_leave_at_shutdown(bool repins, CopyState receiver, bool stays)
+    {
+        await using var cluster = new MoveFixture(Manual with { DisableRepinning = !repins, LeaveOnShutdown = true }, 0, 1);
+        var peer = cluster.Peer;
+        await cluster.PinAsync([0]);
+        cluster.Set(1, receiver);
+        var leaver = new ClusterLeaver(Self, peer.Consensus, peer.Guard, peer.Settings, peer.Readiness, NullLogger.Instance);
+        var marked = peer.State.Marks.WhenChanged;
+        var preparation = leaver.PrepareAsync(default);
+        await Task.WhenAny(marked, preparation);
+        await cluster.RunAsync();
+        cluster.Pass(DepartureGuard.LeaveTimeout);
+        await preparation.WaitAsync(TimeSpan.FromMinutes(2));
+        await leaver.LeaveAsync(default);
+        Assert.Equal(stays, cluster.Peerset.Members.Contains(Self));
+        Assert.Empty(peer.State.Marks.All);
+    }
+}

@@ -1,0 +1,64 @@
+namespace Cluster.Ctl.Tests;
+
+public sealed class PlacementCommandTests
+{
+    private const string Id = "12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB";
+    private const string Content = "QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn";
+
+    [Theory]
+    [InlineData("repair", "POST /orders/repair")]
+    [InlineData("repair --dry-run", "GET /orders/repair")]
+    [InlineData("rebalance stop", "DELETE /orders/rebalance")]
+    [InlineData("peers drain --list", "GET /orders")]
+    [InlineData($"peers drain {Id} --cancel", $"DELETE /orders/drain/{Id}")]
+    [InlineData($"peers maintenance {Id} --for 2s", $"POST /orders/maintenance/{Id}?for=2000000000ns")]
+    [InlineData($"peers rm {Id} --force", $"DELETE /peers/{Id}?force=true")]
+    [InlineData($"pin move {Content} --to {Id}", $"POST /moves/{Content}?to={Id}")]
+    public async Task A_command_sends_its_order(string command, string request)
+    {
+        await using var peer = new StubPeer(StubPeer.Json("{}"), StubPeer.Json("{}"));
+        Assert.Equal(0, (await RunAsync(peer, "--enc json " + command)).Exit);
+        Assert.StartsWith(request + " ", peer.Requests.First(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("peers drain", "give the name or the ID")]
+    [InlineData($"peers drain {Id} --wait --cancel", "exclude each other")]
+    [InlineData($"peers maintenance {Id}", "--for")]
+    [InlineData($"repair {Content}", "unexpected")]
+    [InlineData($"pin move {Content}", "--to")]
+    public async Task Wrong_arguments_send_nothing(string command, string advice)
+    {
+        await using var peer = new StubPeer(StubPeer.Json("{}"));
+        var run = await RunAsync(peer, command);
+        Assert.Equal(1, run.Exit);
+        Assert.Contains(advice, run.Error, StringComparison.Ordinal);
+        Assert.Empty(peer.Requests);
+    }
+
+    [Theory]
+    [InlineData("""{"ordered":true,"settled":true}""", 0)]
+    [InlineData("""{"ordered":true,"settled":true,"blocked":1}""", 1)]
+    [InlineData("""{"ordered":false,"fetching":1}""", 1)]
+    public async Task The_wait_for_a_drain_fails_if_it_is_blocked_or_cancelled(string last, int exit)
+    {
+        await using var peer = new StubPeer(StubPeer.Json("{}"), StubPeer.Json("""{"ordered":true,"queued":1}"""), StubPeer.Json(last));
+        Assert.Equal(exit, (await RunAsync(peer, $"--enc json peers drain {Id} --wait")).Exit);
+    }
+
+    [Fact]
+    public async Task A_plan_shows_moves_shares_and_sums_with_names()
+    {
+        const string Report = """
+            {"queued":3,"bytes":3000,"pins":[{"cid":"c","stage":"queued","from":["x"],"to":["y"]}],
+             "peers":[{"peer":"y","capacity":10000,"used":0,"planned":3000}]}
+            """;
+        await using var peer = new StubPeer(StubPeer.Json(Report), StubPeer.Json("""{"peers":[{"peer":"y","peername":"new"}]}"""));
+        Assert.Equal(
+            "c  queued  x -> new\nand 2 more\nnew: 0.0% -> 30.0% of 10 kB\npins: 3 queued; 3.0 kB to fetch\n",
+            (await RunAsync(peer, "rebalance plan")).Output);
+    }
+
+    private static Task<CtlResult> RunAsync(StubPeer peer, string command) =>
+        CtlResult.OfAsync(["--host", peer.Host, .. command.Split(' ')]);
+}
