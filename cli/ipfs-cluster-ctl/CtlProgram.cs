@@ -47,6 +47,7 @@ public static class CtlProgram
         [
             PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
             PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
+            ScrubCommand.Command,
             new("commands", "List all commands")
             {
                 Arguments = " ",

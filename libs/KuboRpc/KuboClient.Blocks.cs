@@ -60,6 +60,10 @@ public sealed partial class KuboClient
         }
     }
 
+    /// <summary>Writes one block. The IPFS daemon keeps a block that it has, even a corrupt one.</summary>
+    public async Task PutBlockAsync(KuboBlock block, CancellationToken cancellationToken = default) =>
+        await PutBlocksAsync(new[] { block }.ToAsyncEnumerable(), cancellationToken).CountAsync(cancellationToken);
+
     private async Task<int> PutOneAsync(PeekableBlockSource source, CancellationToken cancellationToken)
     {
         var block = source.Current;

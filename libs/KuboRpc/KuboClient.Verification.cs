@@ -1,48 +1,72 @@
 using System.Net;
+using System.Text.Json;
 using Ipld;
+using KuboRpc.Json;
 
 namespace KuboRpc;
 
 public sealed partial class KuboClient
 {
-    /// <summary>Reads and hashes the blocks of a CID without fetching any. A pin alone does not show that they are there.</summary>
-    /// <returns>The error for the first missing or corrupt block; null if the content is whole.</returns>
-    public async Task<string?> FindDamageAsync(Cid cid, bool direct, CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            return await FindRootDamageAsync(cid, cancellationToken) ?? (direct ? null : await FindDagDamageAsync(cid, cancellationToken));
-        }
-        catch (KuboResponseException error)
-            when (error is { Status: HttpStatusCode.InternalServerError, IsDaemonAway: false, DaemonMessage.Length: > 0 })
-        {
-            return error.DaemonMessage;
-        }
-    }
-
-    // dag/export hashes every block except the root.
-    private async Task<string?> FindRootDamageAsync(Cid cid, CancellationToken cancellationToken)
+    /// <summary>Reads a block without fetching or hashing it.</summary>
+    /// <returns>Null if the IPFS daemon lacks it or cannot read it.</returns>
+    public async Task<byte[]?> ReadLocalBlockAsync(Cid cid, CancellationToken cancellationToken = default)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _transport.PostAsync($"block/get?arg={cid}&offline=true", timeout);
-        var block = await response.ReadBytesAsync(MaxBlockSize);
         try
         {
-            return CidPrefix.Of(cid).Sum(cid.Codec, block) == cid ? null : $"block {cid} does not match its hash";
+            using var response = await _transport.PostAsync($"block/get?arg={cid}&offline=true", timeout);
+            return await response.ReadBytesAsync(MaxBlockSize);
         }
-        catch (CidFormatException)
+        catch (KuboResponseException error) when (IsContentError(error))
         {
-            // The IPFS daemon knows more hash functions. For those it is enough that the block exists.
             return null;
         }
     }
 
-    private async Task<string?> FindDagDamageAsync(Cid cid, CancellationToken cancellationToken)
+    /// <summary>Reads a DAG without fetching any block. The IPFS daemon hashes every block except the root.</summary>
+    /// <param name="cid">The root.</param>
+    /// <param name="onRead">Receives the length of each part, and may delay the next.</param>
+    /// <param name="cancellationToken">Stops the work of the IPFS daemon.</param>
+    /// <returns>False if the IPFS daemon reports an error, as for a missing or corrupt block.</returns>
+    public async Task<bool> TryExportAsync(Cid cid, Func<int, Task> onRead, CancellationToken cancellationToken = default)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var response = await _transport.PostAsync($"dag/export?arg={cid}&offline=true&progress=false", timeout);
-        await response.DiscardAsync();
-        var error = response.LateError;
-        return error is not null && ShutdownErrors.Contains(error) ? throw new InvalidKuboResponseException(error) : error;
+        try
+        {
+            using var response = await _transport.PostAsync($"dag/export?arg={cid}&offline=true&progress=false", timeout);
+            await response.DiscardAsync(onRead);
+            return response.LateError is null;
+        }
+        catch (KuboResponseException error) when (IsContentError(error))
+        {
+            return false;
+        }
     }
+
+    /// <summary>Returns the links of a stored block in any codec of the IPFS daemon. <c>refs</c> would fail at a damaged child.</summary>
+    public async Task<IReadOnlyList<Cid>> GetLinksAsync(Cid cid, CancellationToken cancellationToken = default)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostAsync($"dag/get?arg={cid}&output-codec=dag-json&offline=true", timeout);
+        using var document = await response.ReadDocumentAsync();
+        var links = new List<Cid>();
+        var queued = new Queue<JsonElement>([document.RootElement]);
+        while (queued.TryDequeue(out var value))
+        {
+            var members = value.ValueKind == JsonValueKind.Object ? value.EnumerateObject().ToList() : [];
+            if (members is [{ Value.ValueKind: JsonValueKind.String } only] && only.NameEquals("/")
+                && Cid.TryParse(JsonFields.Text(only.Value), out var link, out _))
+            {
+                links.Add(link);
+            }
+
+            foreach (var child in value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : members.Select(member => member.Value))
+                queued.Enqueue(child);
+        }
+
+        return links;
+    }
+
+    private static bool IsContentError(KuboResponseException error) =>
+        error is { Status: HttpStatusCode.InternalServerError, IsDaemonAway: false, DaemonMessage.Length: > 0 };
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cluster.Connector.Clients;
+using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Services;
 using Cluster.Connector.Uploads;
@@ -32,14 +33,17 @@ internal static class ConnectorRegistration
             new UploadJournal(Path.Combine(service.Context.Folder, "uploads"), logger),
             new PinsetClient(channels.For(ServiceName.Consensus), parts.GetRequiredService<TimeProvider>()),
             parts.GetRequiredService<TimeProvider>(),
-            logger));
+            logger)
+        {
+            Suspended = parts.GetRequiredService<PinSuspender>(),
+        });
         service.Services.AddHostedService(parts => new ConnectorWorker(
             parts.GetRequiredService<KuboClient>(),
             parts.GetRequiredService<IpfsHealthWatcher>(),
             parts.GetRequiredService<PinKeeper>(),
             new InformerTrigger(parts.GetRequiredService<ConnectorObserver>(), new MonitorClient(channels.For(ServiceName.Monitor)), logger),
             logger));
-        service.MapGrpc<ContentApiService>(Cluster.Contracts.V1.ContentService.Descriptor);
+        service.AddHealing(logger);
         service.MapGrpc<ConnectorService>(Cluster.Contracts.V1.Connector.Descriptor);
         service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<KuboClient>().IsPinnedAsync, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new ConnectorService(

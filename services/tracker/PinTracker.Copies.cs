@@ -40,9 +40,6 @@ public sealed partial class PinTracker
         return status;
     }
 
-    /// <inheritdoc cref="OperationTracker.Verified"/>
-    internal void ReportVerified(Cid cid, Verification verification) => ApplyInput(_ => _core.Verified(cid, verification));
-
     private void SignalRetentions()
     {
         if (_retentions == _core.Retentions)

@@ -192,10 +192,10 @@ public sealed partial class PinTracker : IDisposable
     });
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void ReportProgress(ulong id)
+    public void ReportProgress(ulong id, long bytes)
     {
         lock (_lock)
-            _core.Progressed(id, _time.GetUtcNow());
+            _core.Progressed(id, _time.GetUtcNow(), bytes);
     }
 
     /// <summary>The IPFS daemon is away.</summary>
@@ -386,6 +386,7 @@ public sealed partial class PinTracker : IDisposable
 
             SetTimer();
             SignalRetentions();
+            SignalScrubWork();
             return committed;
         }
     }

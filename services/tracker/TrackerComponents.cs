@@ -16,6 +16,7 @@ public sealed class TrackerComponents : IDisposable
     private readonly StateWatcher _watcher;
     private readonly ConnectorConnection _link;
     private readonly RecoveryScheduler _recovery;
+    private readonly ScrubScheduler _scrubs;
     private readonly ReleaseScheduler _releases;
     private readonly CopyVerifier _verifier;
     private readonly CancellationTokenSource _stopping = new();
@@ -38,15 +39,19 @@ public sealed class TrackerComponents : IDisposable
         Reports = new CopyReportApiService(Tracker, _link, daemon, comparison, time);
         _recovery = new RecoveryScheduler(Tracker, _link, comparison, daemon, _watcher, time, logger);
         var statuses = new PinInfoFactory(Tracker, _link, peer, time);
-        Service = new TrackerService(Tracker, statuses, new LocalStatusListing(Tracker, statuses, daemon), daemon, time, logger, _stopping.Token);
+        _verifier = new CopyVerifier(Tracker, connector, time, logger);
+        _scrubs = new ScrubScheduler(Tracker, _link, _verifier, time);
+        Scrubs = new ScrubApiService(Tracker, _link, _verifier);
+        Service = new TrackerService(Tracker, statuses, new LocalStatusListing(Tracker, statuses, daemon), daemon, _verifier, time, logger, _stopping.Token);
         _releases = new ReleaseScheduler(Tracker, new ReleaseService.ReleaseServiceClient(consensus), time, logger);
-        _verifier = new CopyVerifier(Tracker, new ContentService.ContentServiceClient(connector), time, logger);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
     }
 
     public PinTracker Tracker { get; }
 
     public CopyReportApiService Reports { get; }
+
+    public ScrubApiService Scrubs { get; }
 
     public TrackerService Service { get; }
 
@@ -61,6 +66,7 @@ public sealed class TrackerComponents : IDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task[] loops =
         [
+            _scrubs.RunAsync(ended.Token),
             _unpins.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
             _releases.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),

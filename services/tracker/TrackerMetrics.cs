@@ -29,6 +29,13 @@ internal static class TrackerMetrics
         Meter.CreateObservableGauge(
             "ipfscluster_copies_retained", () => tracker.RetainedCount,
             description: "Current number of copies kept until other copies or later versions are whole");
+        Meter.CreateObservableGauge(
+            "ipfscluster_copies_retained_bytes", () => tracker.Copies.RetainedBytes, description: "Sum of the known sizes of retained copies");
+        Meter.CreateObservableGauge(
+            "ipfscluster_copies_damaged", () => tracker.Copies.Damaged, description: "Current number of copies with missing or corrupt blocks");
+        Meter.CreateObservableGauge(
+            "ipfscluster_scrub_oldest_seconds", () => (long)tracker.GetOldestCheckAge().TotalSeconds,
+            description: "Longest time since a copy was fetched or hashed");
     }
 
     private static long Queued(QueueCounts counts) => (long)counts.PriorityQueued + counts.NormalQueued;

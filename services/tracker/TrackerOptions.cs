@@ -62,6 +62,12 @@ public sealed record TrackerOptions
     /// <summary>Time for which a verified copy is confirmed without hashing it again.</summary>
     public TimeSpan VerificationTtl { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>Time after which a copy is hashed again; zero for never.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromHours(720);
+
+    /// <summary>Copies that were younger than this at an outage are checked first after it.</summary>
+    public TimeSpan RecentPinAge { get; init; } = TimeSpan.FromMinutes(10);
+
     /// <summary>Timeout for the end of a cancelled operation on the same CID.</summary>
     public TimeSpan CancelGrace { get; init; } = TimeSpan.FromSeconds(1);
 

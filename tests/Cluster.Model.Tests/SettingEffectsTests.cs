@@ -157,6 +157,8 @@ public sealed class SettingEffectsTests
         replicas.copy_before_release                         effect
         replicas.release_delay                               effect
         replicas.repair_delay                                effect
+        replicas.scrub_interval                              effect
+        replicas.scrub_bytes_per_second                      effect
         datastore.badger.folder                              effect
         datastore.badger.gc_discard_ratio                    explained
         datastore.badger.gc_interval                         explained

@@ -76,5 +76,9 @@ public sealed class ContentPathException(string path, string why) : KuboExceptio
 /// <summary>Thrown when the IPFS daemon's configuration lacks a key.</summary>
 public sealed class ConfigKeyException(string message) : KuboException(message);
 
+/// <summary>Thrown when content is not fetched because the repository of the IPFS daemon has no room for it.</summary>
+public sealed class NoRoomException(ulong needed, ulong room)
+    : KuboException($"no space left: the content needs {needed} more bytes, and {room} are free. Free space or raise Datastore.StorageMax of the IPFS daemon");
+
 /// <summary>Unpinning is switched off by <c>unpin_disable</c>.</summary>
 public sealed class UnpinDisabledException() : KuboException("ipfs unpinning is disallowed by configuration on this peer");

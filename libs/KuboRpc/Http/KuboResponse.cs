@@ -46,13 +46,15 @@ internal sealed class KuboResponse(
     }
 
     /// <summary>Reads the body to its end and discards it. The timeout applies to each part. Check <see cref="LateError"/> afterwards.</summary>
-    public async Task DiscardAsync()
+    public async Task DiscardAsync(Func<int, Task> onRead)
     {
         await using var stream = await GuardAsync(response.Content.ReadAsStreamAsync(limit.Token));
         using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
         while (await GuardAsync(stream.ReadAsync(buffer.Memory, limit.Token).AsTask()) is > 0 and var read)
         {
             exchange.Received += read;
+            limit.Pause();
+            await onRead(read);
             limit.Restart();
         }
     }

@@ -39,6 +39,9 @@ public sealed record KuboPinRequest
     /// <summary>A CID pinned before that shares much with this one, or null.</summary>
     public Cid? UpdateFrom { get; init; }
 
+    /// <summary>Whether the pin was allocated by free space, in contrast to one on all peers.</summary>
+    public bool IsAllocated { get; init; }
+
     /// <summary>Name of the pin in the IPFS daemon; empty for none.</summary>
     public string Name { get; init; } = "";
 }

@@ -21,6 +21,7 @@ internal static class ConnectorMapper
             : throw GrpcErrors.BadArgument(string.Create(CultureInfo.InvariantCulture, $"max_depth {request.MaxDepth} is below -1")),
         Origins = [.. request.Origins.Select(static origin => origin.ToMultiaddr().ToString())],
         UpdateFrom = request.PinUpdate.IsEmpty ? null : request.PinUpdate.ToCid("pin_update"),
+        IsAllocated = request.Allocated,
     };
 
     public static IpfsId Id(KuboId id)

@@ -232,7 +232,7 @@ public sealed class ConnectorService(
     /// <inheritdoc/>
     public override Task<RepoStatResponse> RepoStat(Empty request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        var stat = await client.RepoStatAsync(cancelled);
+        var stat = await pins.Room.GetStatAsync(cancelled);
         return new RepoStatResponse { RepoSize = stat.RepoSize, StorageMax = stat.StorageMax };
     });
 
@@ -334,6 +334,7 @@ public sealed class ConnectorService(
 
     private void Failed(Exception failure)
     {
+        pins.Room.Observe(failure);
         if (failure is KuboException { IsDaemonAway: true })
             health.RequestCheck();
     }

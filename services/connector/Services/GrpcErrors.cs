@@ -23,6 +23,20 @@ internal static class GrpcErrors
     public static RpcException Rpc(Exception failure) =>
         failure as RpcException ?? new RpcException(new Status(Code(failure), failure.Message, failure));
 
+    /// <summary>Runs a call until its client or the process ends it, and maps its errors.</summary>
+    public static async Task<T> MapAsync<T>(ServerCallContext context, IHostApplicationLifetime application, Func<CancellationToken, Task<T>> call)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, application.ApplicationStopping);
+        try
+        {
+            return await call(ended.Token);
+        }
+        catch (Exception error) when (error is KuboException or OperationCanceledException)
+        {
+            throw Rpc(error);
+        }
+    }
+
     public static ItemError Item(Exception failure) =>
         new() { Code = (int)Code(failure), Message = failure is RpcException rpc ? rpc.Status.Detail : failure.Message };
 

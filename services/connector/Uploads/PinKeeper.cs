@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Cluster.Connector.Healing;
+using Cluster.Connector.Space;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Grpc.Core;
@@ -27,7 +29,14 @@ public sealed class PinKeeper
         _timeProvider = timeProvider;
         _logger = logger;
         _sweeper = new UploadPinSweeper(client, journal, _gate, pinset, timeProvider, logger);
+        Room = new RoomGuard(client, timeProvider, logger);
     }
+
+    /// <summary>The pins that healing would restore after their unpin; null without healing.</summary>
+    public PinSuspender? Suspended { get; init; }
+
+    /// <summary>The free space of the IPFS daemon.</summary>
+    public RoomGuard Room { get; }
 
     /// <summary>Pins a CID. An upload's pin of it is the caller's from now on, and its anchors are removed.</summary>
     public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
@@ -39,7 +48,7 @@ public sealed class PinKeeper
         {
             _journal.Remove(request.Cid, request.Cid);
             var named = _journal.GetByRoot(request.Cid).FirstOrDefault(static entry => entry.Name.Length > 0);
-            return _client.PinAsync(named is null ? request : request with { Name = named.Name }, progress, interrupted);
+            return Room.PinAsync(named is null ? request : request with { Name = named.Name }, progress, interrupted);
         }
     }
 
@@ -56,7 +65,15 @@ public sealed class PinKeeper
                 return;
             }
 
+            var wasSuspended = Suspended?.Find(cid) is not null;
             await _client.UnpinAsync(cid, cancellationToken);
+            if (Suspended is not null && (wasSuspended || Suspended.Find(cid) is not null))
+            {
+                // Healing may have restored the pin meanwhile.
+                await Suspended.AbandonAsync(cid, cancellationToken);
+                await _client.UnpinAsync(cid, cancellationToken);
+            }
+
             _journal.Remove(cid, cid);
         }
 

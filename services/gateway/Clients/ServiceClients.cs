@@ -39,6 +39,7 @@ public sealed class ServiceClients
         Cluster = new(WithCaller(channels, ServiceName.Consensus));
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
         Census = new(WithCaller(channels, ServiceName.Consensus));
+        Scrubs = new(WithCaller(channels, ServiceName.Consensus));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         Placement = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
@@ -56,6 +57,9 @@ public sealed class ServiceClients
 
     /// <summary>Client for the counted copies.</summary>
     public CensusService.CensusServiceClient Census { get; }
+
+    /// <summary>Client for the scrubs of all peers.</summary>
+    public ClusterScrubService.ClusterScrubServiceClient Scrubs { get; }
 
     /// <summary>Client of the monitor service.</summary>
     public Monitor.MonitorClient Monitor { get; }

@@ -27,6 +27,7 @@ public sealed class RestApi
         .. new ListEndpoints(_peer).Routes,
         .. new PinEndpoints(_peer).Routes,
         .. new AddEndpoint(_peer, _loggers.CreateLogger("adder")).Routes,
+        .. new ScrubEndpoints(_peer).Routes,
         .. TokenEndpoint.Routes,
     ];
 }

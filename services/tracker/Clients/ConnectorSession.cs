@@ -93,8 +93,9 @@ internal sealed class ConnectorSession : IRequestSink
         var request = new ConnectorPinRequest { Cid = pin.Cid.ToByteString(), MaxDepth = pin.MaxDepth };
         if (pin.PinUpdate is { } source)
             request.PinUpdate = source.ToByteString();
-        if (!pin.Details.IsEmpty)
-            request.Origins.Add(PinInfo.Parser.ParseFrom(pin.Details.Span).Origins);
+        var details = PinInfo.Parser.ParseFrom(pin.Details.Span);
+        request.Origins.Add(details.Origins);
+        request.Allocated = details.Allocations.Count > 0;
         return request;
     }
 
@@ -126,7 +127,7 @@ internal sealed class ConnectorSession : IRequestSink
                 : new RequestResult(id, null, default, result.Status?.Pin is DaemonPin.Recursive or DaemonPin.Direct));
         }
 
-        protected override void Report(ConnectorCallResult interim) => session._tracker.ReportProgress(id);
+        protected override void Report(ConnectorCallResult interim) => session._tracker.ReportProgress(id, (long)(interim.Progress?.Bytes ?? 0));
 
         protected override void Fail(RpcException error)
         {

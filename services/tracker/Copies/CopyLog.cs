@@ -12,4 +12,7 @@ internal static partial class CopyLog
 
     [LoggerMessage(2503, LogLevel.Warning, "could not verify the copy of {Cid}: {Reason}")]
     public static partial void NotVerified(ILogger logger, Cid cid, string reason);
+
+    [LoggerMessage(2601, LogLevel.Information, "the copy of {Cid} is whole again")]
+    public static partial void Healed(ILogger logger, Cid cid);
 }

@@ -8,9 +8,8 @@ using Ipld;
 
 namespace Cluster.Tracker.Copies;
 
-/// <summary>Verifies copies in the background, because hashing a large one takes longer than a peer waits. Thread-safe.</summary>
-public sealed class CopyVerifier(
-    PinTracker tracker, ContentService.ContentServiceClient connector, TimeProvider timeProvider, ILogger logger)
+/// <summary>Verifies and heals copies in the background, because a large one takes longer than a caller waits. Thread-safe.</summary>
+public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, TimeProvider timeProvider, ILogger logger)
 {
     private const int MaxQueued = 16_384;
 
@@ -19,8 +18,31 @@ public sealed class CopyVerifier(
 
     private static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(5);
 
+    // Enough for terabytes at the rate of a scrub. The connector ends a request that makes no progress.
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromDays(20);
+
     private readonly Channel<Cid> _queue = Channel.CreateBounded<Cid>(MaxQueued);
     private readonly ConcurrentDictionary<Cid, bool> _queued = new();
+    private readonly ContentService.ContentServiceClient _content = new(connector);
+    private readonly HealingService.HealingServiceClient _healing = new(connector);
+    private volatile Tuple<Cid, string>? _lastError;
+
+    /// <summary>Checks a copy for a user, at once and without the throttle. The request outlasts a restart.</summary>
+    public void CheckNow(Cid cid)
+    {
+        ClearError();
+        if (tracker.RequestCheck(cid))
+            Enqueue(cid);
+    }
+
+    /// <summary>Returns the last error of an urgent check that is still to be done: of one CID, or of any. Null if there is none.</summary>
+    public string? GetError(Cid? cid) =>
+        _lastError is var (failed, reason) && (cid ?? failed) == failed && tracker.View(failed).Pin is { IsCheckUrgent: true }
+            ? $"could not verify {failed}: {reason}"
+            : null;
+
+    /// <summary>Forgets the last error, before a new request.</summary>
+    public void ClearError() => _lastError = null;
 
     /// <summary>Queues a copy. If the queue is full, the next request for its confirmation does so.</summary>
     public void Enqueue(Cid cid)
@@ -33,31 +55,60 @@ public sealed class CopyVerifier(
     public Task RunAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
         _queue.Reader.ReadAllAsync(CancellationToken.None),
         new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent, CancellationToken = cancellationToken },
-        VerifyAsync);
+        VerifyQueuedAsync);
 
-    private async ValueTask VerifyAsync(Cid cid, CancellationToken cancellationToken)
+    /// <summary>Checks a copy of a scrub queue, and heals it first if it is damaged. After an error it stays in its queue.</summary>
+    internal async Task ScrubAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        if (tracker.View(cid).Pin is { HasCopy: true } pin && (pin.IsDamaged || !_queued.ContainsKey(cid)))
+            await CheckAsync(pin, throttled: !pin.IsDamaged, cancellationToken);
+    }
+
+    private async ValueTask VerifyQueuedAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        if (tracker.View(cid).Pin is { HasCopy: true, IsDamaged: false } pin)
+            await CheckAsync(pin, throttled: false, cancellationToken);
+        _queued.TryRemove(cid, out _);
+    }
+
+    private async Task CheckAsync(TrackedPin pin, bool throttled, CancellationToken cancellationToken)
     {
         try
         {
+            var (cid, direct) = (pin.Cid.ToByteString(), pin.MaxDepth == 0);
+            var options = new CallOptions(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            var obstacle = pin.IsDamaged
+                ? (await _healing.HealContentAsync(new HealContentRequest { Cid = cid, Direct = direct }, options)).Obstacle
+                : string.Empty;
             var startedAt = timeProvider.GetUtcNow();
-            if (tracker.View(cid).Pin is not { State: TrackedPinState.Pinned } pin)
-                return;
-            var request = new VerifyContentRequest { Cid = cid.ToByteString(), Direct = pin.MaxDepth == 0 };
-            var deadline = DateTime.UtcNow + tracker.Settings.VerificationTtl;
-            var damage = (await connector.VerifyContentAsync(request, null, deadline, cancellationToken)).Damage;
-            if (damage.Length > 0)
-                CopyLog.Damaged(logger, cid, damage);
-            tracker.ReportVerified(cid, new Verification(startedAt, damage));
+            var request = new VerifyContentRequest { Cid = cid, Direct = direct, Throttled = throttled };
+            Report(pin, startedAt, await _content.VerifyContentAsync(request, options), obstacle);
         }
         catch (RpcException error)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            CopyLog.NotVerified(logger, cid, error.Status.Detail);
+            CopyLog.NotVerified(logger, pin.Cid, error.Status.Detail);
+            if (pin.IsCheckUrgent)
+                _lastError = Tuple.Create(pin.Cid, error.Status.Detail);
             await Task.Delay(ErrorDelay, timeProvider, cancellationToken);
         }
-        finally
+    }
+
+    private void Report(TrackedPin pin, DateTimeOffset startedAt, VerifyContentResponse response, string obstacle)
+    {
+        var damage = response.Damage.Length > 0 && obstacle.Length > 0 ? $"{response.Damage}; not healed: {obstacle}" : response.Damage;
+
+        // Blocks are expected to be missing without a pin. Such an item is pinned again, not healed.
+        var isLost = response.Unpinned && pin.State == TrackedPinState.Pinned;
+        if (!isLost && tracker.ReportVerified(pin.Cid, new Verification(startedAt, damage), (long)response.Bytes))
         {
-            _queued.TryRemove(cid, out _);
+            if (damage.Length > 0)
+                CopyLog.Damaged(logger, pin.Cid, damage);
+            else if (pin.IsDamaged)
+                CopyLog.Healed(logger, pin.Cid);
         }
+
+        if (response.Unpinned)
+            tracker.Observe([(pin.Cid, IpfsPinStatus.Unpinned)], startedAt, recover: pin.IsDamaged);
     }
 }

@@ -23,6 +23,7 @@ public static class TrackerFactory
             PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
             PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
             ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
+            ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
 
             // Followers may request confirmations only where they are the peers that store the content.
             CopyBeforeRelease = configuration.Replicas.CopyBeforeRelease

@@ -6,7 +6,7 @@ namespace Cluster.Tracker.Index;
 
 /// <summary>
 /// Keys of the index: <c>p</c> CID → row; <c>s</c> state CID → nothing; <c>r</c> time CID → nothing (retries, big endian ticks); <c>m</c> name → metadata of the
-/// tracker; <c>u</c> CID CID → nothing (a version, and an update that needs it).
+/// tracker; <c>u</c> CID CID → nothing (a version, and an update that needs it); <c>c</c> queue order CID → nothing (scrubbing).
 /// </summary>
 internal static class IndexKeys
 {
@@ -15,13 +15,15 @@ internal static class IndexKeys
 
     public const int RetryHead = 9;
 
+    public const int ScrubHead = 10;
+
     public static ReadOnlySpan<byte> Rows => "p"u8;
 
     public static ReadOnlySpan<byte> Retries => "r"u8;
 
     public static ReadOnlySpan<byte> Metadata => "m"u8;
 
-    public static int Length(Cid cid) => RetryHead + cid.Bytes.Length;
+    public static int Length(Cid cid) => ScrubHead + cid.Bytes.Length;
 
     public static ReadOnlySpan<byte> Row(Span<byte> buffer, Cid cid)
     {
@@ -44,6 +46,15 @@ internal static class IndexKeys
         BinaryPrimitives.WriteInt64BigEndian(buffer[1..], at.UtcTicks);
         cid.Bytes.CopyTo(buffer[RetryHead..]);
         return buffer[..(RetryHead + cid.Bytes.Length)];
+    }
+
+    public static ReadOnlySpan<byte> Scrub(Span<byte> buffer, ScrubPosition position)
+    {
+        buffer[0] = (byte)'c';
+        buffer[1] = (byte)position.Queue;
+        BinaryPrimitives.WriteInt64BigEndian(buffer[2..], position.Order);
+        position.Cid.Bytes.CopyTo(buffer[ScrubHead..]);
+        return buffer[..Length(position.Cid)];
     }
 
     // A CID states its length, so none is the prefix of another.

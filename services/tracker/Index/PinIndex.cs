@@ -51,6 +51,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
     {
         _database = database;
         ReadOwn();
+        _hasCopyTotals = TryReadCopyTotals();
         _nextRetry = FirstRetry();
     }
 
@@ -83,6 +84,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         });
         try
         {
+            IndexCopies(database);
             return new PinIndex(database);
         }
         catch
@@ -150,6 +152,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         }
 
         ReplaceUpdates(cid, before?.NeededVersions ?? [], after?.NeededVersions ?? []);
+        ReplaceCopy(buffer, before, after);
         _pending[cid] = after;
         _dirty = true;
     }
@@ -168,6 +171,8 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         if (!_dirty)
             return;
         WriteOwn();
+        if (_hasCopyTotals)
+            WriteCopyTotals();
         _database.Write(_batch, Durability.Buffered);
         _batch.Clear();
         _pending.Clear();

@@ -19,6 +19,8 @@ internal static class TrackedPinCodec
     private const byte UpdateFlag = 16;
     private const byte VerificationFlag = 32;
     private const byte VersionsFlag = 64;
+    private const byte CopyFlag = 128;
+    private const int CopyLength = 8 + 8 + 1;
     private const int FixedLength = 3 + 8 + 8;
 
     /// <summary>Maximum length of a stored error message in bytes: an IPFS daemon may return a whole page.</summary>
@@ -45,6 +47,8 @@ internal static class TrackedPinCodec
             flags |= VerificationFlag;
         if (pin.NeededVersions.Count > 0)
             flags |= VersionsFlag;
+        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent)
+            flags |= CopyFlag;
 
         var head = target.GetSpan(FixedLength);
         head[0] = (byte)pin.State;
@@ -76,6 +80,15 @@ internal static class TrackedPinCodec
             BinaryPrimitives.WriteInt64LittleEndian(target.GetSpan(8), verification.StartedAt.UtcTicks);
             target.Advance(8);
             WriteError(target, verification.Damage);
+        }
+
+        if ((flags & CopyFlag) != 0)
+        {
+            var copy = target.GetSpan(CopyLength);
+            BinaryPrimitives.WriteInt64LittleEndian(copy, pin.Size);
+            BinaryPrimitives.WriteInt64LittleEndian(copy[8..], pin.CheckedAt?.UtcTicks ?? 0);
+            copy[16] = pin.IsCheckUrgent ? (byte)1 : (byte)0;
+            target.Advance(CopyLength);
         }
 
         WriteError(target, pin.Error);
@@ -126,6 +139,8 @@ internal static class TrackedPinCodec
             verification = new Verification(startedAt, Encoding.UTF8.GetString(ReadBytes(row, ref at)));
         }
 
+        var copy = row.Slice(at, (flags & CopyFlag) != 0 ? CopyLength : 0);
+        at += copy.Length;
         var error = ReadBytes(row, ref at);
         return new TrackedPin
         {
@@ -144,6 +159,9 @@ internal static class TrackedPinCodec
             PinUpdate = update,
             NeededVersions = versions,
             Verification = verification,
+            Size = copy.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(copy),
+            CheckedAt = !copy.IsEmpty && Time(copy[8..]) is { UtcTicks: > 0 } checkedAt ? checkedAt : null,
+            IsCheckUrgent = !copy.IsEmpty && copy[16] != 0,
             Error = error.IsEmpty ? string.Empty : Encoding.UTF8.GetString(error),
             Details = row[at..].ToArray(),
         };

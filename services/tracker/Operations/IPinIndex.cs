@@ -13,6 +13,12 @@ public interface IPinIndex
 
     long Count(TrackedPinState state);
 
+    /// <summary>Sums over the items that have a copy.</summary>
+    CopyTotals Copies { get; }
+
+    /// <summary>Returns the copies that follow a position in its queue. Changes that are not committed may be missing.</summary>
+    IReadOnlyList<TrackedPin> PageScrubQueue(ScrubPosition after, int limit);
+
     /// <summary>Time of the next retry; null if there is none.</summary>
     DateTimeOffset? NextRetry { get; }
 

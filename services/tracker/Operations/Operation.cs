@@ -38,6 +38,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
     /// <summary>Time of the start or the last progress.</summary>
     public DateTimeOffset ProgressAt { get; set; }
 
+    /// <summary>Bytes of the last progress.</summary>
+    public long Bytes { get; set; }
+
     /// <summary>Whether it made no progress for some time and does not count as active.</summary>
     public bool Stalled { get; set; }
 

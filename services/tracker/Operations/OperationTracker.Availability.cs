@@ -20,6 +20,9 @@ public sealed partial class OperationTracker
         if (IsDaemonAway)
             return;
         IsDaemonAway = true;
+
+        // Now already: a probe may complete a pin before the return is reported, and would hide the time of the outage.
+        Restarted(now);
         _pausedUntil = _nextStallCheck = null;
         Array.Fill(_nextProbe, now);
         StartNext(now);
@@ -31,6 +34,7 @@ public sealed partial class OperationTracker
     /// </summary>
     public void DaemonReturned(DateTimeOffset now)
     {
+        Restarted(now);
         if (IsDaemonAway)
         {
             IsDaemonAway = false;

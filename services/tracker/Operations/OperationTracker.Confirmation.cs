@@ -18,6 +18,8 @@ public sealed partial class OperationTracker
             return CopyStatus.NotAllocated;
         }
 
+        if (pin.IsDamaged)
+            return CopyStatus.Damaged;
         if (pin.State == TrackedPinState.PinError && now - pin.Since >= settings.Backoff(pin.Attempts))
             Recover(cid, now);
         if (pin.State != TrackedPinState.Pinned || (pin.MaxDepth == 0 && !direct))
@@ -26,17 +28,6 @@ public sealed partial class OperationTracker
             return CopyStatus.TooRecent;
         if (pin.Verification is not { } last || last.StartedAt < pin.Since || last.StartedAt < ipfsUpSince)
             return CopyStatus.Unverified;
-        var (status, ttl) = last.Damage.Length > 0
-            ? (CopyStatus.Damaged, settings.PinRecoverInterval)
-            : (CopyStatus.Confirmed, settings.VerificationTtl);
-        return now - last.StartedAt < ttl ? status : CopyStatus.Unverified;
-    }
-
-    /// <summary>Stores the result of a verification, unless the item has changed since its start.</summary>
-    public void Verified(Cid cid, Verification verification)
-    {
-        ArgumentNullException.ThrowIfNull(verification);
-        if (index.TryGet(cid, out var pin) && pin.State == TrackedPinState.Pinned && pin.Since <= verification.StartedAt)
-            index.Replace(pin, pin with { Verification = verification });
+        return now - last.StartedAt < settings.VerificationTtl ? CopyStatus.Confirmed : CopyStatus.Unverified;
     }
 }

@@ -10,11 +10,13 @@ public sealed partial class OperationTracker
     {
         switch (pin.State)
         {
+            case TrackedPinState.PinError when pin.IsDamaged:
+                return RequestCheck(pin.Cid);
             case TrackedPinState.PinError:
                 QueuePin(pin, pin, pin.Attempts, now);
                 return true;
             case TrackedPinState.UnexpectedlyUnpinned:
-                QueuePin(pin, pin, 0, now);
+                QueuePin(pin, WithoutCopy(pin), 0, now);
                 return true;
             case TrackedPinState.UnpinError:
                 QueueUnpin(pin, pin.Cid, pin.Attempts, now);
@@ -111,9 +113,10 @@ public sealed partial class OperationTracker
         _actions.Add(new CancelOperation(operation.Id));
     }
 
-    private void MarkPinned(TrackedPin pin, DateTimeOffset now)
+    private void MarkPinned(TrackedPin pin, long bytes, DateTimeOffset startedAt, DateTimeOffset now)
     {
-        index.Replace(pin, pin with { State = TrackedPinState.Pinned, Since = now, Attempts = 0, Priority = false, Error = string.Empty, NeededVersions = [] });
+        var isUrgent = pin.IsCheckUrgent || SpansRestart(pin, startedAt);
+        index.Replace(pin, WithStateOfCopy(pin with { Since = now, Size = pin.Size > 0 ? pin.Size : bytes, IsCheckUrgent = isUrgent }));
         UnpinEarlierVersions(pin, now);
     }
 

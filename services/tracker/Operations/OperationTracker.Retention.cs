@@ -74,7 +74,7 @@ public sealed partial class OperationTracker
         var row = Row(wanted, before, isMeta ? TrackedPinState.Sharded : TrackedPinState.Remote, now);
         Cancel(operation, now);
         if (!isMeta && settings.CopyBeforeRelease && operation is null
-            && before is { State: TrackedPinState.Pinned or TrackedPinState.Retained })
+            && before is { HasCopy: true })
         {
             index.Replace(before, row with { State = TrackedPinState.Retained });
             Retentions++;
@@ -99,7 +99,7 @@ public sealed partial class OperationTracker
     {
         if (isPinned)
             Retentions++;
-        index.Replace(pin, pin with
+        index.Replace(pin, (isPinned ? pin : WithoutCopy(pin)) with
         {
             State = pin.State == TrackedPinState.Sharded ? pin.State : isPinned ? TrackedPinState.Retained : TrackedPinState.Remote,
             MayBePinned = false,

@@ -113,7 +113,7 @@ public sealed partial class OperationTracker
         switch (operation.Kind)
         {
             case OperationType.Pin:
-                MarkPinned(pin, now);
+                MarkPinned(pin, operation.Bytes, operation.Since, now);
                 break;
             case OperationType.Unpin:
                 index.Replace(pin, null);

@@ -10,11 +10,12 @@ public sealed partial class OperationTracker
     private DateTimeOffset? _nextStallCheck;
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void Progressed(ulong id, DateTimeOffset now)
+    public void Progressed(ulong id, DateTimeOffset now, long bytes = 0)
     {
         if (!_running.TryGetValue(id, out var operation))
             return;
         operation.ProgressAt = now;
+        operation.Bytes = bytes;
         if (!operation.Stalled)
             return;
         // Counts again, although there may be one too many for a moment.

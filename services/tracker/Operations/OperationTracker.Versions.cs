@@ -32,6 +32,7 @@ public sealed partial class OperationTracker
             Generation = Generation,
             Created = now,
             NeededVersions = earlier,
+            Size = before?.Size ?? 0,
         });
         Retentions++;
         return true;

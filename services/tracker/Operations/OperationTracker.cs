@@ -64,6 +64,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     /// <summary>Continues the operations that were queued or active when the last process ended.</summary>
     public void Load(DateTimeOffset now)
     {
+        Restarted(now);
         var found = new List<Operation>();
         foreach (var state in (ReadOnlySpan<TrackedPinState>)[TrackedPinState.PinQueued, TrackedPinState.UnpinQueued])
         {
@@ -139,7 +140,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             if (operation is not { Kind: OperationType.Pin, Running: false, WasBlocked: false } || !pin.IsSatisfiedBy(kind))
                 return;
             Cancel(operation, now);
-            MarkPinned(pin, now);
+            MarkPinned(pin, 0, now, now);
             StartNext(now);
             return;
         }
@@ -262,7 +263,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             return;
         }
 
-        if (InSnapshot && operation is null && before is not null && IsUnchanged(before, wanted))
+        if (operation is null && before is not null && (InSnapshot || before.IsDamaged) && IsUnchanged(before, wanted))
         {
             index.Replace(before, row with
             {
@@ -283,7 +284,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         before.State is TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned or TrackedPinState.PinError &&
         before.MaxDepth == 0 == (wanted.MaxDepth == 0);
 
-    private TrackedPin Row(PinsetEntry wanted, TrackedPin? before, TrackedPinState state, DateTimeOffset since) => new()
+    private TrackedPin Row(PinsetEntry wanted, TrackedPin? before, TrackedPinState state, DateTimeOffset since) => WithCopy(new()
     {
         Cid = wanted.Cid,
         State = state,
@@ -295,5 +296,5 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         NeededVersions = GetNeededVersions(before, wanted.PinUpdate),
         Created = wanted.Created,
         Details = wanted.Details,
-    };
+    }, before);
 }

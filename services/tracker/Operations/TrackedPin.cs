@@ -51,6 +51,15 @@ public sealed record TrackedPin
     /// <summary>Bytes of the local copy; 0 until a fetch or a verification has counted them.</summary>
     public long Size { get; init; }
 
+    /// <summary>Time at which the copy was last hashed, or else fetched; null if that is <see cref="Since"/>.</summary>
+    public DateTimeOffset? CheckedAt { get; init; }
+
+    /// <summary>Whether the next check, or the next attempt to heal, does not wait for its interval.</summary>
+    public bool IsCheckUrgent { get; init; }
+
+    /// <summary>Whether the item has a complete pin that is scrubbed, whole or damaged.</summary>
+    public bool HasCopy => State is TrackedPinState.Pinned or TrackedPinState.Retained || (State == TrackedPinState.PinError && IsDamaged);
+
     /// <summary>Whether the copy is known to be damaged. The item is then never <see cref="TrackedPinState.Pinned"/>.</summary>
     public bool IsDamaged => Verification is { Damage.Length: > 0 };
 

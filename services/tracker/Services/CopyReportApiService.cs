@@ -35,7 +35,7 @@ public sealed class CopyReportApiService(
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
         foreach (var row in rows)
         {
-            if (CopyReportMapper.ToMessage(row, TimeSpan.FromHours(720), now) is not { } copy)
+            if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now) is not { } copy)
                 continue;
             page.Copies.Add(copy);
             bytes += copy.CalculateSize();

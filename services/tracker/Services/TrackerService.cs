@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
+using Cluster.Tracker.Copies;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Reconciliation;
 using Grpc.Core;
@@ -12,7 +13,7 @@ namespace Cluster.Tracker.Services;
 /// <param name="stopping">Cancelled when the process stops: streams of calls, which clients keep open, end then with UNAVAILABLE
 /// instead of holding the stop up.</param>
 public sealed class TrackerService(
-    PinTracker tracker, PinInfoFactory statuses, LocalStatusListing listing, PinStatusVerifier daemon, TimeProvider time,
+    PinTracker tracker, PinInfoFactory statuses, LocalStatusListing listing, PinStatusVerifier daemon, CopyVerifier verifier, TimeProvider time,
     ILogger logger, CancellationToken stopping)
     : Contracts.V1.Tracker.TrackerBase
 {
@@ -117,6 +118,7 @@ public sealed class TrackerService(
         var cid = request.Cid.ToCid();
         await WaitForSequenceAsync(request.AtLeastSequence, cancellation);
         var now = await StatusAsync(cid, cancellation);
+        verifier.CheckNow(cid);
         if (now.Status is not (TrackerStatus.PinError or TrackerStatus.UnpinError or TrackerStatus.UnexpectedlyUnpinned))
             return now;
         foreach (var view in tracker.Recover([cid]))

@@ -167,6 +167,56 @@ public sealed class PinIndexTests : IDisposable
     }
 
     [Fact]
+    public void Scrub_queues_and_their_totals_follow_the_rows_across_a_restart()
+    {
+        var random = new Random(7);
+        var model = new InMemoryPinIndex();
+        using (var first = PinIndex.Open(Folder))
+        {
+            for (var i = 0; i < 3000; i++)
+            {
+                var row = Random(random, random.Next(600));
+                model.TryGet(row.Cid, out var before);
+                model.Replace(before, i % 9 == 0 ? null : row);
+                first.Replace(before, i % 9 == 0 ? null : row);
+            }
+
+            first.Commit();
+        }
+
+        using var index = PinIndex.Open(Folder);
+        foreach (var queue in Enum.GetValues<ScrubQueue>())
+        {
+            var expected = model.PageScrubQueue(new(queue), 1000);
+            var head = index.PageScrubQueue(new(queue), 2);
+            var rest = index.PageScrubQueue(ScrubPosition.FromPin(head[^1])!.Value, 1000);
+            Assert.Equal(expected.Select(pin => pin.Cid), head.Concat(rest).Select(pin => pin.Cid));
+            Assert.Equal((expected.Count, expected.Sum(pin => pin.Size)), (index.Copies.GetCount(queue), index.Copies.GetBytes(queue)));
+        }
+    }
+
+    [Fact]
+    public void The_pins_of_an_index_of_version_1_are_scrubbed()
+    {
+        var pin = Row(2, TrackedPinState.Pinned);
+        using (var old = Database.Open(Folder, new DatabaseOptions { Format = PinIndex.Format with { Version = 1 } }))
+        {
+            var row = new System.Buffers.ArrayBufferWriter<byte>();
+            TrackedPinCodec.Write(pin, row);
+            var counts = new byte[11 * 8];
+            counts[(int)pin.State * 8] = 1;
+            old.Put(IndexKeys.Row(new byte[64], pin.Cid), row.WrittenSpan, Durability.Buffered);
+            old.Put(IndexKeys.InState(new byte[64], pin.State, pin.Cid), default, Durability.Buffered);
+            old.Put("mcounts"u8, counts, Durability.Buffered);
+        }
+
+        PinIndex.Open(Folder).Dispose();
+        using var index = PinIndex.Open(Folder);
+        Assert.Equal(pin.Cid, Assert.Single(index.PageScrubQueue(new(ScrubQueue.Routine), 10)).Cid);
+        Assert.Equal(1, index.Copies.Count);
+    }
+
+    [Fact]
     public void A_reader_sees_the_rows_of_its_beginning()
     {
         using var index = PinIndex.Open(Folder);
@@ -207,6 +257,9 @@ public sealed class PinIndexTests : IDisposable
             Verification = random.Next(3) == 0 ? new(OperationTrackerFixture.Start.AddSeconds(number), new string('x', random.Next(3))) : null,
             Since = OperationTrackerFixture.Start.AddTicks(random.NextInt64(1L << 40)),
             Attempts = random.Next(300),
+            Size = random.Next(2) * random.NextInt64(1L << 40),
+            CheckedAt = random.Next(2) == 0 ? OperationTrackerFixture.Start.AddSeconds(random.Next(20)) : null,
+            IsCheckUrgent = random.Next(2) == 0,
             Priority = random.Next(2) == 0,
             Error = random.Next(3) == 0 ? string.Concat(Enumerable.Repeat("é☃ ", random.Next(1, 400))) : "",
             RetryAt = random.Next(3) == 0 ? OperationTrackerFixture.Start.AddSeconds(random.Next(2000)).AddTicks(number) : null,

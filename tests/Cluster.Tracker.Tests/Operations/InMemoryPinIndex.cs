@@ -13,6 +13,15 @@ internal sealed class InMemoryPinIndex : IPinIndex
 
     public DateTimeOffset? NextRetry => _rows.Values.Where(r => r.RetryAt is not null).Min(r => r.RetryAt);
 
+    public CopyTotals Copies { get; } = new();
+
+    public IReadOnlyList<TrackedPin> PageScrubQueue(ScrubPosition after, int limit) =>
+    [
+        .. _rows.Values.Select(ScrubPosition.FromPin).OfType<ScrubPosition>()
+            .Where(at => at.Queue == after.Queue && (at.Order > after.Order || (at.Order == after.Order && at.Cid > after.Cid)))
+            .OrderBy(at => at.Order).Take(limit).Select(at => _rows[at.Cid]),
+    ];
+
     public bool TryGet(Cid cid, [NotNullWhen(true)] out TrackedPin? pin) => _rows.TryGetValue(cid, out pin);
 
     public void Replace(TrackedPin? before, TrackedPin? after)
@@ -22,6 +31,7 @@ internal sealed class InMemoryPinIndex : IPinIndex
             return;
         _rows.TryGetValue(cid, out var present);
         Assert.Equal(present, before);
+        Copies.Replace(before, after);
         if (after is null)
         {
             _rows.Remove(cid);

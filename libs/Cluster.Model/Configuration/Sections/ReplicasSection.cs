@@ -11,6 +11,8 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         new("concurrent_moves", SettingKind.Integer),
         new("auto_rebalance", SettingKind.Boolean),
         new("release_delay", SettingKind.Text),
+        new("scrub_interval", SettingKind.Text),
+        new("scrub_bytes_per_second", SettingKind.Integer),
     ]);
 
     static Schema ISection<ReplicasSection>.Schema => Keys;
@@ -33,6 +35,12 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     /// <summary>Minimum age of a copy that the local peer confirms. The IPFS daemon does not sync its blocks by default.</summary>
     public GoDuration ReleaseDelay { get; init; } = GoDuration.FromSeconds(60);
 
+    /// <summary>Time after which the blocks of a copy are hashed again; zero for never.</summary>
+    public GoDuration ScrubInterval { get; init; } = GoDuration.FromSeconds(720 * 3600);
+
+    /// <summary>Maximum rate at which scrubs read from the IPFS daemon.</summary>
+    public long ScrubBytesPerSecond { get; init; } = 20_000_000;
+
     static ReplicasSection ISection<ReplicasSection>.CreateDefault(LoadingContext context) => new();
 
     ReplicasSection ISection<ReplicasSection>.Apply(RawSettings raw, LoadingContext context)
@@ -45,11 +53,17 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
             ConcurrentMoves = (int)Math.Clamp(raw["concurrent_moves"] as long? ?? ConcurrentMoves, 0, int.MaxValue),
             AutoRebalance = raw["auto_rebalance"] as bool? ?? AutoRebalance,
             ReleaseDelay = raw.Duration("release_delay", "replicas", ReleaseDelay),
+            ScrubInterval = raw.Duration("scrub_interval", "replicas", ScrubInterval),
+            ScrubBytesPerSecond = raw["scrub_bytes_per_second"] as long? ?? ScrubBytesPerSecond,
         };
         if (section.RepairDelay < GoDuration.Zero)
             throw new ConfigurationException("replicas.repair_delay is negative; use 0s or more");
         if (section.ConcurrentMoves is < 1 or > 1024)
             throw new ConfigurationException("replicas.concurrent_moves is out of range; use 1 to 1024");
+        if (section.ScrubInterval < GoDuration.Zero)
+            throw new ConfigurationException("replicas.scrub_interval is negative; use 0s to disable scrubs");
+        if (section.ScrubBytesPerSecond <= 0)
+            throw new ConfigurationException("replicas.scrub_bytes_per_second is too low; use 1 or more");
         return section.ReleaseDelay < GoDuration.Zero
             ? throw new ConfigurationException("replicas.release_delay is negative; use 0s or more")
             : section;
@@ -63,5 +77,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         ["concurrent_moves"] = (long)ConcurrentMoves,
         ["auto_rebalance"] = AutoRebalance,
         ["release_delay"] = ReleaseDelay.ToString(),
+        ["scrub_interval"] = ScrubInterval.ToString(),
+        ["scrub_bytes_per_second"] = ScrubBytesPerSecond,
     };
 }

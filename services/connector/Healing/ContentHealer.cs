@@ -1,0 +1,119 @@
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Healing;
+
+/// <summary>Heals copies, one at a time. Deletes a corrupt block only after it has received good bytes for it. Thread-safe.</summary>
+public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins, BlockSource source) : IDisposable
+{
+    private const int MaxBatchBlocks = 64;
+    private const int MaxBatchBytes = 16 << 20;
+
+    // Each costs a request to every peer.
+    private const int MaxUnhealedBlocks = 64;
+
+    private readonly BlockReplacer _replacer = new(repository, pins, source);
+    private readonly SemaphoreSlim _lock = new(1);
+
+    /// <summary>Raised for each block that is whole again.</summary>
+    public event Action? BlockHealed;
+
+    /// <summary>Heals a copy, then restores the pins that this has suspended.</summary>
+    /// <returns>The first reason why damage or a suspended pin is left, or null.</returns>
+    /// <exception cref="KuboException">The IPFS daemon is away.</exception>
+    public async Task<string?> HealAsync(Cid root, bool direct, CancellationToken cancellationToken)
+    {
+        await _lock.WaitAsync(cancellationToken);
+        try
+        {
+            HashSet<Cid> handled = [root, .. pins.Pins.Select(pin => pin.Cid)];
+            List<Cid> healed = [root];
+            List<string> obstacles = [];
+            await AttemptAsync(HealBlocksAsync(root, direct, obstacles, cancellationToken), obstacles);
+
+            // A pin that shares a block may have further damage, with which it cannot be restored.
+            while (pins.Pins.FirstOrDefault(pin => handled.Add(pin.Cid)) is { } other)
+            {
+                await AttemptAsync(HealBlocksAsync(other.Cid, other.IsDirect, obstacles, cancellationToken), obstacles);
+                healed.Add(other.Cid);
+            }
+
+            foreach (var cid in healed)
+                await AttemptAsync(pins.RestoreAsync(cid, cancellationToken), obstacles);
+            return obstacles.FirstOrDefault();
+        }
+        finally
+        {
+            _lock.Release();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _lock.Dispose();
+
+    private static async Task AttemptAsync(Task step, List<string> obstacles)
+    {
+        try
+        {
+            await step;
+        }
+        catch (Exception error) when (error is KuboException { IsDaemonAway: false } or IOException or UnauthorizedAccessException)
+        {
+            obstacles.Add(error.Message);
+        }
+    }
+
+    private async Task HealBlocksAsync(Cid root, bool direct, List<string> obstacles, CancellationToken cancellationToken)
+    {
+        var walker = new DamageWalker(repository, root, direct);
+        while (await CollectAsync(root, walker, obstacles, cancellationToken) is { Count: > 0 } batch)
+        {
+            if (await _replacer.ReplaceAsync(root, batch, cancellationToken) is { } obstacle)
+            {
+                obstacles.Add(obstacle);
+                return;
+            }
+
+            foreach (var block in batch)
+            {
+                if (!await IsHealedAsync(walker, block.Cid, cancellationToken))
+                    obstacles.Add($"the IPFS daemon did not replace block {block.Cid}; check its disk");
+            }
+        }
+    }
+
+    /// <summary>Stores the next missing blocks, and returns good bytes for the next corrupt ones.</summary>
+    private async Task<List<KuboBlock>> CollectAsync(
+        Cid root, DamageWalker walker, List<string> obstacles, CancellationToken cancellationToken)
+    {
+        var batch = new List<KuboBlock>();
+        var searches = true;
+        while (obstacles.Count < MaxUnhealedBlocks && batch.Count < MaxBatchBlocks && batch.Sum(block => block.Data.Length) < MaxBatchBytes
+            && await walker.FindNextAsync(cancellationToken) is var (cid, isMissing))
+        {
+            var data = await source(cid, root, cancellationToken);
+            if (isMissing && data is not null)
+                await repository.PutAsync(new KuboBlock(cid, data), cancellationToken);
+            else if (isMissing && searches)
+                searches = await repository.TryFetchAsync(cid, cancellationToken);
+            if (isMissing && await IsHealedAsync(walker, cid, cancellationToken))
+                continue;
+
+            // An unreadable block ignores a put, and is replaced like a corrupt one.
+            if (data is not null)
+                batch.Add(new KuboBlock(cid, data));
+            else
+                obstacles.Add($"no reachable peer has a good copy of block {cid}");
+        }
+
+        return batch;
+    }
+
+    private async Task<bool> IsHealedAsync(DamageWalker walker, Cid cid, CancellationToken cancellationToken)
+    {
+        if (await walker.VisitAsync(cid, cancellationToken) is not null)
+            return false;
+        BlockHealed?.Invoke();
+        return true;
+    }
+}

@@ -1,0 +1,52 @@
+using System.Diagnostics.Metrics;
+using Cluster.Contracts.V1;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Healing;
+
+/// <summary>Reads and hashes the blocks of copies without fetching any. Thread-safe.</summary>
+public sealed class ContentVerifier(KuboClient client, IBlockRepository repository, PinSuspender pins, ScrubThrottle throttle, Meter meter)
+{
+    // The requests for a small copy cost the IPFS daemon about as much as hashing this.
+    private const int MinBytesPerCopy = 500_000;
+
+    private readonly Counter<long> _bytes =
+        meter.CreateCounter<long>("ipfscluster_scrub_bytes_total", description: "Total number of bytes read to verify copies");
+
+    /// <summary>Verifies a copy.</summary>
+    /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
+    public async Task<VerifyContentResponse> VerifyAsync(Cid cid, bool direct, bool throttled, CancellationToken cancellationToken)
+    {
+        long total = 0;
+        var root = await repository.ReadAsync(cid, cancellationToken);
+        var damage = BlockDamage.FromBytes(cid, root);
+        if (damage is not null || direct || cid.Codec == Multicodec.Raw)
+        {
+            await CountAsync(root?.Length ?? 0);
+        }
+        else if (!await client.TryExportAsync(cid, CountAsync, cancellationToken))
+        {
+            // The text of the error varies, and need not name the block. An error without a damaged block is no result.
+            damage = await new DamageWalker(repository, cid, direct).FindNextAsync(cancellationToken)
+                ?? throw new InvalidKuboResponseException($"the IPFS daemon could not export {cid}; 'ipfs dag export' shows the reason");
+        }
+
+        if (throttled && total < MinBytesPerCopy)
+            await throttle.WaitAsync(MinBytesPerCopy - total, cancellationToken);
+        return new VerifyContentResponse
+        {
+            Damage = damage?.ToString() ?? string.Empty,
+            Bytes = (ulong)total,
+            Unpinned = pins.Find(cid) is null
+                && await client.FindPinAsync(cid, direct ? 0 : -1, cancellationToken) == KuboPinStatus.Unpinned,
+        };
+
+        Task CountAsync(int bytes)
+        {
+            total += bytes;
+            _bytes.Add(bytes);
+            return throttled ? throttle.WaitAsync(bytes, cancellationToken) : Task.CompletedTask;
+        }
+    }
+}

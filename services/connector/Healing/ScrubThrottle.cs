@@ -1,0 +1,23 @@
+namespace Cluster.Connector.Healing;
+
+/// <summary>Limits the rate at which all scrubs together read. Thread-safe.</summary>
+public sealed class ScrubThrottle(long bytesPerSecond, TimeProvider timeProvider)
+{
+    // Timers are too coarse for the delay of a single read.
+    private static readonly TimeSpan MaxBurst = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock _lock = new();
+    private readonly long _createdAt = timeProvider.GetTimestamp();
+    private TimeSpan _busyUntil;
+
+    /// <summary>Counts bytes, and waits until the rate allows more.</summary>
+    public Task WaitAsync(long bytes, CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            var now = timeProvider.GetElapsedTime(_createdAt);
+            _busyUntil = (_busyUntil > now ? _busyUntil : now) + TimeSpan.FromSeconds((double)bytes / bytesPerSecond);
+            return _busyUntil - now > MaxBurst ? Task.Delay(_busyUntil - now, timeProvider, cancellationToken) : Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using System.Diagnostics.Metrics;
+using Cluster.Connector.Clients;
+using Cluster.Connector.Healing;
+using Cluster.Connector.HostedServices;
+using Cluster.Connector.Services;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+
+namespace Cluster.Connector;
+
+/// <summary>Adds the verification and healing of copies.</summary>
+internal static class HealingRegistration
+{
+    public static void AddHealing(this ServiceBuilder service, ILogger logger)
+    {
+        var rate = service.Configuration.Replicas.ScrubBytesPerSecond;
+        var peers = new PeerBlockClient(service.Context.Channels.For(ServiceName.Consensus));
+        service.Services.AddSingleton<IBlockRepository, KuboBlockRepository>();
+        service.Services.AddSingleton<IHealingJournal>(_ => new HealingJournal(Path.Combine(service.Context.Folder, "healing"), logger));
+        service.Services.AddSingleton<PinSuspender>();
+        service.Services.AddSingleton<ContentVerifier>();
+        service.Services.AddSingleton(parts => new ScrubThrottle(rate, parts.GetRequiredService<TimeProvider>()));
+        service.Services.AddSingleton(parts =>
+        {
+            var healer = new ContentHealer(
+                parts.GetRequiredService<IBlockRepository>(), parts.GetRequiredService<PinSuspender>(), peers.FetchAsync);
+            var healed = parts.GetRequiredService<Meter>().CreateCounter<long>(
+                "ipfscluster_blocks_healed_total", description: "Total number of missing or corrupt blocks that were replaced");
+            healer.BlockHealed += () => healed.Add(1);
+            return healer;
+        });
+        service.Services.AddHostedService(parts => ActivatorUtilities.CreateInstance<HealingWorker>(parts, logger));
+        service.MapGrpc<ContentApiService>(ContentService.Descriptor);
+        service.MapGrpc<HealingApiService>(HealingService.Descriptor);
+    }
+}

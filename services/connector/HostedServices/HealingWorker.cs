@@ -1,0 +1,66 @@
+using System.Text.Json;
+using Cluster.Connector.Healing;
+using KuboRpc;
+
+namespace Cluster.Connector.HostedServices;
+
+/// <summary>Warns once of an IPFS daemon that does not sync, and restores the pins that an interrupted healing left suspended.</summary>
+internal sealed class HealingWorker(
+    KuboClient client, IpfsHealthWatcher health, ContentHealer healer, PinSuspender pins, TimeProvider timeProvider, ILogger logger)
+    : BackgroundService
+{
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(1);
+
+    /// <summary>Returns whether a <c>Datastore.Spec</c> has a flatfs with <c>sync: false</c>, at any depth.</summary>
+    internal static bool HasUnsyncedFlatfs(JsonElement spec) => spec.ValueKind switch
+    {
+        JsonValueKind.Array => spec.EnumerateArray().Any(HasUnsyncedFlatfs),
+        JsonValueKind.Object when spec.TryGetProperty("type", out var type) && type.GetRawText() == "\"flatfs\"" =>
+            spec.TryGetProperty("sync", out var sync) && sync.ValueKind == JsonValueKind.False,
+        JsonValueKind.Object => spec.EnumerateObject().Any(member => HasUnsyncedFlatfs(member.Value)),
+        _ => false,
+    };
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await health.WatchAsync(stoppingToken).FirstAsync(state => state.Up, stoppingToken);
+        await WarnIfUnsyncedAsync(stoppingToken);
+        var interval = MinInterval;
+        while (true)
+        {
+            foreach (var pin in pins.Pins)
+                await RestoreAsync(pin, stoppingToken);
+            interval = pins.Pins.Count == 0 ? MinInterval : TimeSpan.FromTicks(Math.Min(interval.Ticks * 2, MaxInterval.Ticks));
+            await Task.Delay(interval, timeProvider, stoppingToken);
+            await health.WatchAsync(stoppingToken).FirstAsync(state => state.Up, stoppingToken);
+        }
+    }
+
+    private async Task RestoreAsync(SuspendedPin pin, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (pins.Pins.Contains(pin) && await healer.HealAsync(pin.Cid, pin.IsDirect, cancellationToken) is { } obstacle)
+                HealingLog.NotRestored(logger, pin.Cid, obstacle);
+        }
+        catch (KuboException error)
+        {
+            HealingLog.NotRestored(logger, pin.Cid, error.Message);
+        }
+    }
+
+    private async Task WarnIfUnsyncedAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var spec = JsonDocument.Parse(await client.ConfigKeyAsync("Datastore/Spec", cancellationToken));
+            if (HasUnsyncedFlatfs(spec.RootElement))
+                HealingLog.BlocksNotSynced(logger);
+        }
+        catch (Exception error) when (error is KuboException or JsonException)
+        {
+            HealingLog.DatastoreUnknown(logger, error.Message);
+        }
+    }
+}

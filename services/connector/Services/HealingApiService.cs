@@ -1,0 +1,26 @@
+using Cluster.Connector.Healing;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Cluster.Connector.Services;
+
+/// <summary>The contract <c>HealingService</c>.</summary>
+public sealed class HealingApiService(ContentHealer healer, IBlockRepository repository, IHostApplicationLifetime application)
+    : HealingService.HealingServiceBase
+{
+    /// <inheritdoc/>
+    public override async Task<HealContentResponse> HealContent(HealContentRequest request, ServerCallContext context)
+    {
+        var cid = request.Cid.ToCid();
+        var obstacle = await GrpcErrors.MapAsync(context, application, ended => healer.HealAsync(cid, request.Direct, ended));
+        return new HealContentResponse { Obstacle = obstacle ?? string.Empty };
+    }
+
+    /// <inheritdoc/>
+    public override async Task<ReadBlockResponse> ReadBlock(ReadBlockRequest request, ServerCallContext context) =>
+        await GrpcErrors.MapAsync(context, application, ended => repository.ReadAsync(request.Cid.ToCid(), ended)) is { } data
+            ? new ReadBlockResponse { Data = UnsafeByteOperations.UnsafeWrap(data) }
+            : new ReadBlockResponse();
+}

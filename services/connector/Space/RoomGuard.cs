@@ -1,0 +1,165 @@
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Space;
+
+/// <summary>
+/// Keeps the IPFS daemon from fetching allocated content that does not fit, and notices a disk that is full before
+/// <c>Datastore.StorageMax</c> is reached. Thread-safe.
+/// </summary>
+public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILogger logger)
+{
+    // With more room than CheckDelay can fill, the check runs beside the fetch, and the many short pins need no further request.
+    private const ulong AmpleRoom = 1 << 30;
+
+    // Less may be the metadata of the IPFS daemon.
+    private const ulong MinFreedBytes = 1 << 20;
+
+    // The stated size is chosen by the author of the content, and sums of sizes must not overflow.
+    private const ulong MaxPlausibleSize = 1UL << 44;
+
+    private static readonly TimeSpan CheckDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SizeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FullTtl = TimeSpan.FromMinutes(15);
+
+    private readonly Lock _lock = new();
+    private (long At, ulong RepoSize)? _full;
+    private volatile bool _isTight;
+
+    /// <summary>Returns the size of the repository. After "no space left" it counts as full until it shrinks or time passes.</summary>
+    public async Task<RepoStat> GetStatAsync(CancellationToken cancellationToken)
+    {
+        var stat = await client.RepoStatAsync(cancellationToken);
+        _isTight = GetRoom(stat) < AmpleRoom;
+        lock (_lock)
+        {
+            if (_full is not var (at, size))
+                return stat;
+            var hasRoom = timeProvider.GetElapsedTime(at) >= FullTtl || stat.RepoSize + MinFreedBytes <= size;
+            _full = hasRoom ? null : (at, Math.Max(size, stat.RepoSize));
+            return hasRoom ? stat : stat with { StorageMax = Math.Min(stat.StorageMax, stat.RepoSize) };
+        }
+    }
+
+    /// <summary>Notes an error of the IPFS daemon if it says that its disk is full.</summary>
+    public void Observe(Exception error)
+    {
+        if (error is not (KuboResponseException or InvalidKuboResponseException) || !IsDiskFull(error.Message))
+            return;
+        lock (_lock)
+        {
+            if (_full is null)
+                SpaceLog.DiskFull(logger, error.Message);
+            _full = (timeProvider.GetTimestamp(), _full?.RepoSize ?? 0);
+        }
+    }
+
+    /// <summary>Pins. An allocated pin that needs no <c>pin/add</c> reports its stated size as its progress.</summary>
+    /// <exception cref="NoRoomException">The pin is allocated and does not fit.</exception>
+    public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        try
+        {
+            if (request is not { IsAllocated: true, MaxDepth: not 0, Cid.Codec: Multicodec.DagPb or Multicodec.Raw })
+            {
+                await client.PinAsync(request, progress, cancellationToken);
+            }
+            else if (await PinIfItFitsAsync(request, progress, cancellationToken) != KuboPinOutcome.Added
+                && await GetSizeAsync(request.Cid, cancellationToken) is > 0 and < MaxPlausibleSize and var size)
+            {
+                progress?.Report(new KuboPinProgress(0, (long)size));
+            }
+        }
+        catch (KuboException error)
+        {
+            Observe(error);
+            throw;
+        }
+    }
+
+    private static bool IsDiskFull(string error) => error.Contains("no space left on device", StringComparison.Ordinal)
+        || error.Contains("disk quota exceeded", StringComparison.Ordinal);
+
+    private static ulong GetRoom(RepoStat stat) =>
+        stat.StorageMax == 0 ? ulong.MaxValue : stat.StorageMax - Math.Min(stat.StorageMax, stat.RepoSize);
+
+    private async Task<KuboPinOutcome> PinIfItFitsAsync(
+        KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+    {
+        // If the root is not found at once, the pin connects to its origins, and the later check applies.
+        if (_isTight && await GetSizeAsync(request.Cid, cancellationToken) > 0
+            && await FindShortageAsync(request.Cid, cancellationToken) is { } early)
+        {
+            throw early;
+        }
+
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var fetch = new FetchWatcher(progress);
+        var pinning = client.PinAsync(request, fetch, ended.Token);
+        var checking = FindShortageLaterAsync(request.Cid, fetch.RootStored, ended.Token);
+        if (await Task.WhenAny(pinning, checking) == checking && await checking is null)
+            return await pinning;
+        await ended.CancelAsync();
+        await Task.WhenAll(pinning, checking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return pinning.IsCanceled && await checking is { } shortage ? throw shortage : await pinning;
+    }
+
+    private async Task<NoRoomException?> FindShortageLaterAsync(Cid cid, Task rootStored, CancellationToken cancellationToken)
+    {
+        // A second request for a root that nobody has would double the connections of stalled pins.
+        await rootStored.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(CheckDelay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return cancellationToken.IsCancellationRequested ? null : await FindShortageAsync(cid, cancellationToken);
+    }
+
+    /// <returns>Null if the content fits, or if that is unknown: the pin then has its own result.</returns>
+    private async Task<NoRoomException?> FindShortageAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var size = await client.GetStatedSizeAsync(cid, missingOnly: false, cancellationToken);
+            var room = GetRoom(await client.RepoStatAsync(cancellationToken));
+            if (size <= room || await client.IsPinnedAsync(cid, cancellationToken))
+                return null;
+            var needed = await client.GetStatedSizeAsync(cid, missingOnly: true, cancellationToken);
+            return needed > room ? new NoRoomException(needed, room) : null;
+        }
+        catch (Exception error) when (error is KuboException or OperationCanceledException)
+        {
+            SpaceLog.SizeUnknown(logger, cid, error.Message);
+            return null;
+        }
+    }
+
+    /// <returns>0 if the size is not known in time.</returns>
+    private async Task<ulong> GetSizeAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(SizeTimeout, timeProvider);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            return await client.GetStatedSizeAsync(cid, missingOnly: false, ended.Token);
+        }
+        catch (Exception error) when (error is KuboException or OperationCanceledException)
+        {
+            SpaceLog.SizeUnknown(logger, cid, error.Message);
+            return 0;
+        }
+    }
+
+    private sealed class FetchWatcher(IProgress<KuboPinProgress>? next) : IProgress<KuboPinProgress>
+    {
+        private readonly TaskCompletionSource _rootStored = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task RootStored => _rootStored.Task;
+
+        public void Report(KuboPinProgress value)
+        {
+            // Some versions of Kubo count a node before they have it.
+            if (value.Nodes > 1 || value.Bytes > 0)
+                _rootStored.TrySetResult();
+            next?.Report(value);
+        }
+    }
+}

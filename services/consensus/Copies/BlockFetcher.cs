@@ -1,0 +1,54 @@
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Google.Protobuf;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>Fetches a good block from other peers. The IPFS daemon fetches none that it has, even a corrupt one. Thread-safe.</summary>
+public sealed class BlockFetcher(Libp2pHost host, IConsensus consensus, ILogger logger)
+{
+    private const int MaxPeers = 32;
+
+    // A peer that is down or slow delays the next one no longer than this.
+    private static readonly TimeSpan NextPeerDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns bytes that match the CID; null if no peer has them. Allocated peers go first; others may retain it.</summary>
+    public async Task<ByteString?> FetchAsync(V1.ReadBlockRequest request, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        var allocations = consensus.State.Find(request.Pin.ToCid())?.Allocations ?? [];
+        var members = await consensus.PeersAsync(cancellationToken);
+        var peers = allocations.OrderByDescending(members.Contains).Union(members.Shuffle().OrderByDescending(consensus.IsTrusted));
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var requests = new List<Task<ByteString?>>();
+        foreach (var peer in peers.Where(peer => peer != host.Id).Take(MaxPeers).TakeWhile(_ => !ended.IsCancellationRequested))
+        {
+            requests.Add(RequestAsync(peer, request, ended));
+            Task answered = requests[^1].WaitAsync(NextPeerDelay, host.Options.Time, ended.Token);
+            await answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return (await Task.WhenAll(requests)).FirstOrDefault(data => data is not null);
+    }
+
+    private async Task<ByteString?> RequestAsync(PeerId peer, V1.ReadBlockRequest request, CancellationTokenSource ended)
+    {
+        var cid = request.Cid.ToCid();
+        try
+        {
+            var bytes = await ScrubProtocols.RequestAsync(host, peer, ScrubProtocols.Block, request, ended.Token);
+            var response = V1.ReadBlockResponse.Parser.ParseFrom(bytes);
+            if (!response.HasData || BlockHash.Matches(cid, response.Data.Span) != true)
+                return null;
+            await ended.CancelAsync();
+            return response.Data;
+        }
+        catch (Exception error)
+        {
+            ScrubLog.BlockNotRead(logger, cid, peer, error.Message);
+            return null;
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>The contract <c>ClusterScrubService</c>.</summary>
+public sealed class ClusterScrubApiService(
+    Libp2pHost host, IConsensus consensus, V1.ScrubService.ScrubServiceClient tracker, BlockFetcher blocks)
+    : V1.ClusterScrubService.ClusterScrubServiceBase
+{
+    /// <inheritdoc/>
+    public override async Task<V1.ScrubPeersResponse> ScrubPeers(V1.ScrubPeersRequest request, ServerCallContext context)
+    {
+        var scrub = request.Scrub ?? new V1.ScrubRequest();
+        var pin = scrub.Cid.IsEmpty ? null : consensus.State.Find(scrub.Cid.ToCid())
+            ?? throw new RpcException(new(StatusCode.NotFound, $"{scrub.Cid.ToCid()} is not part of the pinset"));
+        if (pin is { Type: Model.PinType.Meta })
+            throw new RpcException(new(StatusCode.InvalidArgument, $"{pin.Cid} is sharded; scrub its shards, or all pins"));
+        IReadOnlyList<PeerId> peers = !request.Peer.IsEmpty ? [request.Peer.ToPeerId()]
+            : pin?.Allocations is { Count: > 0 } allocations ? allocations
+            : await consensus.PeersAsync(context.CancellationToken);
+        var items = await Task.WhenAll(peers.Distinct().Select(async peer => new V1.ScrubPeersResponse.Types.Item
+        {
+            Peer = peer.ToByteString(),
+            Progress = await ScrubAsync(peer, scrub, context.CancellationToken),
+        }));
+        return new V1.ScrubPeersResponse { Items = { items } };
+    }
+
+    /// <inheritdoc/>
+    public override async Task<V1.FetchBlockResponse> FetchBlock(V1.FetchBlockRequest request, ServerCallContext context) =>
+        await blocks.FetchAsync(request.Block ?? new V1.ReadBlockRequest(), context.CancellationToken) is { } data
+            ? new V1.FetchBlockResponse { Data = data }
+            : new V1.FetchBlockResponse();
+
+    private async Task<V1.ScrubResponse> ScrubAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (peer == host.Id)
+                return await tracker.ScrubAsync(request, null, DateTime.UtcNow + ScrubProtocols.RequestTimeout, cancellationToken);
+            var bytes = await ScrubProtocols.RequestAsync(host, peer, ScrubProtocols.Scrub, request, cancellationToken);
+            return V1.ScrubResponse.Parser.ParseFrom(bytes);
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            var reason = error switch
+            {
+                ProtocolNotSupportedException => "its version cannot scrub",
+                RpcException call => call.Status.Detail,
+                _ => PeerRpcErrors.ToClusterException(error).Message,
+            };
+            return new V1.ScrubResponse { Error = reason };
+        }
+    }
+}

@@ -1,0 +1,10 @@
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Copies;
+
+internal static partial class ScrubLog
+{
+    [LoggerMessage(2630, LogLevel.Debug, "could not read block {Cid} from {Peer}: {Reason}")]
+    public static partial void BlockNotRead(ILogger logger, Cid cid, PeerId peer, string reason);
+}

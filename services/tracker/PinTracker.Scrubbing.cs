@@ -1,0 +1,93 @@
+using Cluster.Contracts.V1;
+using Cluster.Tracker.Operations;
+using Ipld;
+
+namespace Cluster.Tracker;
+
+public sealed partial class PinTracker
+{
+    private TaskCompletionSource? _scrubWork;
+    private long _arrivals;
+
+    /// <inheritdoc cref="IPinIndex.Copies"/>
+    public CopyTotals Copies => _index.Copies;
+
+    /// <summary>Completes when further copies are selected, urgent or damaged.</summary>
+    internal Task ScrubWorkAdded
+    {
+        get
+        {
+            lock (_lock)
+                return (_scrubWork ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
+    /// <summary>Returns the position that follows another one in its queue; null at the end.</summary>
+    internal ScrubPosition? GetNextScrub(ScrubPosition after)
+    {
+        lock (_lock)
+            return !_disposed && _index.PageScrubQueue(after, 1) is [var pin] ? ScrubPosition.FromPin(pin) : null;
+    }
+
+    /// <summary>Returns the time since the oldest check among the copies that wait for their interval.</summary>
+    internal TimeSpan GetOldestCheckAge() => GetNextScrub(new ScrubPosition(ScrubQueue.Routine)) is { } oldest
+        ? TimeSpan.FromTicks(_time.GetUtcNow().UtcTicks - oldest.Order)
+        : TimeSpan.Zero;
+
+    /// <summary>Returns the progress of all urgent checks.</summary>
+    internal ScrubResponse GetScrubProgress()
+    {
+        lock (_lock)
+        {
+            var remaining = _core.IsSelectingChecks ? Enum.GetValues<ScrubQueue>() : [ScrubQueue.Urgent, ScrubQueue.Healing];
+            return new ScrubResponse
+            {
+                Copies = (ulong)Copies.Count,
+                Bytes = (ulong)Copies.Bytes,
+                Remaining = (ulong)remaining.Sum(Copies.GetCount),
+                RemainingBytes = (ulong)remaining.Sum(Copies.GetBytes),
+                Damaged = (ulong)Copies.Damaged,
+            };
+        }
+    }
+
+    /// <inheritdoc cref="OperationTracker.RequestCheck"/>
+    internal bool RequestCheck(Cid cid)
+    {
+        var hasCopy = false;
+        ApplyInput(_ => hasCopy = _core.RequestCheck(cid));
+        return hasCopy;
+    }
+
+    /// <summary>Selects all copies for an urgent check.</summary>
+    internal void SelectAllChecks() => ApplyInput(now => _core.SelectChecks(DateTimeOffset.MinValue, now));
+
+    /// <summary>Queues some of the selected checks. Returns whether more are left.</summary>
+    internal bool QueueSelectedChecks()
+    {
+        var hasMore = false;
+        ApplyInput(_ =>
+        {
+            _core.QueueSelectedChecks(ChangesPerCommit);
+            hasMore = _core.IsSelectingChecks;
+        });
+        return hasMore;
+    }
+
+    /// <inheritdoc cref="OperationTracker.Verified"/>
+    internal bool ReportVerified(Cid cid, Verification verification, long bytes)
+    {
+        var isStored = false;
+        ApplyInput(_ => isStored = _core.Verified(cid, verification, bytes));
+        return isStored;
+    }
+
+    private void SignalScrubWork()
+    {
+        if (_arrivals == Copies.Arrivals && !_core.IsSelectingChecks)
+            return;
+        _arrivals = Copies.Arrivals;
+        _scrubWork?.SetResult();
+        _scrubWork = null;
+    }
+}

@@ -1,0 +1,234 @@
+using System.Diagnostics.Metrics;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Cluster.Connector.Healing;
+using Cluster.Connector.HostedServices;
+using Cluster.Connector.Uploads;
+using Cluster.Testing.LocalIpfs;
+using Ipld;
+using KuboRpc;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Connector.Tests;
+
+/// <summary>Verification and healing beside Kubo, whose block files are damaged.</summary>
+public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFixture>, IAsyncLifetime
+{
+    private static readonly HttpClient Http = new();
+    private static readonly Meter Meter = new("healing tests");
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("healing-").FullName;
+    private readonly Dictionary<Cid, byte[]> _blocks = [];
+    private readonly HashSet<Cid> _withoutSource = [];
+    private KuboClient _kubo = null!;
+    private KuboBlockRepository _repository = null!;
+    private PinSuspender _pins = null!;
+
+    public Task InitializeAsync()
+    {
+        Start();
+        return Task.CompletedTask;
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _kubo.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [KuboTheory]
+    [InlineData("deleted", Multicodec.DagPb)]
+    [InlineData("changed", Multicodec.DagPb)]
+    [InlineData("emptied", Multicodec.DagPb)]
+    [InlineData("changed", Multicodec.DagCbor)]
+    public async Task Damage_at_every_level_is_named_and_healed(string how, ulong codec)
+    {
+        var leaf = await PutAsync(Multicodec.Raw);
+        var node = await PutAsync(codec, leaf);
+        var root = await PinAsync(codec, node, await PutAsync(Multicodec.Raw));
+        foreach (var block in new[] { leaf, node, root })
+        {
+            Damage(block, how);
+            Assert.StartsWith($"block {block} ", await FindDamageAsync(root));
+        }
+
+        Assert.Equal((null, 3), await HealAsync(root));
+        await AssertWholeAsync(root);
+    }
+
+    [KuboFact]
+    public async Task All_pins_of_a_shared_block_return_with_their_kinds_and_names()
+    {
+        var (shared, other) = (await PutAsync(Multicodec.Raw), await PutAsync(Multicodec.DagPb));
+        Cid[] roots = [await PinAsync(Multicodec.DagPb, shared), await PinAsync(Multicodec.DagCbor, shared, other)];
+        await _kubo.PinAsync(new KuboPinRequest { Cid = shared, MaxDepth = 0, Name = "by hand" });
+        Damage(shared, "changed");
+        Damage(other, "emptied");
+        Assert.Equal((null, 2), await HealAsync(roots[0]));
+        await AssertWholeAsync(roots);
+        Assert.Equal("by hand", await _kubo.GetPinNameAsync(shared, direct: true));
+    }
+
+    [KuboTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_block_is_deleted_without_a_good_source(bool unpinDisabled)
+    {
+        await _kubo.DisposeAsync();
+        Start(unpinDisabled);
+
+        // Kubo cannot walk either pin, so it removes no single block.
+        Cid[] nodes = [await PutAsync(Multicodec.DagPb), await PutAsync(Multicodec.DagPb)];
+        Cid[] roots = [await PinAsync(Multicodec.DagPb, nodes[0]), await PinAsync(Multicodec.DagPb, nodes[1])];
+        Array.ForEach(nodes, node => Damage(node, "changed"));
+        _withoutSource.Add(nodes[1]);
+        Assert.Equal(($"no reachable peer has a good copy of block {nodes[1]}", 0), await HealAsync(roots[1]));
+        Assert.Contains("can only delete all of its corrupt blocks", (await HealAsync(roots[0])).Obstacle);
+        Assert.Equal("rotten", await File.ReadAllTextAsync(GetFile(nodes[1])));
+        Assert.Equal(unpinDisabled, _pins.Pins.Count == 0);
+        _withoutSource.Clear();
+        Assert.Null((await HealAsync(roots[0])).Obstacle);
+        await AssertWholeAsync(roots);
+    }
+
+    [KuboFact]
+    public async Task A_suspended_pin_survives_garbage_collection_and_a_restart()
+    {
+        var leaf = await PutAsync(Multicodec.Raw);
+        var node = await PutAsync(Multicodec.DagCbor, leaf);
+        var root = await PinAsync(Multicodec.DagCbor, node, await PutAsync(Multicodec.Raw));
+        _withoutSource.UnionWith(_blocks.Keys.Where(cid => cid != node));
+        Damage(node, "changed");
+        Assert.Null(await new BlockReplacer(_repository, _pins, FetchAsync).ReplaceAsync(root, [new(node, _blocks[node])], default));
+
+        // As after a crash between the removal of the node and its put.
+        Assert.Empty(await _kubo.RemoveBlocksAsync([node]));
+        Assert.All(await _kubo.RepoGcAsync().ToListAsync(), item => Assert.Empty(item.Error));
+        await _kubo.DisposeAsync();
+        Start();
+        Assert.Equal((null, 1), await HealAsync(Assert.Single(_pins.Pins).Cid));
+        await AssertWholeAsync(root);
+    }
+
+    [KuboFact]
+    public async Task An_unpin_of_a_suspended_pin_is_final()
+    {
+        var root = await PinAsync(Multicodec.DagPb);
+        Assert.True(await _pins.TrySuspendAsync(root, [], default));
+        var uploads = new UploadJournal(Path.Combine(_folder, "uploads"), NullLogger.Instance);
+        var keeper = new PinKeeper(_kubo, uploads, new FakePinset(), TimeProvider.System, NullLogger.Instance) { Suspended = _pins };
+        await keeper.UnpinAsync(root, default);
+        await _pins.RestoreAsync(root, default);
+        await AssertWholeAsync();
+        Assert.Null(await _kubo.ReadLocalBlockAsync(root));
+    }
+
+    [KuboFact]
+    public async Task The_default_datastore_of_Kubo_is_recognized_as_unsynced()
+    {
+        var spec = await _kubo.ConfigKeyAsync("Datastore/Spec");
+        Assert.True(HealingWorker.HasUnsyncedFlatfs(JsonElement.Parse(spec)));
+        Assert.False(HealingWorker.HasUnsyncedFlatfs(JsonElement.Parse(spec.Replace("false", "true", StringComparison.Ordinal))));
+    }
+
+    [Fact]
+    public void A_journal_with_changed_bytes_opens_with_its_other_entries()
+    {
+        var random = new Random(1);
+        var journal = new HealingJournal(_folder, NullLogger.Instance);
+        var kept = new SuspendedPin(CidPrefix.V1.Sum(Multicodec.Raw, [1]), true, "é \"name\"");
+        journal.Add(kept with { Id = Guid.NewGuid() });
+        var file = Assert.Single(Directory.GetFiles(_folder));
+        var original = File.ReadAllBytes(file);
+        journal.Add(kept);
+        for (var i = 0; i < 300; i++)
+        {
+            var bytes = original.ToArray();
+            bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
+            File.WriteAllBytes(file, i % 5 == 0 ? bytes[..random.Next(bytes.Length)] : bytes);
+            Assert.Contains(kept, new HealingJournal(_folder, NullLogger.Instance).Pins);
+        }
+    }
+
+    [Fact]
+    public void Concurrent_scrubs_share_one_rate_and_save_none_up()
+    {
+        var timeProvider = new FakeTimeProvider();
+        var throttle = new ScrubThrottle(1000, timeProvider);
+        timeProvider.Advance(TimeSpan.FromHours(1));
+        var (first, second) = (throttle.WaitAsync(1000, default), throttle.WaitAsync(1000, default));
+        timeProvider.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal((true, false), (first.IsCompleted, second.IsCompleted));
+        timeProvider.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(second.IsCompleted);
+    }
+
+    private static byte[] EncodeCborLink(Cid link) => [0xd8, 42, 0x58, 37, 0, .. link.Bytes];
+
+    private void Start(bool unpinDisabled = false)
+    {
+        var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
+        _kubo = new KuboClient(new KuboOptions { Address = address, UnpinDisabled = unpinDisabled });
+        _repository = new KuboBlockRepository(_kubo, TimeProvider.System);
+        _pins = new PinSuspender(_repository, new HealingJournal(_folder, NullLogger.Instance));
+    }
+
+    private async Task<Cid> PutAsync(ulong codec, params Cid[] links)
+    {
+        var unique = RandomNumberGenerator.GetBytes(16);
+        byte[] data = codec switch
+        {
+            Multicodec.Raw => unique,
+            Multicodec.DagPb => DagPbNode.Encode([.. links.Select(link => new DagPbLink(link, "", 0))], unique),
+            _ => [(byte)(0x81 + links.Length), 0x50, .. unique, .. links.SelectMany(EncodeCborLink)],
+        };
+        var cid = CidPrefix.V1.Sum(codec, data);
+        await _kubo.PutBlockAsync(new KuboBlock(cid, _blocks[cid] = data));
+        return cid;
+    }
+
+    private async Task<Cid> PinAsync(ulong codec, params Cid[] links)
+    {
+        var root = await PutAsync(codec, links);
+        await _kubo.PinAsync(new KuboPinRequest { Cid = root, Name = "a name" });
+        return root;
+    }
+
+    private string GetFile(Cid block) =>
+        Directory.GetFiles(ipfs.Daemon.Repository, $"{Base32.EncodeUpper(block.Multihash.Bytes)}.data", SearchOption.AllDirectories)[0];
+
+    private void Damage(Cid block, string how)
+    {
+        if (how == "deleted")
+            File.Delete(GetFile(block));
+        else
+            File.WriteAllText(GetFile(block), how == "changed" ? "rotten" : "");
+    }
+
+    private Task<byte[]?> FetchAsync(Cid block, Cid pin, CancellationToken cancellationToken) => Task.FromResult<byte[]?>(
+        _blocks.FirstOrDefault(good => good.Key.Multihash == block.Multihash && !_withoutSource.Contains(good.Key)).Value);
+
+    private async Task<(string? Obstacle, int Blocks)> HealAsync(Cid root)
+    {
+        var healed = 0;
+        using var healer = new ContentHealer(_repository, _pins, FetchAsync);
+        healer.BlockHealed += () => healed++;
+        return (await healer.HealAsync(root, direct: false, default), healed);
+    }
+
+    private async Task<string> FindDamageAsync(Cid root)
+    {
+        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+        return (await verifier.VerifyAsync(root, direct: false, throttled: false, default)).Damage;
+    }
+
+    private async Task AssertWholeAsync(params Cid[] roots)
+    {
+        Assert.Empty(Directory.GetFiles(_folder));
+        using var files = await Http.PostAsync(new Uri(ipfs.Daemon.ApiUri, "files/ls"), null);
+        Assert.DoesNotContain("healing", await files.Content.ReadAsStringAsync());
+        Assert.All(await _kubo.RepoGcAsync().ToListAsync(), item => Assert.Empty(item.Error));
+        foreach (var root in roots)
+            Assert.Equal(("", "a name"), (await FindDamageAsync(root), await _kubo.GetPinNameAsync(root, direct: false)));
+    }
+}

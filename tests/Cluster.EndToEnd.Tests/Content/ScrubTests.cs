@@ -1,0 +1,78 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
+using Ipld;
+
+namespace Cluster.EndToEnd.Tests.Content;
+
+/// <summary>Two copies beside Kubo, whose block files are damaged.</summary>
+[Trait("Category", "Slow")]
+public sealed class ScrubTests
+{
+    [KuboFact]
+    public async Task Damage_is_found_by_scrub_recover_and_a_restart_and_is_healed()
+    {
+        await using var cluster = await LocalCluster.StartAsync(2);
+        var (first, second) = (cluster.Members[0], cluster.Members[1]);
+        var file = IpfsContent.CreateFile();
+        var cid = await first.Ipfs.AddFileAsync(file);
+        var block = await first.Ipfs.AddFileAsync(file[..262_144], "only-hash=true");
+        await first.Peer.PinAsync(cid, "replication-min=2&replication-max=2");
+        await UntilWholeAsync();
+        var good = await File.ReadAllBytesAsync(GetFile(first, block));
+
+        // Without a good copy the damage is reported, and nothing is deleted.
+        await File.WriteAllTextAsync(GetFile(first, block), "rotten");
+        await File.WriteAllTextAsync(GetFile(second, block), "rotten");
+        Assert.Contains($"1 damaged: block {block} does not match its hash; not healed: no ", await ScrubAsync(1, "scrub", cid));
+        Assert.Equal(["pin_error", "pin_error"], (await first.Peer.StatusAsync(cid)).Values);
+        Assert.Equal("rotten", await File.ReadAllTextAsync(GetFile(second, block)));
+
+        await File.WriteAllBytesAsync(GetFile(first, block), good);
+        await UntilWholeAsync();
+        await File.WriteAllTextAsync(GetFile(second, block), "");
+        var report = JsonNode.Parse(await ScrubAsync(0, "--enc", "json", "scrub", "--peer", second.Id))!;
+        Assert.Equal((second.Id, 1, 0), ((string?)report["peer"], (int)report["copies"]!, (int)report["damaged"]!));
+        Assert.InRange((int)report["bytes"]!, file.Length, file.Length + 1000);
+        Assert.True(await second.Ipfs.HasFileAsync(cid, file));
+
+        File.Delete(GetFile(second, block));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync($"pins/{cid}/recover"));
+        await UntilWholeAsync();
+
+        await second.Peer.KillDaemonAsync();
+        Assert.Contains("not checked", await ScrubAsync(1, "scrub", cid));
+        await File.WriteAllTextAsync(GetFile(second, block), "");
+        await File.WriteAllTextAsync(GetFile(second, cid), "");
+        await second.Peer.StartDaemonAsync();
+        await UntilWholeAsync();
+        Assert.Equal(2, await new[] { first.Ipfs, second.Ipfs }.CountCopiesAsync(cid, file));
+
+        Assert.Contains("does not sync its blocks", first.Peer.Log);
+        Assert.Equal(HttpStatusCode.NotFound, await PostAsync($"scrub?cid={block}"));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("scrub?cid=x"));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("scrub?peer=x"));
+
+        Task UntilWholeAsync() => Eventually.HoldsAsync(TimeSpan.FromMinutes(2), FindMissingAsync, cluster.Logs);
+
+        async Task<string?> FindMissingAsync() => !await second.Ipfs.HasFileAsync(cid, file) ? "the second copy is not whole"
+            : (await first.Peer.StatusAsync(cid)).Values.FirstOrDefault(status => status != "pinned");
+
+        async Task<HttpStatusCode> PostAsync(string target)
+        {
+            using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, target), null);
+            return response.StatusCode;
+        }
+
+        async Task<string> ScrubAsync(int exitCode, params string[] arguments)
+        {
+            var host = $"/ip4/127.0.0.1/tcp/{first.Peer.RestPort}";
+            var result = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, ["--host", host, .. arguments]);
+            Assert.True(result.ExitCode == exitCode, $"{result}\n{cluster.Logs()}");
+            return result.Output;
+        }
+    }
+
+    private static string GetFile(ClusterMember member, string block) => Directory.GetFiles(
+        member.Ipfs.Repository, $"{Base32.EncodeUpper(Cid.Parse(block).Multihash.Bytes)}.data", SearchOption.AllDirectories)[0];
+}
