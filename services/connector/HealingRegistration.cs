@@ -29,7 +29,12 @@ internal static class HealingRegistration
             healer.BlockHealed += () => healed.Add(1);
             return healer;
         });
-        service.Services.AddHostedService(parts => ActivatorUtilities.CreateInstance<HealingWorker>(parts, logger));
+        service.Services.AddHostedService(parts =>
+        {
+            // Its counter is published from the start, not from the first check.
+            _ = parts.GetRequiredService<ContentVerifier>();
+            return ActivatorUtilities.CreateInstance<HealingWorker>(parts, logger);
+        });
         service.MapGrpc<ContentApiService>(ContentService.Descriptor);
         service.MapGrpc<HealingApiService>(HealingService.Descriptor);
     }
