@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Cluster.Model;
 
@@ -35,10 +36,30 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> message, string name = "a me
 
     /// <summary>Goes to the next field; returns false after the last one.</summary>
     /// <exception cref="FormatException">The message is malformed.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Next()
     {
-        if (_rest.IsEmpty)
+        var rest = _rest;
+        if (rest.IsEmpty)
             return false;
+
+        // Most fields are a varint or bytes, with one byte each for the tag and for the value or length. A walk of the pinset reads millions.
+        if (rest is not [>= 8 and < 0x80 and var tag, < 0x80 and var value, ..] || (tag & 5) != 0)
+            return ReadField();
+        var length = (tag & 2) == 0 ? 0 : value;
+        if (length > rest.Length - 2)
+            return ReadField();
+        Field = tag >> 3;
+        WireType = tag & 7;
+        Number = (ulong)(value - length);
+        Content = rest.Slice(2, length);
+        RawField = rest[..(2 + length)];
+        _rest = rest[(2 + length)..];
+        return true;
+    }
+
+    private bool ReadField()
+    {
         var start = _rest;
         var tag = TakeVarint();
         if (tag >> 3 is 0 or > MaxField)
