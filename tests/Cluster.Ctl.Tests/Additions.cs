@@ -32,7 +32,11 @@ internal static class Additions
     [
         .. commands.Where(command => !Paths.Contains(parent + command.Name)).Select(command => command with
         {
-            Options = [.. command.Options.Where(option => !Paths.Contains($"{parent}{command.Name} --{option.Names[0]}"))],
+            Options =
+            [
+                .. command.Options.Select(option =>
+                    Paths.Contains($"{parent}{command.Name} --{option.Names[0]}") ? option with { Hidden = true } : option),
+            ],
             Subcommands = RemoveFrom(command.Subcommands, $"{parent}{command.Name} "),
         }),
     ];

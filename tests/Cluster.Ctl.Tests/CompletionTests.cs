@@ -40,7 +40,7 @@ public sealed class CompletionTests
         foreach (var command in (await CtlResult.OfAsync("commands")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ', 2)[1]))
         {
             if (command is not ("commands" or "help" or "peers" or "pin" or "health" or "ipfs" or "rebalance"))
-                Assert.Contains($".SS {command}", manual, StringComparison.Ordinal);
+                Assert.Contains($".SS {command}", manual.Replace(@"\-", "-", StringComparison.Ordinal), StringComparison.Ordinal);
         }
     }
 }

@@ -5,7 +5,7 @@ using Cluster.EndToEnd.Tests.Clusters;
 namespace Cluster.EndToEnd.Tests.Content;
 
 /// <summary>The counts of <c>ipfs-cluster-ctl</c> while a holder loses a pin, then its IPFS daemon, then dies.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Long")]
 public sealed class CountedCopiesTests
 {
     [KuboFact]
