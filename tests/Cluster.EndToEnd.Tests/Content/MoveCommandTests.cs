@@ -7,7 +7,7 @@ public sealed class MoveCommandTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    [KuboFact]
+    [KuboFact, Trait("Category", "Long")]
     public async Task A_last_copy_forbids_maintenance_and_survives_a_move_and_a_drain()
     {
         await using var cluster = await LocalCluster.StartAsync(2);
