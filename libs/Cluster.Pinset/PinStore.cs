@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
+using Cluster.Pinset.History;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -37,7 +38,11 @@ public sealed class PinStore
         Requests = new RequestState(this);
         Runs = new RunHistory(database, totals.Sequence);
         Unpins = new UnpinProgress(database, Runs);
+        History = new UnpinHistory(this);
     }
+
+    /// <summary>The removed pins that can be restored.</summary>
+    public UnpinHistory History { get; }
 
     /// <summary>The runs that the numbers of changes were given in.</summary>
     public RunHistory Runs { get; }
@@ -215,6 +220,12 @@ public sealed record PinStoreOptions
 
     /// <summary>Removals that the tracker has not confirmed are kept beyond that, until the change log has this many.</summary>
     public int MaxPendingRemovals { get; init; } = 1 << 20;
+
+    /// <summary>Time for which <see cref="PinStore.History"/> keeps removed records; zero for not at all.</summary>
+    public TimeSpan HistoryTtl { get; init; }
+
+    /// <summary>The source of the times of removals.</summary>
+    public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     /// <summary>Bytes of a batch of a replacement.</summary>
     public int ReplacementBatchBytes { get; init; } = 1 << 20;

@@ -28,6 +28,7 @@ public sealed class PinTransaction : IDisposable
     private byte[] _value = new byte[512];
     private ulong _sequence;
     private long _removals;
+    private DateTimeOffset? _removedAt;
     private bool _disposed;
 
     internal PinTransaction(PinStore store)
@@ -98,6 +99,7 @@ public sealed class PinTransaction : IDisposable
         var generation = _before.Generation;
         Batch.Delete(_key.Begin(generation, StateKeys.Pins).Add(cid.Bytes).Span);
         Batch.Put(_key.Begin(generation, StateKeys.Removals).AddNumber(number).Span, record);
+        _store.History.Add(Batch, cid.Bytes, record, _removedAt ??= _store.Options.TimeProvider.GetUtcNow());
         _removals++;
         _staged[cid] = new StagedChange(number, null);
         _changes.Add(new StateChange(number, ChangeKind.Removed, record));

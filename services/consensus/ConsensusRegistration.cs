@@ -14,6 +14,7 @@ using Cluster.Consensus.RaftReplication;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Status;
+using Cluster.Consensus.Undo;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Lifetime;
@@ -113,6 +114,7 @@ internal static class ConsensusRegistration
         parts.AddHostedService<JobWorker>();
         parts.AddHostedService<PeerRpcHostedService>();
         service.AddCensus();
+        service.AddUndo();
         service.AddCopies();
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));
         mode.AddHostedServices(parts);

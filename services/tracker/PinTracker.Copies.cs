@@ -40,6 +40,14 @@ public sealed partial class PinTracker
         return status;
     }
 
+    /// <summary>Ends the grace of removed items, and returns the number that had one.</summary>
+    internal int Purge(IReadOnlyCollection<Cid> cids)
+    {
+        var ended = 0;
+        ApplyInput(now => ended = cids.Count(cid => _core.Purge(cid, now)));
+        return ended;
+    }
+
     private void SignalRetentions()
     {
         if (_retentions == _core.Retentions)

@@ -14,12 +14,14 @@ public static class Program
         service.MapGrpc<CopyReportApiService>(Contracts.V1.CopyReportService.Descriptor);
         service.MapGrpc<TrackerService>(Contracts.V1.Tracker.Descriptor);
         service.MapGrpc<ScrubApiService>(Contracts.V1.ScrubService.Descriptor);
+        service.MapGrpc<GraceApiService>(Contracts.V1.GraceService.Descriptor);
         service.MapGrpc<SizeApiService>(Contracts.V1.SizeService.Descriptor);
         service.MapGrpc<CopyApiService>(Contracts.V1.CopyService.Descriptor);
         service.AnnounceStop("pintracker", "stopping StatelessPinTracker");
         service.Services.AddSingleton(parts.Reports);
         service.Services.AddSingleton(parts.Service);
         service.Services.AddSingleton(parts.Scrubs);
+        service.Services.AddSingleton(new GraceApiService(parts.Tracker));
         service.Services.AddSingleton(new SizeApiService(parts.Tracker));
         service.Services.AddSingleton(parts.Copies);
         service.Services.AddSingleton(_ => parts);

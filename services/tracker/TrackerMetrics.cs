@@ -27,6 +27,9 @@ internal static class TrackerMetrics
             "ipfscluster_pins_unexpectedly_unpinned", () => tracker.Count(TrackedPinState.UnexpectedlyUnpinned),
             description: "Current number of pins that the IPFS daemon lost");
         Meter.CreateObservableGauge(
+            "ipfscluster_copies_in_grace", () => tracker.Count(TrackedPinState.InGrace),
+            description: "Current number of removed pins whose content is kept for a restore");
+        Meter.CreateObservableGauge(
             "ipfscluster_copies_retained", () => tracker.RetainedCount,
             description: "Current number of copies kept until other copies or later versions are whole");
         Meter.CreateObservableGauge(

@@ -53,6 +53,9 @@ public sealed record TrackerOptions
     /// <summary>Whether content that is allocated to others stays pinned until they confirm their copies.</summary>
     public bool CopyBeforeRelease { get; init; } = true;
 
+    /// <summary>Time for which the content of a removed pin stays pinned.</summary>
+    public TimeSpan UnpinGrace { get; init; }
+
     /// <summary>Minimum age of a copy that this peer confirms.</summary>
     public TimeSpan ReleaseDelay { get; init; } = TimeSpan.FromMinutes(1);
 

@@ -30,7 +30,7 @@ internal sealed class TestPeer : IAsyncDisposable
         Remote = remote ?? new UnreachableRemotePeers();
         Settings = settings ?? new ClusterOptions { PeerName = "peer1", AllocateBy = ["freespace"] };
         Database = Database.Open(Path.Combine(_folder, "state"), new DatabaseOptions { Format = PinStore.Format });
-        State = other?.State ?? PinStore.Open(Database);
+        State = other?.State ?? PinStore.Open(Database, new PinStoreOptions { HistoryTtl = HistoryTtl, TimeProvider = Clock });
         Consensus = other ?? new SinglePeerConsensus(self, State);
         if (wrap is not null)
             Consensus = wrap(Consensus);
@@ -58,6 +58,8 @@ internal sealed class TestPeer : IAsyncDisposable
     }
 
     public static PeerId Self { get; } = Id(0);
+
+    public static TimeSpan HistoryTtl { get; } = TimeSpan.FromDays(1);
 
     public RecordingTimeProvider Clock { get; } = new();
 

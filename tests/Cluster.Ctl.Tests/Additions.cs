@@ -17,6 +17,7 @@ internal static class Additions
         "peers rm --force",
         "pin move",
         "pin ls --removed",
+        "pin ls --since",
         "pin restore",
         "pin purge",
     ];

@@ -7,7 +7,7 @@ public sealed class CompletionTests
 {
     [Theory]
     [InlineData("ipfs-cluster-ctl pi", "pin")]
-    [InlineData("ipfs-cluster-ctl --enc=json pin ", "add rm update ls move --help -h")]
+    [InlineData("ipfs-cluster-ctl --enc=json pin ", "add rm update ls move restore purge --help -h")]
     [InlineData("ipfs-cluster-ctl pin add --rm", "--rmin --rmax")]
     [InlineData("ipfs-cluster-ctl health m", "metrics")]
     public async Task Bash_completes_commands_and_options(string line, string expected)

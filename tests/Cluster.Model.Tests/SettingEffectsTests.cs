@@ -159,6 +159,8 @@ public sealed class SettingEffectsTests
         replicas.repair_delay                                effect
         replicas.scrub_interval                              effect
         replicas.scrub_bytes_per_second                      effect
+        replicas.unpin_history                               effect
+        replicas.unpin_grace                                 effect
         datastore.badger.folder                              effect
         datastore.badger.gc_discard_ratio                    explained
         datastore.badger.gc_interval                         explained

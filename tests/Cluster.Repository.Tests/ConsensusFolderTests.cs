@@ -12,8 +12,8 @@ public sealed partial class ConsensusFolderTests
     private static readonly string[] Order =
     [
         "", "RawMessages", "Allocation", "Metrics", "Clients", "Replication", "Census", "Pinning", "Placement", "Peerset", "Alerts",
-        "Status", "PinningService", "PeerRpc", "Peering", "Copies", "Replication/Crdt", "Replication/Raft", "Services", "HostedServices",
-        Registration,
+        "Status", "PinningService", "PeerRpc", "Peering", "Copies", "Undo", "Replication/Crdt", "Replication/Raft", "Services",
+        "HostedServices", Registration,
     ];
 
     private static readonly Source[] Sources =

@@ -89,9 +89,15 @@ internal static class PinCommands
     {
         Description = HelpTexts.PinList,
         Arguments = "[CID]",
-        Options = [Option.Text("Comma separated list of pin types. See help above.", "filter") with { Default = "all" }],
+        Options = [Option.Text("Comma separated list of pin types. See help above.", "filter") with { Default = "all" }, .. UndoCommands.ListOptions],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
+            if (invocation.Boolean("removed") || invocation.IsGiven("since"))
+            {
+                await UndoCommands.ListAsync(invocation, session, cancel);
+                return;
+            }
+
             if (invocation.Argument(0) is { Length: > 0 } text)
             {
                 await PrintPinAsync(invocation, session, await session.Client.AllocationAsync(StatusCommands.ParseCid(text, "parsing cid"), cancel));
@@ -106,7 +112,10 @@ internal static class PinCommands
         }),
     };
 
-    public static Command Group { get; } = new("pin", "Pin and unpin and list items in IPFS Cluster") { Subcommands = [Add, Remove, Update, List, PlacementCommands.Move] };
+    public static Command Group { get; } = new("pin", "Pin and unpin and list items in IPFS Cluster")
+    {
+        Subcommands = [Add, Remove, Update, List, PlacementCommands.Move, UndoCommands.Restore, UndoCommands.Purge],
+    };
 
     /// <summary>The time that <c>--expire-in</c> names; zero without it.</summary>
     public static GoTime ParseExpiry(string text, CtlContext session)

@@ -19,6 +19,7 @@ public sealed partial class PinReplacement
         foreach (var pending in old.ListRemovals(_store.Unpins.PendingAfter))
             LogRemoval(pending.Sequence, pending.Record.Span);
 
+        var now = _store.Options.TimeProvider.GetUtcNow();
         using var oldPins = old.List();
         using var newPins = _store.Database.CreateCursor(
             CursorRange.Prefix(_key.Begin(_after.Generation, StateKeys.Pins).Span), fillCache: false);
@@ -29,7 +30,10 @@ public sealed partial class PinReplacement
             while (newPins.IsValid && newPins.Key[2..].SequenceCompareTo(cid) < 0)
                 newPins.MoveNext();
             if (!newPins.IsValid || !newPins.Key[2..].SequenceEqual(cid))
+            {
+                _store.History.Add(_batch, cid, oldPins.Record, now);
                 LogRemoval(++_sequence, oldPins.Record);
+            }
         }
 
         // A copy: lookups notice a replacement by the identity of this array.

@@ -59,6 +59,12 @@ internal static class StateKeys
     /// <summary>See <see cref="Changes.UnpinProgress"/>.</summary>
     internal static ReadOnlySpan<byte> UnpinsConfirmed => [0x0F, (byte)'u'];
 
+    /// <summary>Prefix of: cid → ticks of its last removal (8 bytes, big-endian), record.</summary>
+    internal static ReadOnlySpan<byte> History => [0x0F, (byte)'h'];
+
+    /// <summary>Prefix of: ticks of a removal, cid → nothing.</summary>
+    internal static ReadOnlySpan<byte> HistoryByTime => [0x0F, (byte)'H'];
+
     /// <summary>Fingerprint of the data of v1.1.6 that was taken over.</summary>
     internal static ReadOnlySpan<byte> TakenOver => [0x0F, (byte)'t'];
 }

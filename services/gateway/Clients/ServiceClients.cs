@@ -42,6 +42,7 @@ public sealed class ServiceClients
         Scrubs = new(WithCaller(channels, ServiceName.Consensus));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         Placement = new(WithCaller(channels, ServiceName.Consensus));
+        Undo = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
         _calls = calls;
@@ -60,6 +61,9 @@ public sealed class ServiceClients
 
     /// <summary>Client for the scrubs of all peers.</summary>
     public ClusterScrubService.ClusterScrubServiceClient Scrubs { get; }
+
+    /// <summary>Client for removed pins.</summary>
+    public UndoService.UndoServiceClient Undo { get; }
 
     /// <summary>Client of the monitor service.</summary>
     public Monitor.MonitorClient Monitor { get; }

@@ -28,6 +28,7 @@ public sealed class RestApi
         .. new PinEndpoints(_peer).Routes,
         .. new AddEndpoint(_peer, _loggers.CreateLogger("adder")).Routes,
         .. new ScrubEndpoints(_peer).Routes,
+        .. new UndoEndpoints(_peer).Routes,
         .. TokenEndpoint.Routes,
     ];
 }

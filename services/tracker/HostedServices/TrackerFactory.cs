@@ -22,6 +22,7 @@ public static class TrackerFactory
             PriorityPinMaxAge = configuration.Stateless.PriorityPinMaxAge.ToTimeSpan(),
             PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
             PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
+            UnpinGrace = configuration.Replicas.UnpinGrace.ToTimeSpan(),
             ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
             ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
 

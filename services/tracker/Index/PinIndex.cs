@@ -37,7 +37,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
     /// <summary>The format of the rows and keys.</summary>
     public static readonly FormatVersion Format = new("tracker-index", 2);
 
-    private const int States = 13;
+    private const int States = 14;
 
     private readonly Database _database;
     private readonly WriteBatch _batch = new();

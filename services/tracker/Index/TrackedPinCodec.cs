@@ -113,7 +113,7 @@ internal static class TrackedPinCodec
 
     private static TrackedPin ReadRow(Cid cid, ReadOnlySpan<byte> row)
     {
-        if (StateOf(row) is TrackedPinState.Unpinned or TrackedPinState.Pinning or TrackedPinState.Unpinning or > TrackedPinState.Superseded)
+        if (StateOf(row) is TrackedPinState.Unpinned or TrackedPinState.Pinning or TrackedPinState.Unpinning or > TrackedPinState.InGrace)
             throw new FormatException("unknown state");
         var flags = row[1];
         var at = FixedLength;

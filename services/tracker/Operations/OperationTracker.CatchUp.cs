@@ -20,10 +20,12 @@ public sealed partial class OperationTracker
         StartNext(now);
     }
 
-    /// <summary>Drops some queued or failed unpins; the IPFS daemon keeps their pins. Returns whether there were any.</summary>
+    /// <summary>Drops some queued, delayed or failed unpins; the IPFS daemon keeps their pins. Returns whether there were any.</summary>
     public bool ForgetUnpins(int limit, DateTimeOffset now)
     {
-        var state = index.Count(TrackedPinState.UnpinQueued) > 0 ? TrackedPinState.UnpinQueued : TrackedPinState.UnpinError;
+        var state = index.Count(TrackedPinState.UnpinQueued) > 0 ? TrackedPinState.UnpinQueued
+            : index.Count(TrackedPinState.InGrace) > 0 ? TrackedPinState.InGrace
+            : TrackedPinState.UnpinError;
         var page = index.Page(state, null, limit);
         foreach (var pin in page)
             Forget(pin, now);

@@ -66,7 +66,8 @@ public sealed partial class OperationTracker
         while (queued.TryPop(out var version))
         {
             var updates = index.GetUpdates(version, MaxUpdatesPerReview);
-            if (needed.Contains(version) || updates.Count == MaxUpdatesPerReview || updates.Any(update => update.InPinset))
+            if (needed.Contains(version) || updates.Count == MaxUpdatesPerReview
+                || updates.Any(update => update.InPinset || update.State == TrackedPinState.InGrace))
             {
                 for (; version != cid; version = reachedFrom[version])
                     needed.Add(version);

@@ -111,7 +111,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         else if (operation is not { Kind: OperationType.Unpin })
         {
             Cancel(operation, now);
-            if (!TrySupersede(before, cid, now))
+            if (!TryBeginGrace(before, cid, now) && !TrySupersede(before, cid, now))
                 QueueUnpin(before, cid, before is { State: TrackedPinState.UnpinError } ? before.Attempts : 0, now);
         }
 
@@ -199,7 +199,9 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         // Without an IPFS daemon a retry would only fail again.
         foreach (var pin in IsDaemonAway || now < _retriesFrom ? [] : index.DueForRetry(now, 500))
         {
-            if (_byCid.ContainsKey(pin.Cid) || !Requeue(pin, now))
+            if (pin.State == TrackedPinState.InGrace)
+                ReviewGrace(pin, now);
+            else if (_byCid.ContainsKey(pin.Cid) || !Requeue(pin, now))
                 index.Replace(pin, pin with { RetryAt = pin.MayBePinned ? now + settings.Backoff(pin.Attempts) : null });
         }
 

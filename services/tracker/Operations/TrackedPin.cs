@@ -67,7 +67,8 @@ public sealed record TrackedPin
     public ReadOnlyMemory<byte> Details { get; init; }
 
     /// <summary>Whether the item is part of the pinset (and not only still to be unpinned).</summary>
-    public bool InPinset => State is not (TrackedPinState.UnpinQueued or TrackedPinState.UnpinError or TrackedPinState.Superseded);
+    public bool InPinset =>
+        State is not (TrackedPinState.UnpinQueued or TrackedPinState.UnpinError or TrackedPinState.Superseded or TrackedPinState.InGrace);
 
     /// <summary>The earlier versions whose blocks this item may still need: the sources of all updates since it was last whole.</summary>
     public IReadOnlyList<Cid> NeededVersions { get; init; } = [];

@@ -28,6 +28,9 @@ public enum TrackedPinState : byte
 
     /// <summary>Removed from the pinset, and pinned here until the versions that update it are whole. Users see <see cref="Unpinned"/>.</summary>
     Superseded = 12,
+
+    /// <summary>Removed from the pinset, and left in the IPFS daemon for a restore. Users see <see cref="Unpinned"/>.</summary>
+    InGrace = 13,
 }
 
 /// <summary>Types of pinset entries.</summary>

@@ -13,6 +13,8 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         new("release_delay", SettingKind.Text),
         new("scrub_interval", SettingKind.Text),
         new("scrub_bytes_per_second", SettingKind.Integer),
+        new("unpin_history", SettingKind.Text),
+        new("unpin_grace", SettingKind.Text),
     ]);
 
     static Schema ISection<ReplicasSection>.Schema => Keys;
@@ -41,6 +43,15 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     /// <summary>Maximum rate at which scrubs read from the IPFS daemon.</summary>
     public long ScrubBytesPerSecond { get; init; } = 20_000_000;
 
+    /// <summary>Time for which the record of a removed pin can be restored.</summary>
+    public GoDuration UnpinHistory { get; init; } = GoDuration.FromHours(168);
+
+    /// <summary>Time for which the content of a removed pin stays pinned in the IPFS daemon.</summary>
+    public GoDuration UnpinGrace { get; init; }
+
+    /// <summary>Time for which removed records are kept: content in its grace needs its record too.</summary>
+    public TimeSpan HistoryTtl => (UnpinHistory > UnpinGrace ? UnpinHistory : UnpinGrace).ToTimeSpan();
+
     static ReplicasSection ISection<ReplicasSection>.CreateDefault(LoadingContext context) => new();
 
     ReplicasSection ISection<ReplicasSection>.Apply(RawSettings raw, LoadingContext context)
@@ -55,11 +66,17 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
             ReleaseDelay = raw.Duration("release_delay", "replicas", ReleaseDelay),
             ScrubInterval = raw.Duration("scrub_interval", "replicas", ScrubInterval),
             ScrubBytesPerSecond = raw["scrub_bytes_per_second"] as long? ?? ScrubBytesPerSecond,
+            UnpinHistory = raw.Duration("unpin_history", "replicas", UnpinHistory),
+            UnpinGrace = raw.Duration("unpin_grace", "replicas", UnpinGrace),
         };
         if (section.RepairDelay < GoDuration.Zero)
             throw new ConfigurationException("replicas.repair_delay is negative; use 0s or more");
         if (section.ConcurrentMoves is < 1 or > 1024)
             throw new ConfigurationException("replicas.concurrent_moves is out of range; use 1 to 1024");
+        if (section.UnpinHistory < GoDuration.Zero)
+            throw new ConfigurationException("replicas.unpin_history is negative; use 0s or more");
+        if (section.UnpinGrace < GoDuration.Zero)
+            throw new ConfigurationException("replicas.unpin_grace is negative; use 0s or more");
         if (section.ScrubInterval < GoDuration.Zero)
             throw new ConfigurationException("replicas.scrub_interval is negative; use 0s to disable scrubs");
         if (section.ScrubBytesPerSecond <= 0)
@@ -79,5 +96,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         ["release_delay"] = ReleaseDelay.ToString(),
         ["scrub_interval"] = ScrubInterval.ToString(),
         ["scrub_bytes_per_second"] = ScrubBytesPerSecond,
+        ["unpin_history"] = UnpinHistory.ToString(),
+        ["unpin_grace"] = UnpinGrace.ToString(),
     };
 }

@@ -20,7 +20,9 @@ internal sealed class CrdtMode : IConsensusMode
         if (configuration.Datastore.Length == 0)
             throw new StartupException("creating datastore", "unknown datastore");
         var folder = DatabaseFolder.Get(service.Context.Folder, configuration, PinStore.FolderName);
-        var state = PinStore.Open(OpenDatabase(folder, configuration, service.Context.Options, service.Logger("cluster")));
+        var state = PinStore.Open(
+            OpenDatabase(folder, configuration, service.Context.Options, service.Logger("cluster")),
+            new PinStoreOptions { HistoryTtl = service.Configuration.Replicas.HistoryTtl });
         var logger = service.Logger("crdt");
         CrdtLog.Started(logger, configuration.Crdt);
         var options = CrdtOptions.From(configuration.Crdt) with { IsFollower = configuration.Cluster.FollowerMode };

@@ -23,7 +23,9 @@ internal sealed class RaftMode : IConsensusMode
         _host = network.Host;
         var logger = service.Logger("raft");
         var options = RaftOptions.From(service.Configuration.Raft, peering.Bootstrap.Count > 0);
-        var state = PinStore.Open(PinsetDatabase.Open(PrepareRaft(options, peering, logger)));
+        var state = PinStore.Open(
+            PinsetDatabase.Open(PrepareRaft(options, peering, logger)),
+            new PinStoreOptions { HistoryTtl = service.Configuration.Replicas.HistoryTtl });
         var consensus = new RaftConsensus(_host, state, options, TimeProvider.System, logger, service.Context.Loggers);
         _createService = p => new RaftHostedService(_host.Id, consensus, service.Context, p.GetRequiredService<IHostApplicationLifetime>());
         Consensus = consensus;

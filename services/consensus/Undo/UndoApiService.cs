@@ -1,0 +1,86 @@
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Pinset.History;
+using Grpc.Core;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Undo;
+
+/// <summary>The contract <c>UndoService</c>.</summary>
+public sealed class UndoApiService(
+    IConsensus consensus, RemovedPinReader reader, PinRestorer restorer, PinPurger purger, ILoggerFactory loggers)
+    : V1.UndoService.UndoServiceBase
+{
+    private const int MaxItemsPerMessage = 256;
+
+    private readonly ILogger _logger = loggers.CreateLogger("cluster");
+
+    /// <inheritdoc/>
+    public override Task ListRemoved(
+        V1.RemovedSelection request, IServerStreamWriter<V1.RemovedPins> responseStream, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            await consensus.SynchronizeAsync(context.CancellationToken);
+            var pages = request.HasCid
+                ? [[reader.Get(request.Cid.ToCid())]]
+                : consensus.State.History.List(request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue);
+            foreach (var page in pages)
+                await SendAsync(responseStream, page, string.Empty, context.CancellationToken);
+        });
+
+    /// <inheritdoc/>
+    public override Task Restore(
+        V1.RemovedSelection request, IServerStreamWriter<V1.RemovedPins> responseStream, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            var cancellationToken = context.CancellationToken;
+            await consensus.SynchronizeAsync(cancellationToken);
+            if (request.HasCid)
+            {
+                await ReportAsync(await restorer.RestoreAsync(request.Cid.ToCid(), cancellationToken));
+                return;
+            }
+
+            await foreach (var (restored, expired) in restorer.RestoreAsync(GetMaxAge(request), cancellationToken))
+            {
+                await ReportAsync(restored);
+                await SendAsync(responseStream, expired, "it has expired; restore it by its CID to drop the expiry", cancellationToken);
+            }
+
+            Task ReportAsync(IReadOnlyList<RemovedPin> pins)
+            {
+                foreach (var (pin, _) in pins)
+                    UndoLog.Restored(_logger, pin.Cid);
+                return SendAsync(responseStream, pins, string.Empty, cancellationToken);
+            }
+        });
+
+    /// <inheritdoc/>
+    public override Task<V1.PurgeResponse> Purge(V1.PurgeRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            var cid = request.Cid.ToCid();
+            await consensus.SynchronizeAsync(context.CancellationToken);
+            UndoLog.Purging(_logger, cid);
+            return await purger.PurgeAsync(cid, context.CancellationToken);
+        });
+
+    private static TimeSpan GetMaxAge(V1.RemovedSelection request) => request.SinceNanos > 0
+        ? new GoDuration(request.SinceNanos).ToTimeSpan()
+        : throw new ClusterException(ClusterErrorKind.InvalidArgument, "give a CID, or a positive duration for 'since'");
+
+    private static async Task SendAsync(
+        IServerStreamWriter<V1.RemovedPins> stream, IEnumerable<RemovedPin> pins, string skipped, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var items = pins.Select(removed => new V1.RemovedPins.Types.Item
+        {
+            Pin = removed.Pin.ToMessage(),
+            RemovedAt = removed.RemovedAt.ToMessage(),
+            Skipped = skipped,
+        });
+        foreach (var chunk in items.Chunk(MaxItemsPerMessage))
+            await stream.WriteAsync(new V1.RemovedPins { Items = { chunk } }, cancellationToken);
+    }
+}

@@ -1,0 +1,52 @@
+using Ipld;
+
+namespace Cluster.Tracker.Operations;
+
+// The content of a removed pin stays for a while, so that a restore finds it. The end of that time is the row's RetryAt.
+public sealed partial class OperationTracker
+{
+    /// <summary>Ends the grace of a removed item now. Returns false if it has none.</summary>
+    public bool Purge(Cid cid, DateTimeOffset now)
+    {
+        if (!index.TryGet(cid, out var pin) || pin.State != TrackedPinState.InGrace)
+            return false;
+        EndGrace(pin, now);
+        StartNext(now);
+        return true;
+    }
+
+    /// <summary>Keeps a removed item. One without a row may be pinned too: by an add, or before the index was lost.</summary>
+    private bool TryBeginGrace(TrackedPin? before, Cid cid, DateTimeOffset now)
+    {
+        if (settings.UnpinGrace <= TimeSpan.Zero || before is { State: TrackedPinState.Remote, MayBePinned: false, NeededVersions: [] })
+            return false;
+        var row = new TrackedPin
+        {
+            Cid = cid,
+            State = TrackedPinState.InGrace,
+            Since = now,
+            RetryAt = now + settings.UnpinGrace,
+            Generation = Generation,
+            Created = now,
+            MaxDepth = before?.MaxDepth ?? -1,
+            NeededVersions = GetNeededVersions(before, null),
+        };
+        index.Replace(before, WithCopy(row, before));
+        return true;
+    }
+
+    /// <summary>Handles an item whose time is over. An operator may have raised the setting since, to gain time.</summary>
+    private void ReviewGrace(TrackedPin pin, DateTimeOffset now)
+    {
+        if (pin.Since + settings.UnpinGrace > now)
+            index.Replace(pin, pin with { RetryAt = pin.Since + settings.UnpinGrace });
+        else
+            EndGrace(pin, now);
+    }
+
+    private void EndGrace(TrackedPin pin, DateTimeOffset now)
+    {
+        if (!TrySupersede(pin, pin.Cid, now))
+            QueueUnpin(pin, pin.Cid, 0, now);
+    }
+}

@@ -1,0 +1,17 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Grpc.Core;
+
+namespace Cluster.Tracker.Services;
+
+/// <summary>The contract <c>GraceService</c>.</summary>
+public sealed class GraceApiService(PinTracker tracker) : GraceService.GraceServiceBase
+{
+    /// <inheritdoc/>
+    public override async Task<EndGraceResponse> EndGrace(EndGraceRequest request, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Cids.Count);
+        await tracker.Sequence.WaitAsync(request.Sequence, context.CancellationToken);
+        return new EndGraceResponse { Ended = (uint)tracker.Purge([.. request.Cids.Select(cid => cid.ToCid())]) };
+    }
+}
