@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # Sourced: new peers beside IPFS daemons, on ports from 27100 and 27000 on, and the load program for the first of them.
-dotnet build bench/Cluster.LoadTest -c Release -v quiet -nologo >/dev/null
+[ -n "${without_load-}" ] || dotnet build bench/Cluster.LoadTest -c Release -v quiet -nologo >/dev/null
 folder='' cluster=''
 
-# start_peers COUNT
+# start_peers COUNT: in a new folder, unless the caller has prepared one
 start_peers() {
-  folder=$(mktemp -d)
+  folder=${folder:-$(mktemp -d)}
   RUN_FOLDER=$folder ./run --peers "$1" --ports 27100 --ipfs-ports 27000 >"$folder/run.log" 2>&1 &
   cluster=$!
   until grep -qs '^Ctrl-C' "$folder/run.log"; do

@@ -27,14 +27,15 @@ public sealed class LocalCluster : IAsyncDisposable
     private readonly List<ClusterMember> _members = [];
     private readonly FaultProxy _network = new();
     private string? _secret;
+    private Action<JsonObject>? _configure;
 
     /// <summary>The present peers.</summary>
     public IReadOnlyList<ClusterMember> Members => _members;
 
     /// <summary>Starts a cluster and waits until every peer sees all others.</summary>
-    public static async Task<LocalCluster> StartAsync(int peers)
+    public static async Task<LocalCluster> StartAsync(int peers, Action<JsonObject>? configure = null)
     {
-        var cluster = new LocalCluster();
+        var cluster = new LocalCluster { _configure = configure };
         try
         {
             var daemons = await Task.WhenAll(Enumerable.Range(1, peers).Select(StartDaemonAsync));
@@ -190,5 +191,6 @@ public sealed class LocalCluster : IAsyncDisposable
         json["monitor"]!["pubsubmon"]!["check_interval"] = "1s";
         json["informer"]!["disk"]!["metric_ttl"] = "30s";
         json["consensus"]!["crdt"]!["rebroadcast_interval"] = "5s";
+        _configure?.Invoke(json);
     }
 }

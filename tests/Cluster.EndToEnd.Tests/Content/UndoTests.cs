@@ -4,7 +4,7 @@ using Cluster.EndToEnd.Tests.Clusters;
 namespace Cluster.EndToEnd.Tests.Content;
 
 /// <summary>Unpins beside Kubo. Only the second peer has a grace.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Long")]
 public sealed class UndoTests
 {
     [KuboFact]
