@@ -41,12 +41,19 @@ public sealed class RaftApiTests : IAsyncLifetime
 
     private async Task ShowsWhoLeadsAsync()
     {
-        var leader = await Peers.LeaderAsync(Peers[0]);
-        foreach (var peer in Peers)
+        // A peer that is ready may not have heard of the latest election.
+        await Peers.ShowsAsync(async () =>
         {
-            var metrics = await peer.Http.GetStringAsync(new Uri($"http://127.0.0.1:{peer.RestPort + 4}/metrics"));
-            Assert.Contains($"\nipfscluster_raft_leader {(peer == leader ? 1 : 0)}\n", metrics, StringComparison.Ordinal);
-        }
+            var leader = await Peers.LeaderAsync(Peers[0]);
+            foreach (var peer in Peers)
+            {
+                var metrics = await peer.Http.GetStringAsync(new Uri($"http://127.0.0.1:{peer.RestPort + 4}/metrics"));
+                if (!metrics.Contains($"\nipfscluster_raft_leader {(peer == leader ? 1 : 0)}\n", StringComparison.Ordinal))
+                    return $"the gauge of {peer.Id} does not fit the leader {leader.Id}";
+            }
+
+            return null;
+        });
 
         var graph = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, ["--host", $"/ip4/127.0.0.1/tcp/{Peers[1].RestPort}", "health", "graph"]);
         Assert.Contains(" (leader)", graph.Output, StringComparison.Ordinal);
