@@ -47,7 +47,7 @@ internal sealed class ConnectorCallHandler(KuboClient client, PinKeeper pins, Ip
                     await pins.PinAsync(ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim), cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
                 case ConnectorCall.CallOneofCase.Unpin:
-                    await pins.UnpinAsync(call.Unpin.Cid.ToCid(), cancellationToken);
+                    await pins.UnpinAsync(call.Unpin, cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
                 case ConnectorCall.CallOneofCase.Status:
                     var status = await client.FindPinAsync(call.Status.Cid.ToCid(), call.Status.MaxDepth, cancellationToken);

@@ -59,7 +59,7 @@ public sealed class ConnectorService(
     /// <inheritdoc/>
     public override Task<Empty> Unpin(ConnectorUnpinRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        await pins.UnpinAsync(request.Cid.ToCid(), cancelled);
+        await pins.UnpinAsync(request, cancelled);
         return EmptyResponse;
     });
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Grpc.Core;
@@ -61,6 +62,14 @@ public sealed class PinKeeper
         }
 
         await AbandonAsync(entries, cancellationToken);
+    }
+
+    /// <summary>Unpins a CID, unless the request spares the recursive pin that it has.</summary>
+    public async Task UnpinAsync(ConnectorUnpinRequest request, CancellationToken cancellationToken)
+    {
+        var cid = request.Cid.ToCid();
+        if (!request.DirectOnly || await _client.CheckPinAsync(cid, direct: false, cancellationToken) != KuboPinStatus.Recursive)
+            await UnpinAsync(cid, cancellationToken);
     }
 
     /// <summary>Removes the pins of an upload, unless the pinset needs them.</summary>

@@ -115,7 +115,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
                 ExpireAt = options.HasExpiry && options.ExpireAt > now ? options.ExpireAt : source.Options.ExpireAt,
             },
         };
-        if (target is not null && target.Type != pin.Type)
+        if (target is not null && (target.Type != pin.Type || (pin.MaxDepth == 0 && target.MaxDepth != 0)))
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, PinValidation.Check(pin, target, now) ?? "this pin type cannot be updated");
         LogPinning(pin);
         return pin;

@@ -73,7 +73,8 @@ public abstract record TrackerCommand(ulong Id);
 public sealed record StartPin(ulong Id, TrackedPin Pin) : TrackerCommand(Id);
 
 /// <summary>Unpins in the IPFS daemon.</summary>
-public sealed record StartUnpin(ulong Id, Cid Cid) : TrackerCommand(Id);
+/// <param name="DirectOnly">Whether a recursive pin stays, because other peers have confirmed the root block only.</param>
+public sealed record StartUnpin(ulong Id, Cid Cid, bool DirectOnly) : TrackerCommand(Id);
 
 /// <summary>Checks whether the IPFS daemon has a recursive or direct pin.</summary>
 public sealed record StartCheck(ulong Id, Cid Cid) : TrackerCommand(Id);

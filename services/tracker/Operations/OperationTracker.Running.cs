@@ -260,7 +260,7 @@ public sealed partial class OperationTracker
         _runningOf[(int)operation.Kind]++;
         _actions.Add(operation.Kind == OperationType.Pin ? new StartPin(operation.Id, pin)
             : pin.State == TrackedPinState.Remote && settings.CopyBeforeRelease ? new StartCheck(operation.Id, operation.Cid)
-            : new StartUnpin(operation.Id, operation.Cid));
+            : new StartUnpin(operation.Id, operation.Cid, pin is { State: TrackedPinState.Retained, MaxDepth: 0 }));
     }
 
     private bool TryGetRunning(ulong id, [NotNullWhen(true)] out Operation? operation) => _running.TryGetValue(id, out operation);

@@ -23,6 +23,16 @@ public sealed class UpdateRecordTests : IAsyncLifetime
 
     public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
 
+    [Fact]
+    public async Task An_update_from_a_direct_pin_does_not_replace_a_recursive_one()
+    {
+        await _peer.PinAsync(Request(1, new PinOptions { Mode = PinMode.Direct }));
+        await _peer.PinAsync(Request(2));
+        var error = await Assert.ThrowsAsync<ClusterException>(() => _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(1) })));
+        Assert.Contains("already pinned in recursive mode", error.Message);
+        Assert.Equal(PinDepth.Recursive, NewVersion.MaxDepth);
+    }
+
     [Theory]
     [InlineData("request ID")]
     [InlineData("CID of a request")]

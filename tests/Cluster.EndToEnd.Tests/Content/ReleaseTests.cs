@@ -40,11 +40,17 @@ public sealed class ReleaseTests : IAsyncLifetime
         var added = await PostAsync(new Uri(Source.Peer.Rest, $"add?local=true&{On(Target)}"), body);
         _files.Add(("add --local", added["cid"]!.GetValue<string>(), file));
 
+        var whole = IpfsContent.CreateFile();
+        var direct = await Source.Ipfs.AddFileAsync(whole);
+        await Target.Ipfs.AddFileAsync(whole, "pin=false");
+        await Source.Peer.PinAsync(direct, $"mode=direct&{On(Target)}");
+
         List<(string Cid, byte[] File)> damaged = [await AddDamagedAsync(1000), await AddDamagedAsync(600_000)];
         await UntilAsync(() => Task.FromResult(damaged.All(copy => Target.Peer.Log.Contains($"{copy.Cid} in the IPFS daemon is damaged"))));
 
         await AssertKeptAsync();
         await AssertMovedAsync();
+        Assert.True(await Source.Ipfs.HasFileAsync(direct, whole), "released for a direct pin");
         foreach (var (cid, bytes) in damaged)
             Assert.True(await Source.Ipfs.HasFileAsync(cid, bytes), "released for a damaged copy");
     }
