@@ -6,7 +6,7 @@ using Ipld;
 namespace Cluster.EndToEnd.Tests.Content;
 
 /// <summary>Two copies beside Kubo, whose block files are damaged.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Long")]
 public sealed class ScrubTests
 {
     [KuboFact]
