@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Cluster.CommandLine;
 using Cluster.RestClient;
 
 namespace Cluster.Ctl.Output;

@@ -1,8 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Cluster.Storage;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Census;
 

@@ -7,7 +7,6 @@ using Cluster.Model;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
-using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;

@@ -1,6 +1,5 @@
 using Cluster.Consensus.Census;
 using Cluster.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;

@@ -3,7 +3,6 @@ using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Replication;
 using Grpc.Core;
 using Libp2p;
-using Microsoft.Extensions.Hosting;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
