@@ -52,7 +52,11 @@ public sealed class ReleaseTests : IAsyncLifetime
         await AssertMovedAsync();
         Assert.True(await Source.Ipfs.HasFileAsync(direct, whole), "released for a direct pin");
         foreach (var (cid, bytes) in damaged)
-            Assert.True(await Source.Ipfs.HasFileAsync(cid, bytes), "released for a damaged copy");
+        {
+            // The retained copy heals the damaged one, and is released only then.
+            await UntilAsync(async () => !await Source.Ipfs.HasPinAsync(cid));
+            Assert.True(await Target.Ipfs.HasFileAsync(cid, bytes), "released for a damaged copy");
+        }
     }
 
     [KuboFact]
