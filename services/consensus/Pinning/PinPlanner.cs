@@ -124,7 +124,10 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
                 ExpireAt = options.HasExpiry && options.ExpireAt > now ? options.ExpireAt : source.Options.ExpireAt,
             },
         };
-        if (target is not null && (target.Type != pin.Type || (pin.MaxDepth == 0 && target.MaxDepth != 0)))
+        // A recursive pin that became direct would release all blocks but its root.
+        if (pin.MaxDepth == 0 && target is { Type: PinType.Data, MaxDepth: not 0 })
+            pin = pin with { MaxDepth = target.MaxDepth, Options = pin.Options with { Mode = PinMode.Recursive } };
+        if (target is not null && target.Type != pin.Type)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, PinValidation.Check(pin, target, now) ?? "this pin type cannot be updated");
         LogPinning(pin);
         return pin;

@@ -24,13 +24,12 @@ public sealed class UpdateRecordTests : IAsyncLifetime
     public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
 
     [Fact]
-    public async Task An_update_from_a_direct_pin_does_not_replace_a_recursive_one()
+    public async Task An_update_from_a_direct_pin_leaves_a_recursive_one_recursive()
     {
         await _peer.PinAsync(Request(1, new PinOptions { Mode = PinMode.Direct }));
         await _peer.PinAsync(Request(2));
-        var error = await Assert.ThrowsAsync<ClusterException>(() => _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(1) })));
-        Assert.Contains("already pinned in recursive mode", error.Message);
-        Assert.Equal(PinDepth.Recursive, NewVersion.MaxDepth);
+        await _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(1) }));
+        Assert.Equal((Cid(1), PinDepth.Recursive), (NewVersion.Options.PinUpdate, NewVersion.MaxDepth));
     }
 
     [Theory]
