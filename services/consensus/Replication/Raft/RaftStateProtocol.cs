@@ -25,6 +25,9 @@ internal sealed class RaftStateProtocol : IDisposable
     /// <summary>Timeout for a peer that sends or reads nothing.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(30);
 
+    /// <summary>Time for which the log stays whole after a peer has installed a state.</summary>
+    private static readonly TimeSpan TrimDelay = TimeSpan.FromSeconds(5);
+
     private readonly Libp2pHost _host;
     private readonly PinStore _store;
     private readonly RaftStateMachine _state;
@@ -125,6 +128,9 @@ internal sealed class RaftStateProtocol : IDisposable
             // The end of the peer's side says that it needs the entries that follow, and no longer this state.
             silence.Restart(2 * Silence);
             await stream.Input.ReadAsync(silence.Token);
+
+            // The peer has not received those entries yet. Trimmed now, they would make it fetch one state after the other.
+            await Task.Delay(TrimDelay, _host.Options.Time, cancellationToken);
         }
         finally
         {
