@@ -8,6 +8,9 @@ lint:
     - RPC_REQUEST_RESPONSE_UNIQUE
     - RPC_REQUEST_STANDARD_NAME
     - RPC_RESPONSE_STANDARD_NAME
+  ignore_only:
+    PACKAGE_VERSION_SUFFIX:
+      - google
 breaking:
   use:
     - FILE

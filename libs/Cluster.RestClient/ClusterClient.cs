@@ -24,7 +24,7 @@ public sealed record ClusterClientOptions
 /// A client of the REST API. For every request the endpoints are tried in order until there is a response. All methods throw
 /// <see cref="ClusterApiException"/>.
 /// </summary>
-public sealed class ClusterClient
+public sealed partial class ClusterClient
 {
     private readonly IReadOnlyList<RestEndpoint> _endpoints;
     private readonly ClusterClientOptions _options;
@@ -128,9 +128,11 @@ public sealed class ClusterClient
     };
 
     /// <summary>Requests one JSON document, which is valid while <paramref name="read"/> runs.</summary>
-    public async Task<T> ReadAsync<T>(string method, string target, Func<JsonElement, T> read, CancellationToken cancel)
+    public Task<T> ReadAsync<T>(string method, string target, Func<JsonElement, T> read, CancellationToken cancel) =>
+        ReadAsync(new HttpRequest(method, target), read, cancel);
+
+    private async Task<T> ReadAsync<T>(HttpRequest request, Func<JsonElement, T> read, CancellationToken cancel)
     {
-        var request = new HttpRequest(method, target);
         return await TryEndpointsAsync(request, async (endpoint, token) =>
         {
             await using var response = await SendAsync(endpoint, request, token);
@@ -210,7 +212,7 @@ public sealed class ClusterClient
                 Debug($"{request.Method}: {UrlOf(_endpoints[i], request)}");
                 return await attempt(_endpoints[i], limited.Token);
             }
-            catch (ClusterApiException e) when (e.Error.Code == 0 && i + 1 < _endpoints.Count && request.Body is null)
+            catch (ClusterApiException e) when (e.Error.Code == 0 && i + 1 < _endpoints.Count && (request.Body is null || request.IsBodyRepeatable))
             {
                 // No response: try the next endpoint.
             }

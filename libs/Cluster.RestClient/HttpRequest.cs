@@ -10,6 +10,9 @@ internal sealed record HttpRequest(string Method, string Target)
     /// <summary>Writes the body; it is sent in chunks. Null for none.</summary>
     public Func<Stream, CancellationToken, Task>? Body { get; init; }
 
+    /// <summary>Whether the body can be sent again, to another endpoint.</summary>
+    public bool IsBodyRepeatable { get; init; }
+
     public string ContentType { get; init; } = string.Empty;
 
     /// <summary><c>Get</c>, as in Go's messages for failed URLs.</summary>

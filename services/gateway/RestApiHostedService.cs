@@ -10,7 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Gateway;
 
 /// <summary>The REST API of the peer from start to stop. Not there when the configuration has no section for it.</summary>
-internal sealed class RestApiHostedService(ServiceContext context, ServiceClients peer, TimeProvider time) : IHostedService, IAsyncDisposable
+internal sealed class RestApiHostedService(ServiceContext context, ServiceClients peer, PublicApi.PublicApiRouter publicApi, TimeProvider time) : IHostedService, IAsyncDisposable
 {
     private ApiServer? face;
 
@@ -24,6 +24,7 @@ internal sealed class RestApiHostedService(ServiceContext context, ServiceClient
         try
         {
             ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new RestErrors(), cancellationToken).ConfigureAwait(false);
+            options = options with { Extension = publicApi };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("restapilog"), time) : new AccessLog(context.Logger("restapilog"), time);
             var api = new RestApi(peer, context.Loggers);
             face = new ApiServer(options, new Router(api.Routes), log, context.Loggers, time);

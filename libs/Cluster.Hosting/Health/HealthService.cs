@@ -10,7 +10,7 @@ namespace Cluster.Hosting.Health;
 /// otherwise they would delay the shutdown.
 /// </summary>
 /// <remarks>The package Grpc.HealthCheck lacks <c>List</c> and this end of a watch.</remarks>
-internal sealed class HealthService(ServiceHealth health, IHostApplicationLifetime application) : Grpc.Health.V1.Health.HealthBase
+public sealed class HealthService(ServiceHealth health, IHostApplicationLifetime application) : Grpc.Health.V1.Health.HealthBase
 {
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
         health.Get(request.Service) is { } status

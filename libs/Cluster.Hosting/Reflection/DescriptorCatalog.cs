@@ -14,7 +14,8 @@ public sealed class DescriptorCatalog
     /// <summary>The full names of the services, sorted.</summary>
     public IReadOnlyCollection<string> Services => services;
 
-    internal void Add(ServiceDescriptor service)
+    /// <summary>Adds a service with its file and all imports.</summary>
+    public void Add(ServiceDescriptor service)
     {
         services.Add(service.FullName);
         Add(service.File);

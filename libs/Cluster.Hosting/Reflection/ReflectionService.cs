@@ -6,7 +6,7 @@ namespace Cluster.Hosting.Reflection;
 
 /// <summary>The standard reflection service for a <see cref="DescriptorCatalog"/>.</summary>
 /// <remarks>The package Grpc.Reflection omits the original request in its responses and rejects all requests for extensions.</remarks>
-internal sealed class ReflectionService(DescriptorCatalog catalog) : ServerReflection.ServerReflectionBase
+public sealed class ReflectionService(DescriptorCatalog catalog) : ServerReflection.ServerReflectionBase
 {
     public override async Task ServerReflectionInfo(
         IAsyncStreamReader<ServerReflectionRequest> requestStream,

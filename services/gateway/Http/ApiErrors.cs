@@ -11,6 +11,9 @@ public abstract class ApiErrors
     /// <summary>Writes the JSON object of an error, also of the server's own (401, 404, 500).</summary>
     public abstract void Write(IBufferWriter<byte> output, int status, string message);
 
+    /// <summary>Sets an error as headers of a response without a body, if the protocol requires that.</summary>
+    public virtual bool TrySendAsHeaders(RequestContext context, int status, string message) => false;
+
     /// <summary>Sends a result of <see cref="Map"/>.</summary>
     public virtual ValueTask SendAsync(RequestContext context, int status, string message) => context.SendErrorAsync(status, message);
 }

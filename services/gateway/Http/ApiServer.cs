@@ -46,6 +46,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     private readonly IServer server;
     private readonly StreamTransport streams = new();
     private readonly ILoggerFactory loggers;
+    private readonly Http2Switch? http2;
     private Libp2pListener? libp2p;
 
     /// <summary>Creates the server without listening yet.</summary>
@@ -68,7 +69,8 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         headLimit = options.MaxHeaderBytes + HeaderSlack;
         diagnostics = new DiagnosticListener("Cluster.Gateway.Http");
         diagnostics.Subscribe(new BadRequestObserver(), name => name == BadRequestObserver.EventName);
-        services = KestrelServerFactory.Build(Configure, streams, diagnostics, loggers);
+        http2 = options.Extension is null ? null : new Http2Switch(time);
+        services = KestrelServerFactory.Build(Configure, http2 is null ? [streams] : [streams, http2.Transport], diagnostics, loggers);
         server = services.GetRequiredService<IServer>();
     }
 
@@ -184,9 +186,9 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             {
                 await HandleRequestAsync(context).ConfigureAwait(false);
             }
-            catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && options.Errors.Map(error) is { } response)
+            catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } response)
             {
-                await options.Errors.SendAsync(context, response.Status, response.Message).ConfigureAwait(false);
+                await context.Errors.SendAsync(context, response.Status, response.Message).ConfigureAwait(false);
             }
         }
         catch (Exception error) when (error is not BadHttpRequestException && context.Aborted.IsCancellationRequested)
@@ -229,7 +231,10 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             return ValueTask.CompletedTask;
         }
 
-        Router.RouteMatch match = router.Find(exchange.Method, exchange.Path, out Route? route, out RouteParameters parameters);
+        (Router routes, exchange.Errors) = options.Extension?.Find(exchange) ?? (router, options.Errors);
+        // Their handlers write the chunks and trailers of HTTP/1.1 themselves.
+        if (routes == router && exchange.Protocol == "HTTP/2") return exchange.SendErrorAsync(505, "this route needs HTTP/1.1");
+        Router.RouteMatch match = routes.Find(exchange.Method, exchange.Path, out Route? route, out RouteParameters parameters);
         // Browsers send no credentials with a preflight.
         Permission permission = route?.Permission ?? (exchange.Method == "OPTIONS" ? Permission.Public : Permission.Admin);
         if (authentication is not null && permission != Permission.Public)
@@ -310,12 +315,14 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         limits.MaxRequestBodySize = null;
         limits.MinRequestBodyDataRate = null;
         limits.MinResponseDataRate = null;
-        limits.MaxRequestHeaderCount = int.MaxValue;
+        // Kestrel doubles this for HTTP/2.
+        limits.MaxRequestHeaderCount = int.MaxValue / 2;
         limits.MaxRequestLineSize = headLimit;
         limits.MaxRequestHeadersTotalSize = headLimit - ShortTarget;
         // As in Go, the read timeout stands in for these two.
         limits.KeepAliveTimeout = ToTimeout(options.IdleTimeout > TimeSpan.Zero ? options.IdleTimeout : options.ReadTimeout);
         limits.RequestHeadersTimeout = ToTimeout(options.ReadHeaderTimeout > TimeSpan.Zero ? options.ReadHeaderTimeout : options.ReadTimeout);
+        http2?.Listen(kestrel);
         // No TLS: libp2p already encrypts the connection.
         kestrel.Listen(streams.EndPoint, static listener =>
         {
@@ -333,6 +340,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     {
         listener.Protocols = HttpProtocols.Http1;
         if (options.Certificates is { Count: > 0 } certificates) UseTls(listener, certificates);
+        if (http2 is not null) listener.Use(http2.Watch);
         listener.Use(BadRequestObserver.Watch);
     }
 
@@ -345,7 +353,12 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             ServerCertificateChain = certificates,
             SslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             ClientCertificateMode = ClientCertificateMode.NoCertificate,
-            OnAuthenticate = (_, tls) => tls.CipherSuitesPolicy = OperatingSystem.IsLinux() ? new CipherSuitesPolicy(CipherSuites) : null,
+            OnAuthenticate = (_, tls) =>
+            {
+                tls.CipherSuitesPolicy = OperatingSystem.IsLinux() ? new CipherSuitesPolicy(CipherSuites) : null;
+                // The server's order decides: only clients without HTTP/1.1, as those of gRPC, get HTTP/2.
+                if (http2 is not null) tls.ApplicationProtocols = [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2];
+            },
         });
     }
 

@@ -39,6 +39,9 @@ public sealed record ApiServerOptions
     /// <summary>Handles requests that no route matches, exactly as they were received; null responds with 404 or 405.</summary>
     public RequestHandler? Fallback { get; init; }
 
+    /// <summary>A second API on the same listeners; null if there is none.</summary>
+    public IApiExtension? Extension { get; init; }
+
     /// <summary>Multiaddress of the server that <see cref="Fallback"/> forwards to, for the log.</summary>
     public string? ForwardsTo { get; init; }
 

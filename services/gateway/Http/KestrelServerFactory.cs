@@ -22,7 +22,7 @@ internal sealed class KestrelServerFactory : IWebHostBuilder
     {
     }
 
-    public static ServiceProvider Build(Action<KestrelServerOptions> configure, StreamTransport streams, DiagnosticListener diagnostics, ILoggerFactory loggers)
+    public static ServiceProvider Build(Action<KestrelServerOptions> configure, StreamTransport[] transports, DiagnosticListener diagnostics, ILoggerFactory loggers)
     {
         var builder = new KestrelServerFactory();
         builder.services.AddSingleton(loggers);
@@ -34,7 +34,7 @@ internal sealed class KestrelServerFactory : IWebHostBuilder
         builder.services.AddOptions();
         builder.UseKestrelCore().UseKestrelHttpsConfiguration();
         // Added to the socket transport; the server asks each transport which endpoints it supports.
-        builder.services.AddSingleton<IConnectionListenerFactory>(streams);
+        foreach (StreamTransport transport in transports) builder.services.AddSingleton<IConnectionListenerFactory>(transport);
         builder.services.AddSingleton<IMemoryPoolFactory<byte>>(ConnectionMemoryPool.Shared);
         builder.services.Configure(configure);
         return builder.services.BuildServiceProvider();

@@ -33,6 +33,9 @@ public sealed class RequestContext(ApiErrors errors)
     /// <summary>Cancelled when the request must have arrived (<c>read_timeout</c>).</summary>
     internal CancellationToken ReadDeadline { get; set; }
 
+    /// <summary>The errors of the API that the request belongs to.</summary>
+    internal ApiErrors Errors { get; set; } = null!;
+
     /// <summary>The method, as sent.</summary>
     public string Method => request.Method;
 
@@ -63,7 +66,7 @@ public sealed class RequestContext(ApiErrors errors)
     /// <summary>Headers of the response.</summary>
     public IHeaderDictionary ResponseHeaders => response.Headers;
 
-    /// <summary>The protocol: "HTTP/1.1" or "HTTP/1.0".</summary>
+    /// <summary>The protocol: "HTTP/2", "HTTP/1.1" or "HTTP/1.0".</summary>
     public string Protocol => request.Protocol;
 
     /// <summary>The body of the request, as a stream.</summary>
@@ -109,6 +112,7 @@ public sealed class RequestContext(ApiErrors errors)
     internal void Begin(IFeatureCollection of)
     {
         features = of;
+        Errors = errors;
         request = of.GetRequiredFeature<IHttpRequestFeature>();
         response = of.GetRequiredFeature<IHttpResponseFeature>();
         responseBody = of.GetRequiredFeature<IHttpResponseBodyFeature>();
@@ -174,8 +178,9 @@ public sealed class RequestContext(ApiErrors errors)
     public ValueTask SendErrorAsync(int status, string message)
     {
         Error = message;
+        if (Errors.TrySendAsHeaders(this, status, message)) return ValueTask.CompletedTask;
         PooledBufferWriter bytes = Scratch;
-        errors.Write(bytes, status, message);
+        Errors.Write(bytes, status, message);
         return AnswerJsonAsync(status, bytes);
     }
 

@@ -24,7 +24,7 @@ public readonly struct RouteParameters
         {
             var end = segment.FindEnd(_path, at);
             if (segment.Name == name)
-                return _path[at..end];
+                return _path[at..(end - segment.Verb.Length)];
             at = end + 1;
         }
 

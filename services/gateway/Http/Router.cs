@@ -8,7 +8,7 @@ public delegate ValueTask RequestHandler(RequestContext exchange);
 /// <summary>A route.</summary>
 /// <param name="Method">The method, in upper case.</param>
 /// <param name="Pattern">Segments are literal, <c>{name}</c> (one non-empty segment), <c>{name:a|b}</c> (one of these) or, last,
-/// <c>{name*}</c> (the remaining path).</param>
+/// <c>{name*}</c> (the remaining path). A verb may follow a parameter: <c>{name}:verb</c>.</param>
 /// <param name="Permission">The right that a caller needs.</param>
 /// <param name="Handler">The handler.</param>
 public sealed record Route(string Method, string Pattern, Permission Permission, RequestHandler Handler);
@@ -74,7 +74,7 @@ public sealed class Router
     }
 
     /// <summary>A segment of a pattern: a literal or a named parameter.</summary>
-    internal sealed record Segment(string? Literal, string? Name, string[]? Choices, bool Rest)
+    internal sealed record Segment(string? Literal, string? Name, string[]? Choices, bool Rest, string Verb = "")
     {
         public int FindEnd(string path, int start) => !Rest && path.IndexOf('/', start) is >= 0 and int end ? end : path.Length;
     }
@@ -86,6 +86,7 @@ public sealed class Router
             var names = new HashSet<string>(StringComparer.Ordinal);
             Segment[] segments = route.Pattern.Split('/').Skip(1).Select(text =>
             {
+                if (text.Split("}:") is [['{', .. var parameter], var verb]) return new Segment(null, parameter, null, false, ":" + verb);
                 if (text is not ['{', .., '}']) return new Segment(text, null, null, false);
                 string[] parts = text[1..^1].Split(':', 2);
                 string name = parts[0].TrimEnd('*');
@@ -110,7 +111,7 @@ public sealed class Router
                 }
                 else
                 {
-                    if (text.IsEmpty) return false;
+                    if (text.Length <= segment.Verb.Length || !text.EndsWith(segment.Verb, StringComparison.Ordinal)) return false;
                     if (segment.Choices is { } choices && !Contains(choices, text)) return false;
                 }
 

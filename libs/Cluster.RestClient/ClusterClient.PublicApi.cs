@@ -1,0 +1,55 @@
+using System.Text;
+using System.Text.Json;
+using Cluster.Contracts;
+using Cluster.Model;
+using Google.Protobuf;
+
+namespace Cluster.RestClient;
+
+// Calls of ipfscluster.api.v1. They use its JSON form, which passes proxies and libp2p like the other routes.
+public sealed partial class ClusterClient
+{
+    /// <summary>Calls the method of the public API that takes this request.</summary>
+    public Task<TResponse> CallAsync<TResponse>(IMessage request, CancellationToken cancellationToken)
+        where TResponse : IMessage, new() => ReadAsync(CreateCall(request), ParseMessage<TResponse>, cancellationToken);
+
+    /// <summary>Calls the method of the public API that takes this request and returns a stream.</summary>
+    public IAsyncEnumerable<TResponse> CallStreamAsync<TResponse>(IMessage request, CancellationToken cancellationToken)
+        where TResponse : IMessage, new() => StreamAsync(CreateCall(request), ParseLine<TResponse>, cancellationToken);
+
+    private static HttpRequest CreateCall(IMessage request)
+    {
+        var type = request.Descriptor;
+        var method = type.File.Services.SelectMany(service => service.Methods).Single(method => method.InputType == type);
+        var body = Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(request));
+        return new HttpRequest("POST", ApiJson.GetCallPath(method))
+        {
+            Body = (stream, cancellationToken) => stream.WriteAsync(body, cancellationToken).AsTask(),
+            ContentType = "application/json",
+            IsBodyRepeatable = true,
+        };
+    }
+
+    private static T ParseLine<T>(JsonElement line)
+        where T : IMessage, new() => line.ValueKind switch
+        {
+            JsonValueKind.Object when line.TryGetProperty("result", out var result) => ParseMessage<T>(result),
+            JsonValueKind.Object when line.TryGetProperty("error", out var error) =>
+                throw new ClusterApiException(ApiJsonReader.ReadApiError(error)),
+            _ => throw new FormatException("a line of the response has neither a result nor an error"),
+        };
+
+    private static T ParseMessage<T>(JsonElement json)
+        where T : IMessage, new()
+    {
+        try
+        {
+            // A newer peer may send more fields.
+            return new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true)).Parse<T>(json.GetRawText());
+        }
+        catch (IOException error)
+        {
+            throw new FormatException(error.Message, error);
+        }
+    }
+}

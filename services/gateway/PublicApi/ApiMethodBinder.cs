@@ -1,0 +1,99 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>Turns the handlers of a service into <see cref="ApiMethod"/>s, which throw only statuses with details.</summary>
+internal sealed class ApiMethodBinder(ApiService service, ILogger logger, CancellationToken stopping) : ServiceBinderBase
+{
+    private readonly List<ApiMethod> _methods = [];
+
+    public List<ApiMethod> Bind()
+    {
+        service.Bind(this);
+        return _methods;
+    }
+
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
+        Add(method, async (requests, responses, context) =>
+            await responses.WriteAsync((IMessage)await handler!((TRequest)await ReadSingleAsync(requests, context), context)));
+
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, ClientStreamingServerMethod<TRequest, TResponse>? handler) =>
+        Add(method, async (requests, responses, context) =>
+            await responses.WriteAsync((IMessage)await handler!(new Reader<TRequest>(requests), context)));
+
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
+        Add(method, async (requests, responses, context) =>
+            await handler!((TRequest)await ReadSingleAsync(requests, context), new Writer<TResponse>(responses), context));
+
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
+        Add(method, (requests, responses, context) => handler!(new Reader<TRequest>(requests), new Writer<TResponse>(responses), context));
+
+    private static async ValueTask<IMessage> ReadSingleAsync(IAsyncStreamReader<IMessage> requests, ServerCallContext context)
+    {
+        var request = await requests.MoveNext(context.CancellationToken) ? requests.Current : null;
+        return request is not null && !await requests.MoveNext(context.CancellationToken)
+            ? request
+            : throw ApiStatus.InvalidArgument("request", "this method takes exactly one message");
+    }
+
+    private void Add(IMethod method, DuplexStreamingServerMethod<IMessage, IMessage> handler)
+    {
+        if (!service.Permissions.TryGetValue(method.Name, out var permission))
+            throw new InvalidOperationException($"{method.FullName} names no permission");
+        var descriptor = service.Descriptor.FindMethodByName(method.Name);
+        _methods.Add(new ApiMethod(descriptor, permission, async (requests, responses, context) =>
+        {
+            var aborted = context.CancellationToken;
+            // A stream may never end, and would delay the shutdown.
+            using var ended = descriptor.IsServerStreaming ? CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping) : null;
+            ((ApiCallContext)context).Cancellation = ended?.Token ?? aborted;
+            try
+            {
+                await handler(requests, responses, context);
+            }
+            catch (Exception) when (aborted.IsCancellationRequested)
+            {
+                throw new RpcException(Status.DefaultCancelled);
+            }
+            catch (Exception) when (ended is { IsCancellationRequested: true })
+            {
+                throw ApiStatus.Create(StatusCode.Unavailable, "SHUTTING_DOWN", "the peer is shutting down");
+            }
+            catch (RpcException error)
+            {
+                throw ApiStatus.WithDetails(error);
+            }
+            catch (Exception error)
+            {
+                GatewayLog.HandlerFailed(logger, "call", method.FullName, error);
+                throw ApiStatus.Create(StatusCode.Internal, "INTERNAL", error.Message);
+            }
+        }));
+    }
+
+    private sealed class Reader<T>(IAsyncStreamReader<IMessage> inner) : IAsyncStreamReader<T>
+    {
+        public T Current => (T)inner.Current;
+
+        public Task<bool> MoveNext(CancellationToken cancellationToken) => inner.MoveNext(cancellationToken);
+    }
+
+    private sealed class Writer<T>(IServerStreamWriter<IMessage> inner) : IServerStreamWriter<T>
+    {
+        public WriteOptions? WriteOptions
+        {
+            get => inner.WriteOptions;
+            set => inner.WriteOptions = value;
+        }
+
+        public Task WriteAsync(T message) => inner.WriteAsync((IMessage)message!);
+
+        public Task WriteAsync(T message, CancellationToken cancellationToken) => inner.WriteAsync((IMessage)message!, cancellationToken);
+    }
+}

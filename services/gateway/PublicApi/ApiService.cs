@@ -1,0 +1,11 @@
+using Cluster.Gateway.Http;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>A service of the public API.</summary>
+/// <param name="Descriptor">The contract, whose HTTP rules become the JSON routes.</param>
+/// <param name="Bind">Calls the generated <c>BindService</c> with the handlers.</param>
+/// <param name="Permissions">The permission of each method, by its name.</param>
+internal sealed record ApiService(ServiceDescriptor Descriptor, Action<ServiceBinderBase> Bind, Dictionary<string, Permission> Permissions);

@@ -1,0 +1,85 @@
+using System.Text.Json;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Rest;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Google.Rpc;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>The errors of the public API: a status code, a text for people, and details for programs.</summary>
+internal static class ApiStatus
+{
+    /// <summary>The trailer that holds a <c>google.rpc.Status</c>.</summary>
+    public const string DetailsTrailer = "grpc-status-details-bin";
+
+    // Clients accept 8 KB of trailers, which hold the text up to three times, encoded.
+    private const int MaxMessageLength = 400;
+
+    /// <summary>Creates an error whose <c>ErrorInfo</c> has this reason, a constant in capitals.</summary>
+    public static RpcException Create(StatusCode code, string reason, string message, params IMessage[] details)
+    {
+        var status = new Google.Rpc.Status { Code = (int)code, Message = Shorten(message) };
+        status.Details.Add(Any.Pack(new ErrorInfo { Reason = reason, Domain = "ipfscluster" }));
+        status.Details.AddRange(details.Select(detail => Any.Pack(detail)));
+        return new RpcException(new(code, status.Message), [new Metadata.Entry(DetailsTrailer, status.ToByteArray())]);
+    }
+
+    /// <summary>Creates the error for a wrong field of a request.</summary>
+    public static RpcException InvalidArgument(string field, string description)
+    {
+        var violation = new BadRequest.Types.FieldViolation { Field = Shorten(field), Description = Shorten(description) };
+        var details = new BadRequest { FieldViolations = { violation } };
+        return Create(StatusCode.InvalidArgument, "INVALID_ARGUMENT", $"{field}: {description}", details);
+    }
+
+    /// <summary>Gives the error of another service its details.</summary>
+    public static RpcException WithDetails(RpcException error)
+    {
+        if (error.Trailers.Get(DetailsTrailer) is not null)
+            return error;
+        if (!ServiceClients.IsConnectionError(error))
+            return Create(error.StatusCode, GetName(error.StatusCode), RestErrors.MessageFor(error));
+        var retry = new RetryInfo { RetryDelay = new Duration { Seconds = 1 } };
+        return Create(StatusCode.Unavailable, "SERVICE_RESTARTING", RestErrors.MessageFor(error), retry);
+    }
+
+    /// <summary>Converts an error of the HTTP server, such as a failed authentication.</summary>
+    public static RpcException FromHttp(int status, string message)
+    {
+        var code = status switch
+        {
+            400 or 415 => StatusCode.InvalidArgument,
+            401 => StatusCode.Unauthenticated,
+            403 or 421 => StatusCode.PermissionDenied,
+            404 or 405 or 501 => StatusCode.Unimplemented,
+            413 or 429 => StatusCode.ResourceExhausted,
+            502 or 503 => StatusCode.Unavailable,
+            408 or 504 => StatusCode.DeadlineExceeded,
+            _ => StatusCode.Internal,
+        };
+        return Create(code, GetName(code), message);
+    }
+
+    public static int ToHttp(StatusCode code) => code switch
+    {
+        StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.OutOfRange => 400,
+        StatusCode.Unauthenticated => 401,
+        StatusCode.PermissionDenied => 403,
+        StatusCode.NotFound => 404,
+        StatusCode.AlreadyExists or StatusCode.Aborted => 409,
+        StatusCode.ResourceExhausted => 429,
+        StatusCode.Cancelled => 499,
+        StatusCode.Unimplemented => 501,
+        StatusCode.Unavailable => 503,
+        StatusCode.DeadlineExceeded => 504,
+        _ => 500,
+    };
+
+    /// <summary>Returns the name that gRPC gives a code, such as NOT_FOUND.</summary>
+    public static string GetName(StatusCode code) => JsonNamingPolicy.SnakeCaseUpper.ConvertName(code.ToString());
+
+    private static string Shorten(string text) =>
+        text.Length <= MaxMessageLength ? text : string.Concat(text.EnumerateRunes().Take(MaxMessageLength)) + "...";
+}

@@ -1,0 +1,99 @@
+using Cluster.Gateway.Http;
+using Google.Protobuf;
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Route = Cluster.Gateway.Http.Route;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>The call handlers of ASP.NET's gRPC server as routes of an <see cref="ApiServer"/>, which has no ASP.NET routing.</summary>
+internal sealed class GrpcRoutes : IServiceMethodProvider<GrpcRoutes>, IEndpointRouteBuilder, IDisposable
+{
+    private readonly IReadOnlyList<ApiMethod> _methods;
+    private readonly ServiceProvider _services;
+
+    public GrpcRoutes(IReadOnlyList<ApiMethod> methods)
+    {
+        _methods = methods;
+        var services = new ServiceCollection();
+        services.AddLogging().AddRoutingCore().AddSingleton(this).AddSingleton<IServiceMethodProvider<GrpcRoutes>>(this);
+        services.AddGrpc(options =>
+        {
+            options.MaxReceiveMessageSize = ApiMethod.MaxMessageSize;
+            options.IgnoreUnknownServices = true;
+        });
+        _services = services.BuildServiceProvider();
+        this.MapGrpcService<GrpcRoutes>();
+        Router = new Router(DataSources.SelectMany(source => source.Endpoints).Select(CreateRoute));
+    }
+
+    public Router Router { get; }
+
+    public IServiceProvider ServiceProvider => _services;
+
+    public ICollection<EndpointDataSource> DataSources { get; } = [];
+
+    public IApplicationBuilder CreateApplicationBuilder() => new ApplicationBuilder(_services);
+
+    public void Dispose() => _services.Dispose();
+
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcRoutes> context)
+    {
+        foreach (var method in _methods)
+        {
+            var descriptor = method.Descriptor;
+            var marshaller = Marshallers.Create<IMessage>(Serialize, input => Deserialize(descriptor.InputType.Parser, input));
+            context.AddDuplexStreamingMethod<IMessage, IMessage>(
+                new(MethodType.DuplexStreaming, descriptor.Service.FullName, descriptor.Name, marshaller, marshaller),
+                [method],
+                (_, requests, responses, call) =>
+                {
+                    // A single response is flushed together with its status.
+                    if (!descriptor.IsServerStreaming)
+                        responses.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
+                    var request = call.GetHttpContext().Features.Get<RequestContext>()!;
+                    var common = new ApiCallContext(request, method, call.Deadline, call.WriteResponseHeadersAsync)
+                    {
+                        Cancellation = call.CancellationToken,
+                    };
+                    return method.Invoke(requests, responses, common);
+                });
+        }
+    }
+
+    private static void Serialize(IMessage message, SerializationContext output)
+    {
+        output.SetPayloadLength(message.CalculateSize());
+        message.WriteTo(output.GetBufferWriter());
+        output.Complete();
+    }
+
+    private static IMessage Deserialize(MessageParser parser, DeserializationContext input)
+    {
+        try
+        {
+            return parser.ParseFrom(input.PayloadAsReadOnlySequence());
+        }
+        catch (InvalidProtocolBufferException error)
+        {
+            throw ApiStatus.InvalidArgument("request", error.Message);
+        }
+    }
+
+    private Route CreateRoute(Endpoint endpoint)
+    {
+        var method = endpoint.Metadata.GetRequiredMetadata<ApiMethod>();
+        return new Route("POST", method.Path, method.Permission, context =>
+        {
+            context.Features.Set(context);
+            var http = new DefaultHttpContext(context.Features) { RequestServices = _services };
+            if (context.ReadDeadline.CanBeCanceled)
+                http.Request.Body = context.Body.AsStream(leaveOpen: true);
+            return new ValueTask(endpoint.RequestDelegate!(http));
+        });
+    }
+}

@@ -1,0 +1,105 @@
+using System.Collections;
+using System.Text;
+using System.Text.Json;
+using Cluster.Gateway.Http;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>Parses the parts of a JSON request. Unknown fields are errors: a mistyped filter must not select everything.</summary>
+internal static class JsonRequestParser
+{
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>Parses a body that holds the named field, or the whole request for "*".</summary>
+    public static IMessage ParseBody(MessageDescriptor type, string field, ReadOnlySpan<byte> body)
+    {
+        string json;
+        try
+        {
+            json = StrictUtf8.GetString(body).TrimStart('\uFEFF');
+        }
+        catch (DecoderFallbackException)
+        {
+            throw ApiStatus.InvalidArgument("body", "the JSON must be encoded as UTF-8");
+        }
+
+        if (string.IsNullOrWhiteSpace(json))
+            return CreateEmpty(type);
+        if (field.Length == 0)
+            throw ApiStatus.InvalidArgument("body", "this route takes no body; put the fields into the query");
+        return Parse(type, field == "*" ? json : $"{{\"{field}\":{json}}}", "body");
+    }
+
+    /// <summary>Sets the fields that a query names.</summary>
+    public static void MergeQuery(IMessage request, string query)
+    {
+        foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var parts = pair.Split('=', 2);
+            if (!RequestTarget.TryDecode(parts[0], plusIsSpace: true, out var name)
+                || !RequestTarget.TryDecode(parts.ElementAtOrDefault(1), plusIsSpace: true, out var value))
+            {
+                throw ApiStatus.InvalidArgument(parts[0], "a % must be followed by two hexadecimal digits");
+            }
+
+            SetField(request, name, value);
+        }
+    }
+
+    /// <summary>Sets "field", "field.nested" or "map[key]" from text, or adds to a list.</summary>
+    public static void SetField(IMessage message, string path, string text)
+    {
+        var end = path.AsSpan().IndexOfAny('.', '[');
+        var (name, rest) = end < 0 ? (path, "") : (path[..end], path[end..]);
+        var fields = message.Descriptor.Fields.InDeclarationOrder();
+        var field = fields.FirstOrDefault(field => field.Name == name || field.JsonName == name)
+            ?? throw ApiStatus.InvalidArgument(name, $"unknown field; known are: {string.Join(", ", fields.Select(f => f.JsonName))}");
+        var accessor = field.Accessor;
+        switch (rest)
+        {
+            case ['[', .. var key, ']'] when field.IsMap:
+                var entry = $"{{{Quote(key)}:{ToJson(field.MessageType.Fields[2], text)}}}";
+                var parsed = (IDictionary)ParseValue(field, entry);
+                foreach (var parsedKey in parsed.Keys)
+                    ((IDictionary)accessor.GetValue(message))[parsedKey] = parsed[parsedKey];
+                break;
+            case ['.', .. var nested] when field is { FieldType: FieldType.Message, IsRepeated: false }:
+                var child = accessor.GetValue(message) as IMessage ?? CreateEmpty(field.MessageType);
+                SetField(child, nested, text);
+                accessor.SetValue(message, child);
+                break;
+            case "" when field is { IsRepeated: true, IsMap: false }:
+                ((IList)accessor.GetValue(message)).Add(((IList)ParseValue(field, $"[{ToJson(field, text)}]"))[0]);
+                break;
+            case "" when !field.IsMap:
+                accessor.SetValue(message, ParseValue(field, ToJson(field, text)));
+                break;
+            default:
+                throw ApiStatus.InvalidArgument(path, field.IsMap ? $"expected {name}[key]=value" : $"expected {name}=value");
+        }
+    }
+
+    private static IMessage CreateEmpty(MessageDescriptor type) => type.Parser.ParseFrom(ByteString.Empty);
+
+    private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+
+    private static string ToJson(FieldDescriptor field, string text) =>
+        field.FieldType == FieldType.Bool && text is "true" or "false" ? text : Quote(text);
+
+    private static object ParseValue(FieldDescriptor field, string json) =>
+        field.Accessor.GetValue(Parse(field.ContainingType, $"{{\"{field.Name}\":{json}}}", field.Name));
+
+    private static IMessage Parse(MessageDescriptor type, string json, string field)
+    {
+        try
+        {
+            return JsonParser.Default.Parse(json, type);
+        }
+        catch (Exception error) when (error is IOException or FormatException or ArgumentException or OverflowException)
+        {
+            throw ApiStatus.InvalidArgument(field, error.Message);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text.Json;
+using Cluster.Contracts;
+using Cluster.Gateway.Http;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>Sends errors as JSON with the fields of the REST API's errors, status and details; or as a gRPC status.</summary>
+internal sealed class PublicApiErrors(bool isGrpc) : ApiErrors
+{
+    public static void Write(IBufferWriter<byte> output, int status, RpcException error)
+    {
+        using var json = new Utf8JsonWriter(output);
+        json.WriteStartObject();
+        json.WriteNumber("code", status);
+        json.WriteString("status", ApiStatus.GetName(error.StatusCode));
+        json.WriteString("message", error.Status.Detail);
+        json.WriteStartArray("details");
+        foreach (var detail in Google.Rpc.Status.Parser.ParseFrom(GetDetails(error)).Details)
+            json.WriteRawValue(ApiJson.Formatter.Format(detail));
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    public override (int Status, string Message)? Map(Exception exception) =>
+        exception is RpcException error && ApiStatus.WithDetails(error).Status is var status
+            ? (ApiStatus.ToHttp(status.StatusCode), status.Detail)
+            : null;
+
+    public override void Write(IBufferWriter<byte> output, int status, string message) =>
+        Write(output, status, ApiStatus.FromHttp(status, message));
+
+    public override bool TrySendAsHeaders(RequestContext context, int status, string message)
+    {
+        if (!isGrpc)
+            return false;
+        var error = ApiStatus.FromHttp(status, message);
+        var headers = context.ResponseHeaders;
+        headers.ContentType = "application/grpc";
+        headers.GrpcStatus = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);
+        headers.GrpcMessage = Uri.EscapeDataString(error.Status.Detail);
+        headers[ApiStatus.DetailsTrailer] = Convert.ToBase64String(GetDetails(error));
+        return true;
+    }
+
+    private static byte[] GetDetails(RpcException error) => ApiStatus.WithDetails(error).Trailers.GetValueBytes(ApiStatus.DetailsTrailer)!;
+}

@@ -1,0 +1,30 @@
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Cluster.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>The services of <c>ipfscluster.api.v1</c>.</summary>
+internal static class PublicApiRegistration
+{
+    public static void Add(ServiceBuilder service) => service.Services.AddSingleton(provider => new PublicApiRouter(
+        () => CreateServices(provider),
+        CreatePlainRoutes,
+        provider.GetRequiredService<IHostApplicationLifetime>(),
+        provider.GetRequiredService<TimeProvider>(),
+        service.Logger("restapi")));
+
+    private static ApiService[] CreateServices(IServiceProvider provider)
+    {
+        var peer = provider.GetRequiredService<ServiceClients>();
+        return
+        [
+            new Pins.PinApi(peer).Service,
+        ];
+    }
+
+    /// <summary>Returns the routes under <c>/api/v1/</c> that are no methods.</summary>
+    private static Route[] CreatePlainRoutes() => [];
+}

@@ -1,0 +1,38 @@
+using Cluster.Gateway.Http;
+using Cluster.Hosting.Health;
+using Cluster.Hosting.Reflection;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+using Grpc.Health.V1;
+using Grpc.Reflection.V1;
+using Microsoft.Extensions.Hosting;
+
+namespace Cluster.Gateway.PublicApi;
+
+/// <summary>Health and reflection for the public API. Health needs no credentials, like <c>GET /health</c>.</summary>
+internal static class StandardServices
+{
+    public static ApiService[] AddTo(ApiService[] services, IHostApplicationLifetime lifetime)
+    {
+        var health = new ServiceHealth();
+        var catalog = new DescriptorCatalog();
+        var reflection = new ReflectionService(catalog);
+        ApiService[] all =
+        [
+            .. services,
+            Create(Health.Descriptor, Permission.Public, binder => Health.BindService(binder, new HealthService(health, lifetime))),
+            Create(ServerReflection.Descriptor, Permission.Authenticated, binder => ServerReflection.BindService(binder, reflection)),
+        ];
+        health.Set(serving: true);
+        foreach (var service in all)
+        {
+            catalog.Add(service.Descriptor);
+            health.Set(service.Descriptor.FullName, serving: true);
+        }
+
+        return all;
+    }
+
+    private static ApiService Create(ServiceDescriptor descriptor, Permission permission, Action<ServiceBinderBase> bind) =>
+        new(descriptor, bind, descriptor.Methods.ToDictionary(method => method.Name, _ => permission));
+}
