@@ -43,6 +43,9 @@ internal static partial class GatewayLog
     [LoggerMessage(5004, LogLevel.Information, "adding failed: {Reason}", EventName = "AddFailed")]
     public static partial void AddFailed(ILogger logger, string reason);
 
+    [LoggerMessage(5090, LogLevel.Warning, "shard {Cid} of a failed add stays pinned: {Reason}", EventName = "ShardLeft")]
+    public static partial void ShardLeft(ILogger logger, Ipld.Cid cid, string reason);
+
     [LoggerMessage(5005, LogLevel.Warning, "stopped sending blocks to {Peer}: {Reason}", EventName = "DestinationFailed")]
     public static partial void DestinationFailed(ILogger logger, string peer, string reason);
 

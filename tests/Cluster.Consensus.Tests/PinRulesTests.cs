@@ -228,6 +228,25 @@ public sealed class PinRulesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_shard_stays_while_any_root_needs_it_and_can_be_unpinned_without_one()
+    {
+        await _peer.ForceAsync(
+        [
+            .. new[] { 1, 2 }.Select(n => TestPeer.Request(n) with { Type = PinType.Meta, Reference = TestPeer.Cid(10 + n), MaxDepth = 0 }),
+            .. new[] { 3, 4, 5, 6 }.Select(n => TestPeer.Request(n) with { Type = PinType.Shard, MaxDepth = 1 }),
+        ]);
+        _peer.Daemon.Dags[TestPeer.Cid(11)] = [TestPeer.Cid(3), TestPeer.Cid(4)];
+        _peer.Daemon.Dags[TestPeer.Cid(12)] = [TestPeer.Cid(13), TestPeer.Cid(14)];
+        _peer.Daemon.Dags[TestPeer.Cid(13)] = [TestPeer.Cid(3)];
+        _peer.Daemon.Dags[TestPeer.Cid(14)] = [TestPeer.Cid(5)];
+
+        await _peer.UnpinAsync(1);
+        await _peer.UnpinAsync(6);
+        await Assert.ThrowsAsync<ClusterException>(() => _peer.UnpinAsync(3));
+        Assert.Equal([2, 3, 5], Enumerable.Range(1, 6).Where(n => _peer.State.Find(TestPeer.Cid(n)) is not null));
+    }
+
+    [Fact]
     public async Task A_follower_writes_nothing()
     {
         await using var follower = new TestPeer(new ClusterOptions { FollowerMode = true });

@@ -11,4 +11,7 @@ internal static partial class PinningLog
 
     [LoggerMessage(2802, LogLevel.Debug, "could not read the mean size of pins, keeping the last one: {Reason}")]
     internal static partial void MeanSizeUnknown(ILogger logger, string reason);
+
+    [LoggerMessage(2803, LogLevel.Warning, "keeping {Count} shards that {Root} may need; unpin them when it is readable or gone: {Reason}")]
+    internal static partial void ShardsKept(ILogger logger, int count, Cid root, string reason);
 }

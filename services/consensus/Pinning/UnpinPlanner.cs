@@ -15,6 +15,8 @@ public readonly record struct UnpinPlan(Pin Pin, StateOperation[] Operations);
 /// <summary>Plans unpins.</summary>
 public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlanner pins, ILogger logger)
 {
+    private readonly ShardUsage _usage = new(state, dags, logger);
+
     /// <summary>The operations for one CID.</summary>
     /// <exception cref="ClusterException">Refused, with the text of the specification.</exception>
     public ValueTask<UnpinPlan> PlanAsync(Cid cid, CancellationToken cancellationToken)
@@ -28,9 +30,9 @@ public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlan
             case PinType.Data:
                 return new(new UnpinPlan(pin, [StateOperation.Remove(cid)]));
             case PinType.Shard:
-                throw FailedPrecondition("cannot unpin a shard directly. Unpin content root CID instead");
+                return PlanPartAsync(pin, "shard", cancellationToken);
             case PinType.ClusterDag:
-                throw FailedPrecondition("cannot unpin a Cluster DAG directly. Unpin content root CID instead");
+                return PlanPartAsync(pin, "Cluster DAG", cancellationToken);
             case PinType.Meta:
                 return PlanMetaAsync(pin, cancellationToken);
             default:
@@ -38,21 +40,20 @@ public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlan
         }
     }
 
-    /// <summary>Plans the unpin of a meta pin with its shards and cluster DAG. As in v1.1.6, a shard that another DAG shares is unpinned too.</summary>
+    /// <summary>Plans the unpin of a meta pin with its cluster DAG and the shards that no other one shares.</summary>
     private async ValueTask<UnpinPlan> PlanMetaAsync(Pin meta, CancellationToken cancellationToken)
     {
-        var operations = new List<StateOperation>();
-        foreach (var shard in await dags.ReadLinksAsync(meta.Reference, cancellationToken))
-        {
-            // Skip links that are not shards in the pinset.
-            if (state.Find(shard) is { Type: PinType.Shard })
-                operations.Add(StateOperation.Remove(shard));
-        }
-
-        operations.Add(StateOperation.Remove(meta.Reference));
-        operations.Add(StateOperation.Remove(meta.Cid));
-        return new UnpinPlan(meta, [.. operations]);
+        var links = await dags.ReadLinksAsync(meta.Reference, cancellationToken);
+        Cid[] parts = [.. links.Where(link => state.Find(link) is { Type: PinType.Shard }), meta.Reference];
+        var unused = await _usage.SelectUnusedAsync(parts, meta.Cid, cancellationToken);
+        return new UnpinPlan(meta, [.. unused.Append(meta.Cid).Select(static cid => StateOperation.Remove(cid))]);
     }
+
+    /// <summary>Plans the unpin of a part without a root, as a failed add leaves it.</summary>
+    private async ValueTask<UnpinPlan> PlanPartAsync(Pin part, string kind, CancellationToken cancellationToken) =>
+        (await _usage.SelectUnusedAsync([part.Cid], default, cancellationToken)).Count > 0
+            ? new UnpinPlan(part, [StateOperation.Remove(part.Cid)])
+            : throw FailedPrecondition($"cannot unpin a {kind} directly. Unpin content root CID instead");
 
     private static ClusterException FailedPrecondition(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 }

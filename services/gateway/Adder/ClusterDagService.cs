@@ -157,13 +157,16 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
 
     private readonly IAddOutput _output;
     private readonly ShardingSink _sharding;
+    private readonly ShardJournal _journal;
     private BlockStreamer? _destinations;
+    private bool _hasRoot;
 
     public ShardingDagService(ServiceClients peer, AddParameters parameters, IAddOutput output, ILogger logger)
         : base(peer, parameters, logger)
     {
         _output = output;
         _sharding = new ShardingSink(parameters.Options.ShardSize, this);
+        _journal = new ShardJournal(peer, logger);
         GatewayLog.ShardDepthIgnored(logger);
     }
 
@@ -180,6 +183,7 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
         await _destinations!.FinishAsync([shard.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
         PinOptions options = Parameters.Options with { Name = $"{Parameters.Options.Name}-shard-{shard.Index}", ShardSize = shard.Size };
         Pin pin = CreatePin(shard.Root, options, PinType.Shard, shard.Depth, shard.Previous, Allocations);
+        await _journal.AddAsync(shard.Root, cancellationToken).ConfigureAwait(false);
         await CommitAsync(_destinations, [pin], Parameters.Local, isWhole: false, cancellationToken).ConfigureAwait(false);
         await _destinations.DisposeAsync().ConfigureAwait(false);
         _destinations = null;
@@ -200,8 +204,16 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
         // The shards hold all top-level files. They have one meta pin, because unpinning it removes them.
         Cid root = Roots[^1];
         Pin[] pins = [CreatePin(dag.Root, onAllPeers, PinType.ClusterDag, NoDepth, root, []), CreatePin(root, options, PinType.Meta, NoDepth, dag.Root, [])];
+        await _journal.ThrowIfIncompleteAsync(cancellationToken).ConfigureAwait(false);
+        await _journal.AddAsync(dag.Root, cancellationToken).ConfigureAwait(false);
         foreach (Pin pin in pins) await CommitAsync(_destinations, [pin], isLocal: true, isWhole: false, cancellationToken).ConfigureAwait(false);
+        _hasRoot = true;
+        await _journal.ThrowIfIncompleteAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public override ValueTask DisposeAsync() => _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public override async ValueTask DisposeAsync()
+    {
+        if (_destinations is not null) await _destinations.DisposeAsync().ConfigureAwait(false);
+        if (!_hasRoot) await _journal.RollBackAsync().ConfigureAwait(false);
+    }
 }

@@ -94,6 +94,20 @@ public sealed class AddedCopiesTests(ThreePeerFixture peers) : IClassFixture<Thr
         Assert.Equal(1, await Daemons.CountCopiesAsync(cid, _file));
     }
 
+    [KuboFact]
+    public async Task A_sharded_add_whose_root_is_rejected_leaves_no_shard()
+    {
+        var file = IpfsContent.CreateFile(1_500_000);
+        var cid = await AddAsync(Allocate(peers.Second), file);
+        var (_, text) = await PostAsync($"add?shard=true&shard-size=600000&name=rejected&{Elsewhere}", new ByteArrayContent(file));
+        Assert.Contains("rejected-clusterDAG", text);
+        Assert.DoesNotContain("rejected", await peers.First.Peer.Http.GetStringAsync("allocations?filter=all"));
+        var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => (string?)JsonNode.Parse(line)!["cid"]);
+        foreach (var part in lines.OfType<string>().Where(part => part != cid))
+            await UntilAsync("it is unpinned", async () => !(await Task.WhenAll(Daemons.Select(d => d.HasPinAsync(part)))).Contains(true));
+        await UntilAsync("only the first add has a copy", async () => await Daemons.CountCopiesAsync(cid, file) == 1);
+    }
+
     [KuboTheory]
     [InlineData("block/put?pin=true")]
     [InlineData("dag/put?pin=true&input-codec=raw&store-codec=raw")]
