@@ -64,6 +64,16 @@ public sealed class ConsulTests
         Assert.NotEqual(address, await next);
     }
 
+    [Fact]
+    public async Task A_service_is_found_while_Consul_has_no_leader()
+    {
+        await using var agent = await FakeConsulAgent.StartAsync();
+        using var consul = ConsulAgent.FromEnvironment(Variables(agent).GetValueOrDefault, "one")!;
+        await consul.RegisterAsync(ServiceName.Tracker, "127.0.0.1", 9201, DateTimeOffset.UnixEpoch, TimeSpan.FromMinutes(1), default);
+        agent.HasLeader = false;
+        Assert.Equal(9201, (await consul.FindAsync("tracker", default)).Port);
+    }
+
     [Theory]
     [InlineData("ftp://127.0.0.1")]
     [InlineData("::")]

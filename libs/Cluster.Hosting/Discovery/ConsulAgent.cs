@@ -113,7 +113,8 @@ public sealed class ConsulAgent : IDisposable
         long index = 0;
         while (true)
         {
-            var query = string.Create(CultureInfo.InvariantCulture, $"health/service/{Prefix}{service}?passing=true{(index > 0 ? $"&index={index}&wait=10s" : "")}");
+            // With "stale" any server responds, also while Consul has no leader.
+            var query = string.Create(CultureInfo.InvariantCulture, $"health/service/{Prefix}{service}?stale&passing=true{(index > 0 ? $"&index={index}&wait=10s" : "")}");
             using var response = await http.GetAsync(new Uri(query, UriKind.Relative), cancellationToken);
             await ThrowIfRefusedAsync(response, cancellationToken);
             await using var body = await response.Content.ReadAsStreamAsync(cancellationToken);

@@ -11,6 +11,8 @@ internal sealed class RelayReservations : IHostObserver, IAsyncDisposable
     /// <summary>Number of reservations to hold.</summary>
     public const int Wanted = 2;
 
+    private const string ProtectionTag = "relay";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Retry = TimeSpan.FromMinutes(1);
 
@@ -19,6 +21,7 @@ internal sealed class RelayReservations : IHostObserver, IAsyncDisposable
     private readonly Action<IReadOnlyList<Multiaddr>> _announce;
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerId, IReadOnlyList<Multiaddr>> _relays = [];
+    private readonly HashSet<PeerId> _refusing = [];
     private readonly HashSet<Task> _running = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly IDisposable _observing;
@@ -34,56 +37,68 @@ internal sealed class RelayReservations : IHostObserver, IAsyncDisposable
     public void OnIdentified(PeerConnection connection)
     {
         var peer = connection.RemotePeer;
-        if (_host.Reachability.IsPublic || !_host.Peerstore.Protocols(peer).Contains(CircuitTransport.HopProtocol)) return;
+        if (!connection.IsOpen || connection.IsRelayed || _host.Reachability.IsPublic || !_host.Peerstore.Protocols(peer).Contains(CircuitTransport.HopProtocol)) return;
         lock (_lock)
         {
-            if (_stopping.IsCancellationRequested || _relays.Count >= Wanted || !_relays.TryAdd(peer, [])) return;
+            if (_stopping.IsCancellationRequested || _relays.Count >= Wanted || _refusing.Contains(peer) || !_relays.TryAdd(peer, [])) return;
             _running.RemoveWhere(done => done.IsCompletedSuccessfully);
-            _running.Add(Task.Run(() => KeepAsync(connection)));
+            _running.Add(Task.Run(() => UseAsync(connection)));
         }
     }
 
     public void OnUpdated(PeerConnection connection) => OnIdentified(connection);
 
-    /// <summary>Holds a place until the connection to the relay ends.</summary>
-    private async Task KeepAsync(PeerConnection relay)
+    /// <summary>Uses a relay, and gives its place to another as soon as it is lost or refuses.</summary>
+    private async Task UseAsync(PeerConnection relay)
+    {
+        var peer = relay.RemotePeer;
+        _host.Protect(peer, ProtectionTag);
+        bool failed = !await KeepAsync(relay);
+        _host.Unprotect(peer, ProtectionTag);
+        lock (_lock)
+        {
+            _relays.Remove(peer);
+            if (failed) _refusing.Add(peer);
+        }
+        Announce();
+        FindRelays();
+        if (!failed) return;
+        await Task.WhenAny(relay.Closed, Task.Delay(Retry, _host.Options.Time, _stopping.Token));
+        lock (_lock) _refusing.Remove(peer);
+        FindRelays();
+    }
+
+    private void FindRelays()
+    {
+        foreach (var connection in _host.Connections) OnIdentified(connection);
+    }
+
+    /// <summary>Holds a place until the connection to the relay ends. Returns false if a reservation fails.</summary>
+    private async Task<bool> KeepAsync(PeerConnection relay)
     {
         bool reserved = false;
+        var time = _host.Options.Time;
         try
         {
-            while (relay.IsOpen && !_host.Reachability.IsPublic)
+            while (relay.IsOpen && !_host.Reachability.IsPublic && !_stopping.IsCancellationRequested)
             {
-                var time = _host.Options.Time;
-                var wait = Retry;
-                try
-                {
-                    var reservation = await ReserveAsync(relay, reserved);
-                    reserved = true;
-                    Set(relay.RemotePeer, AddressesThrough(relay, reservation));
-                    // Renewed when half of it is over, as a renewal may fail.
-                    var half = (reservation.Expires - time.GetUtcNow()) / 2;
-                    wait = half > Retry ? half : Retry;
-                }
-                catch (Exception e) when (e is IOException or TimeoutException || (e is OperationCanceledException && !_stopping.IsCancellationRequested))
-                {
-                    if (reserved) _host.Reachability.ReservationClosed();
-                    reserved = false;
-                    Set(relay.RemotePeer, []);
-                    _log.ReservationFailed(relay.RemotePeer, e.Message);
-                }
-                await Task.WhenAny(relay.Closed, Task.Delay(wait, time, _stopping.Token));
-                _stopping.Token.ThrowIfCancellationRequested();
+                var reservation = await ReserveAsync(relay, reserved);
+                reserved = true;
+                Set(relay.RemotePeer, AddressesThrough(relay, reservation));
+                // Renewed when half of it is over, as a renewal may fail.
+                double half = (reservation.Expires - time.GetUtcNow()).TotalMinutes / 2;
+                await Task.WhenAny(relay.Closed, Task.Delay(TimeSpan.FromMinutes(Math.Clamp(half, 1, 60)), time, _stopping.Token));
             }
+            return true;
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException)
         {
-            // The host stops.
+            if (!_stopping.IsCancellationRequested) _log.ReservationFailed(relay.RemotePeer, e.Message);
+            return false;
         }
         finally
         {
             if (reserved) _host.Reachability.ReservationClosed();
-            lock (_lock) _relays.Remove(relay.RemotePeer);
-            Announce();
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using Libp2p.Hosting;
 
 namespace Libp2p.Relay;
@@ -11,6 +12,9 @@ public sealed record RelayOptions
 
     /// <summary>Reservations at the same time.</summary>
     public int MaxReservations { get; init; } = 128;
+
+    /// <summary>Reservations from one IPv4 address, or from one IPv6 network of 64 bits.</summary>
+    public int MaxReservationsPerIp { get; init; } = 8;
 
     /// <summary>Relayed connections of one peer, both directions.</summary>
     public int MaxCircuitsPerPeer { get; init; } = 16;
@@ -25,12 +29,14 @@ public sealed record RelayOptions
 /// </summary>
 public sealed class RelayService : IHostObserver, IDisposable
 {
+    private const string ProtectionTag = "relay-reservation";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private readonly Libp2pHost _host;
     private readonly RelayOptions _options;
     private readonly Lock _lock = new();
-    private readonly Dictionary<PeerId, DateTimeOffset> _reservations = [];
+    private readonly Dictionary<PeerId, (DateTimeOffset Expires, IPAddress? Source)> _reservations = [];
     private readonly Dictionary<PeerId, int> _circuits = [];
     private readonly IDisposable _observing;
     private bool _serving;
@@ -71,7 +77,7 @@ public sealed class RelayService : IHostObserver, IDisposable
     {
         ArgumentNullException.ThrowIfNull(connection);
         if (!last) return;
-        lock (_lock) _reservations.Remove(connection.RemotePeer);
+        lock (_lock) Release(connection.RemotePeer);
     }
 
     /// <summary>Ends the service.</summary>
@@ -79,7 +85,18 @@ public sealed class RelayService : IHostObserver, IDisposable
     {
         _observing.Dispose();
         if (_serving) _host.RemoveHandler(CircuitTransport.HopProtocol);
+        lock (_lock) _reservations.Keys.ToList().ForEach(Release);
     }
+
+    private void Release(PeerId peer)
+    {
+        if (_reservations.Remove(peer)) _host.Unprotect(peer, ProtectionTag);
+    }
+
+    private static IPAddress? GetSource(IPAddress? ip) =>
+        ip is { IsIPv4MappedToIPv6: true } ? ip.MapToIPv4()
+        : ip?.GetAddressBytes() is { Length: 16 } bytes ? new IPAddress([.. bytes[..8], .. new byte[8]])
+        : ip;
 
     private async Task HandleAsync(PeerStream stream, CancellationToken cancellationToken)
     {
@@ -108,13 +125,17 @@ public sealed class RelayService : IHostObserver, IDisposable
         var expires = now + _options.ReservationTtl;
         lock (_lock)
         {
-            foreach (var (peer, end) in _reservations)
+            foreach (var (peer, (end, _)) in _reservations)
             {
                 // Removing while enumerating is permitted.
-                if (end <= now) _reservations.Remove(peer);
+                if (end <= now) Release(peer);
             }
             if (_reservations.Count >= _options.MaxReservations && !_reservations.ContainsKey(connection.RemotePeer)) return Status(CircuitStatus.ReservationRefused);
-            _reservations[connection.RemotePeer] = expires;
+            var source = GetSource(connection.RemoteAddress.Ip);
+            if (_reservations.Count(other => other.Key != connection.RemotePeer && Equals(other.Value.Source, source)) >= _options.MaxReservationsPerIp)
+                return Status(CircuitStatus.ReservationRefused);
+            _reservations[connection.RemotePeer] = (expires, source);
+            _host.Protect(connection.RemotePeer, ProtectionTag);
         }
         Multiaddr[] own = [.. _host.AnnouncedAddresses().Where(a => a.IsPublic && !CircuitTransport.IsRelayed(a)).Select(a => a.WithPeer(_host.Id))];
         return Status(CircuitStatus.Ok) with { Reservation = new CircuitReservation(expires, own, []), Limit = _options.Limit };
@@ -125,7 +146,7 @@ public sealed class RelayService : IHostObserver, IDisposable
         var from = source.RemotePeer;
         var connection = _host.ConnectionsTo(destination).FirstOrDefault(c => c.IsOpen);
         bool reserved;
-        lock (_lock) reserved = _reservations.TryGetValue(destination, out var expires) && expires > _host.Options.Time.GetUtcNow();
+        lock (_lock) reserved = _reservations.TryGetValue(destination, out var held) && held.Expires > _host.Options.Time.GetUtcNow();
         if (source.Connection.IsRelayed || !reserved || connection is null)
         {
             await AnswerAsync(source, source.Connection.IsRelayed ? CircuitStatus.PermissionDenied : CircuitStatus.NoReservation, handshake);

@@ -30,6 +30,7 @@ public sealed class MetricGossip : IAsyncDisposable
     private readonly ClusterNetwork _network;
     private readonly MetricCache _latest;
     private readonly PeerClocks _clocks;
+    private readonly Func<PeerId, bool> _isTrusted;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
@@ -42,21 +43,24 @@ public sealed class MetricGossip : IAsyncDisposable
 
     /// <param name="network">The network.</param>
     /// <param name="latest">Receives the metrics of other peers.</param>
+    /// <param name="isTrusted">Whether a peer may publish metrics of others, and its clock counts.</param>
     /// <param name="pingLife">Lifetime of pings in this cluster.</param>
     /// <param name="time">Clock for the expiry.</param>
     /// <param name="loggers">Creates the logger of <c>monitor</c>.</param>
-    public MetricGossip(ClusterNetwork network, MetricCache latest, TimeSpan pingLife, TimeProvider time, ILoggerFactory loggers)
+    public MetricGossip(
+        ClusterNetwork network, MetricCache latest, Func<PeerId, bool> isTrusted, TimeSpan pingLife, TimeProvider time, ILoggerFactory loggers)
     {
         ArgumentNullException.ThrowIfNull(network);
         ArgumentNullException.ThrowIfNull(loggers);
         _network = network;
         _latest = latest;
+        _isTrusted = isTrusted;
         _time = time;
         _logger = loggers.CreateLogger("monitor");
-        _clocks = new PeerClocks(pingLife, time, _logger);
+        _clocks = new PeerClocks(pingLife, time, _logger) { IsTrusted = isTrusted };
     }
 
-    /// <summary>How far this machine's clock is ahead of most peers' clocks.</summary>
+    /// <summary>How far this machine's clock is ahead of most trusted peers' clocks.</summary>
     public TimeSpan ClockLead => _clocks.Lead();
 
     private GoTime Now => GoTime.Now(_time);
@@ -240,9 +244,15 @@ public sealed class MetricGossip : IAsyncDisposable
                 return null;
             }
 
-            // No other peer may publish metrics of this one. For others v1.1.6 does not check the signer.
+            // No other peer may publish metrics of this one.
             if (metric.Peer == self)
                 return null;
+            if (!PeerId.TryFromBytes(message.From.Span, out var signer, out _) || (signer != metric.Peer && !_isTrusted(signer)))
+            {
+                PeeringLog.MetricNotRead(_logger, $"{signer} is not trusted to publish metrics of {metric.Peer}");
+                return null;
+            }
+
             metric = _clocks.Correct(metric);
             return metric.IsDiscarded(Now) ? null : metric with { ReceivedAt = Now.UnixNanoseconds };
         }

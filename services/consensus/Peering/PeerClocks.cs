@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Peering;
 /// <param name="logger">Facility <c>monitor</c>.</param>
 internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger logger)
 {
-    /// <summary>Maximum number of peers, because any may publish metrics in the name of others.</summary>
+    /// <summary>Maximum number of untrusted peers, because identities cost nothing.</summary>
     private const int MaxPeers = 10_000;
 
     /// <summary>Smaller differences are usual and harmless.</summary>
@@ -21,6 +21,9 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
 
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerId, PeerClock> _peers = [];
+
+    /// <summary>Whether the clock of a peer has a vote.</summary>
+    public Func<PeerId, bool> IsTrusted { get; init; } = static _ => true;
 
     /// <summary>Returns a metric that has just arrived, with its expiry by this machine's clock.</summary>
     public Metric Correct(Metric metric)
@@ -30,7 +33,7 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
     }
 
     /// <summary>
-    /// Returns how far this machine's clock is ahead of the clocks of most peers that send pings; zero within the tolerance. Of two different clocks either may be
+    /// Returns how far this machine's clock is ahead of the clocks of most trusted peers that send pings; zero within the tolerance. Of two different clocks either may be
     /// wrong: then the later one counts as ahead.
     /// </summary>
     public TimeSpan Lead()
@@ -38,7 +41,7 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
         var silent = GoTime.Now(time).UnixNanoseconds - (2 * Nanoseconds(pingLife));
         lock (_lock)
         {
-            TimeSpan[] behind = [TimeSpan.Zero, .. _peers.Values.Where(clock => clock.Arrived > silent).Select(clock => clock.Behind)];
+            TimeSpan[] behind = [TimeSpan.Zero, .. _peers.Where(peer => peer.Value.Arrived > silent && IsTrusted(peer.Key)).Select(peer => peer.Value.Behind)];
             Array.Sort(behind);
             var median = behind[behind.Length / 2];
             return median > TimeSpan.Zero ? median : TimeSpan.Zero;
@@ -49,7 +52,7 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
     {
         if (!_peers.TryGetValue(metric.Peer, out var clock))
         {
-            if (metric.Name != "ping" || !metric.Valid || _peers.Count >= MaxPeers)
+            if (metric.Name != "ping" || !metric.Valid || (_peers.Count >= MaxPeers && !IsTrusted(metric.Peer)))
                 return metric;
             _peers.Add(metric.Peer, clock = new PeerClock());
         }

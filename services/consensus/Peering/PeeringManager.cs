@@ -34,7 +34,7 @@ public sealed class PeeringManager : IAsyncDisposable
         Network = network;
         Peerstore = new PeerstoreManager(network.Host, settings, loggers.CreateLogger("pstoremgr"));
         Reconnector = new PeerReconnector(network, Peerstore, settings, () => latest.Latest("ping").Select(m => m.Peer), loggers);
-        Metrics = new MetricGossip(network, latest, settings.PingLife, time, loggers);
+        Metrics = new MetricGossip(network, latest, consensus.IsTrusted, settings.PingLife, time, loggers);
         Bandwidth = new BandwidthMeter(() => network.Host.Traffic, time);
         Joining = new ClusterJoiner(network, Peerstore, Reconnector, Metrics, settings, consensus, remote, tracker, connectDaemons, loggers);
         Reconnector.PeerConnected += peer => Metrics.AddTemporaryPing(peer, settings.PingLife);

@@ -35,6 +35,29 @@ public sealed class PeerClockTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_a_trusted_peer_publishes_for_others_and_has_a_vote_on_the_time(bool isTrusted)
+    {
+        await using var peer = await PeeringTestPeer.StartAsync(prepare: p => p.Replica.TrustAll = isTrusted);
+        var late = new ShiftedClock(TimeSpan.FromMinutes(-20));
+        await using var other = await PeeringTestPeer.StartAsync(clock: late);
+        var ping = Ping(other.Id, GoTime.Now(late), TimeSpan.FromMinutes(2));
+        other.Peering.Metrics.Publish([ping]);
+        using var received = peer.Peering.Metrics.Read();
+        await other.DialAsync(peer, _limit);
+        await received.Batches.ReadAsync(_limit);
+
+        var forged = Ping(TestPeer.Id(7), GoTime.Now(TimeProvider.System), TimeSpan.FromHours(1)) with { Name = "freespace" };
+        other.Peering.Metrics.Publish([forged, ping with { Name = "last" }]);
+        while (!peer.Latest.Latest("last").Any())
+            await received.Batches.ReadAsync(_limit);
+
+        Assert.Equal(isTrusted, peer.Latest.Latest("freespace").Any());
+        Assert.Equal(isTrusted, peer.Peering.Metrics.ClockLead > TimeSpan.Zero);
+    }
+
+    [Theory]
     [InlineData(10, "10 minutes ahead of")]
     [InlineData(-10, "10 minutes behind")]
     public void A_clock_that_is_minutes_off_is_named_once_and_its_metrics_expire_in_time(int minutes, string named)

@@ -24,6 +24,8 @@ public sealed class FakeConsulAgent : IAsyncDisposable
 
     public ICollection<string> Services => services.Keys;
 
+    public bool HasLeader { get; set; } = true;
+
     public static async Task<FakeConsulAgent> StartAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -85,6 +87,10 @@ public sealed class FakeConsulAgent : IAsyncDisposable
         else if (path.StartsWith("/v1/agent/check/pass/service:", StringComparison.Ordinal))
         {
             http.Response.StatusCode = services.ContainsKey(path["/v1/agent/check/pass/service:".Length..]) ? 200 : 404;
+        }
+        else if (!HasLeader && !http.Request.Query.ContainsKey("stale"))
+        {
+            http.Response.StatusCode = StatusCodes.Status500InternalServerError;
         }
         else if (path.StartsWith("/v1/health/service/", StringComparison.Ordinal))
         {
