@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Text.Json;
 using Ipld;
@@ -11,15 +12,24 @@ public sealed partial class KuboClient
     /// <returns>Null if the IPFS daemon lacks it or cannot read it.</returns>
     public async Task<byte[]?> ReadLocalBlockAsync(Cid cid, CancellationToken cancellationToken = default)
     {
+        var buffer = new ArrayBufferWriter<byte>();
+        return await TryReadLocalBlockAsync(cid, buffer, cancellationToken) ? buffer.WrittenSpan.ToArray() : null;
+    }
+
+    /// <summary>Replaces the content of a buffer by the stored bytes of a block. Returns false if it is missing or unreadable.</summary>
+    public async Task<bool> TryReadLocalBlockAsync(Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
+    {
+        buffer.ResetWrittenCount();
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         try
         {
             using var response = await _transport.PostAsync($"block/get?arg={cid}&offline=true", timeout);
-            return await response.ReadBytesAsync(MaxBlockSize);
+            await response.ReadBytesAsync(buffer, MaxBlockSize);
+            return true;
         }
         catch (KuboResponseException error) when (IsContentError(error))
         {
-            return null;
+            return false;
         }
     }
 

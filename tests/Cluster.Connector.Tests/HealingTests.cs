@@ -56,6 +56,29 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         await AssertWholeAsync(root);
     }
 
+    [KuboTheory]
+    [InlineData("deleted", Multicodec.Raw)]
+    [InlineData("changed", Multicodec.DagPb)]
+    [InlineData("emptied", Multicodec.DagPb)]
+    public async Task Large_blocks_are_counted_once_and_their_damage_is_found(string how, ulong codec)
+    {
+        var data = DagPbNode.Encode([], RandomNumberGenerator.GetBytes(200_000));
+        List<KuboBlock> blocks = [new(CidPrefix.V1.Sum(codec, data), data)];
+        while (blocks.Count < 3)
+        {
+            data = DagPbNode.Encode([new(blocks[^1].Cid, "a", 200_000), new(blocks[^1].Cid, "b", 200_000)], null);
+            blocks.Add(new(CidPrefix.V1.Sum(Multicodec.DagPb, data), data));
+        }
+
+        await Task.WhenAll(blocks.Select(block => _kubo.PutBlockAsync(block, default)));
+        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+        var whole = await verifier.VerifyAsync(blocks[^1].Cid, direct: false, throttled: false, default);
+        Assert.Equal(("", blocks.Sum(block => block.Data.Length)), (whole.Damage, (int)whole.Bytes));
+        Damage(blocks[0].Cid, how);
+        Assert.StartsWith($"block {blocks[0].Cid} ", await FindDamageAsync(blocks[^1].Cid));
+        await _kubo.RepoGcAsync().ToListAsync();
+    }
+
     [KuboFact]
     public async Task All_pins_of_a_shared_block_return_with_their_kinds_and_names()
     {

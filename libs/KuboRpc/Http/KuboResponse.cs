@@ -22,10 +22,17 @@ internal sealed class KuboResponse(
     /// <summary>Reads the whole body, up to <paramref name="max"/> bytes, and checks for an error in the trailer.</summary>
     public async Task<byte[]> ReadBytesAsync(int max)
     {
+        var buffer = new ArrayBufferWriter<byte>(Math.Clamp((int)(response.Content.Headers.ContentLength ?? 4096), 256, max + 1));
+        await ReadBytesAsync(buffer, max);
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Reads the whole body into an empty buffer.</summary>
+    public async Task ReadBytesAsync(ArrayBufferWriter<byte> buffer, int max)
+    {
         try
         {
             await using var stream = await response.Content.ReadAsStreamAsync(limit.Token);
-            var buffer = new ArrayBufferWriter<byte>(Math.Clamp((int)(response.Content.Headers.ContentLength ?? 4096), 256, max + 1));
             while (true)
             {
                 var read = await stream.ReadAsync(buffer.GetMemory(4096), limit.Token);
@@ -37,7 +44,6 @@ internal sealed class KuboResponse(
                     throw new InvalidKuboResponseException($"the response to {target} exceeds {max} bytes");
             }
             ThrowOnLateError();
-            return buffer.WrittenSpan.ToArray();
         }
         catch (Exception failure) when (failure is not KuboException)
         {

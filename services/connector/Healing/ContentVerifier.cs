@@ -25,7 +25,8 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
         {
             await CountAsync(root?.Length ?? 0);
         }
-        else if (!await client.TryExportAsync(cid, CountAsync, cancellationToken))
+        else if (!await LargeBlockVerifier.TryVerifyAsync(client, new KuboBlock(cid, root), CountAsync, cancellationToken)
+            && !await TryExportAsync())
         {
             // The text of the error varies, and need not name the block. An error without a damaged block is no result.
             damage = await new DamageWalker(repository, cid, direct).FindNextAsync(cancellationToken)
@@ -41,6 +42,12 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
             Unpinned = pins.Find(cid) is null
                 && await client.FindPinAsync(cid, direct ? 0 : -1, cancellationToken) == KuboPinStatus.Unpinned,
         };
+
+        Task<bool> TryExportAsync()
+        {
+            total = 0;
+            return client.TryExportAsync(cid, CountAsync, cancellationToken);
+        }
 
         Task CountAsync(int bytes)
         {
