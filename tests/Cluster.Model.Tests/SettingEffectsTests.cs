@@ -45,6 +45,9 @@ public sealed class SettingEffectsTests
         api.pinsvcapi.ssl_key_file                           effect
         api.pinsvcapi.write_timeout                          effect
         api.restapi.basic_auth_credentials                   effect
+        api.restapi.console.enabled                          effect
+        api.restapi.console.gateways                         effect
+        api.restapi.console.hosts                            effect
         api.restapi.cors_allow_credentials                   effect
         api.restapi.cors_allowed_headers                     effect
         api.restapi.cors_allowed_methods                     effect

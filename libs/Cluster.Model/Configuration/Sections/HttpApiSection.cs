@@ -64,7 +64,7 @@ public abstract record HttpApiSection
     /// <summary>Sent in seconds.</summary>
     public GoDuration CorsMaxAge { get; init; }
 
-    internal static Schema CreateSchema(string component) => new("api", component, "CLUSTER_" + component.ToUpperInvariant(), "common.jsonConfig",
+    internal static Schema CreateSchema(string component, params Setting[] additions) => new("api", component, "CLUSTER_" + component.ToUpperInvariant(), "common.jsonConfig",
     [
         new("http_listen_multiaddress", SettingKind.TextOrList),
         new("ssl_cert_file", SettingKind.Text, OmitWhen.WhenEmpty),
@@ -86,6 +86,7 @@ public abstract record HttpApiSection
         new("cors_exposed_headers", SettingKind.List),
         new("cors_allow_credentials", SettingKind.Boolean),
         new("cors_max_age", SettingKind.Text),
+        .. additions,
     ]);
 
     internal HttpApiSection ApplyCommon(RawSettings raw, LoadingContext context)
@@ -206,18 +207,21 @@ public abstract record HttpApiSection
 /// <summary>The component <c>api.restapi</c>.</summary>
 public sealed record RestApiSection : HttpApiSection, ISection<RestApiSection>
 {
-    private static readonly Schema Keys = CreateSchema("restapi");
+    private static readonly Schema Keys = CreateSchema("restapi", ConsoleSettings.Group);
 
     static Schema ISection<RestApiSection>.Schema => Keys;
 
     public override string Component => "restapi";
 
+    public ConsoleSettings Console { get; init; } = new();
+
     static RestApiSection ISection<RestApiSection>.CreateDefault(LoadingContext context) =>
         new() { HttpListenAddresses = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/9094")] };
 
-    RestApiSection ISection<RestApiSection>.Apply(RawSettings raw, LoadingContext context) => (RestApiSection)ApplyCommon(raw, context);
+    RestApiSection ISection<RestApiSection>.Apply(RawSettings raw, LoadingContext context) =>
+        (RestApiSection)ApplyCommon(raw, context) with { Console = ConsoleSettings.FromRaw(raw) };
 
-    RawSettings ISection<RestApiSection>.ToRaw() => ToRawCommon();
+    RawSettings ISection<RestApiSection>.ToRaw() => Console.AddTo(ToRawCommon());
 }
 
 /// <summary>The component <c>api.pinsvcapi</c>.</summary>

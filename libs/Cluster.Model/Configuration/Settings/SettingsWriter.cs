@@ -95,6 +95,8 @@ internal sealed class SettingsWriter(bool showHidden = false)
             var value = raw[here];
             if (setting.Kind == SettingKind.Group)
             {
+                if (IsHidden(setting, value, defaults[here]))
+                    continue;
                 Name(setting.Key);
                 Open('{');
                 Members(setting.Members, here, raw, defaults);
