@@ -14,29 +14,18 @@ public static class CtlProgram
 
     private const string DefaultHost = "/ip4/127.0.0.1/tcp/9094";
 
-    private static readonly string About = $"""
+    private const string About = """
 
-        ipfs-cluster-ctl is a tool to manage IPFS Cluster nodes.
+        Sends commands to one peer, which acts for its whole cluster. Global options go
+        before the command. "COMMAND --help" explains each.
 
-        Use "ipfs-cluster-ctl help" to list all available commands and
-        "ipfs-cluster-ctl help <command>" to get usage information for a
-        specific one.
+        Exit codes: 0 success, 1 wrong usage, no response or a failed check, 2 an error
+        from the peer, 3 unknown command, 62 --wait timed out, 125 interrupted.
 
-        ipfs-cluster-ctl uses the IPFS Cluster API to perform requests and
-        display responses in a user-readable format. The location of the IPFS
-        Cluster server is assumed to be {DefaultHost}, but can be configured
-        with the --host option. If several multiaddresses are specified{' '}
-        (comma-separated), requests will be sent to the first one and fail-over{' '}
-        over to the others. This also works for dns-based addresses which resolve
-        to multiple values.
-
-        To use the secure libp2p-http API endpoint, use "--host" with{' '}
-        the full cluster libp2p listener address, including the "/p2p/<peerID>"
-        part, or a /dnsaddr that resolves to it. Provide the cluster secret with{' '}
-        --secret as needed.
-
-        For feedback, bug reports or any additional information, visit
-        https://github.com/ipfs-cluster/ipfs-cluster.
+        Examples:
+          ipfs-cluster-ctl add photo.jpg
+          ipfs-cluster-ctl health copies
+          ipfs-cluster-ctl --host /dns/cluster.example.org/tcp/443/https --enc json pin ls
 
         """;
 
@@ -48,7 +37,7 @@ public static class CtlProgram
             PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
             PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
             ScrubCommand.Command,
-            new("commands", "List all commands")
+            new("commands", "Print every command, one a line")
             {
                 Arguments = " ",
                 Hidden = true,
@@ -60,22 +49,22 @@ public static class CtlProgram
                 },
             },
         ];
-        program = new(Name, "CLI for IPFS Cluster", Version)
+        program = new(Name, "control a Cluster.Micro cluster", Version)
         {
             Description = About,
             Options =
             [
-                Option.Text("API endpoint multiaddresses (comma-separated)", "host", "l") with { Default = DefaultHost },
-                Option.Text("cluster secret (32 byte pnet-key) as needed. Only when using the LibP2P endpoint", "secret"),
-                Option.Boolean("use https to connect to the API", "https", "s"),
-                Option.Boolean("do not verify server TLS certificate. only valid with --https flag", "no-check-certificate"),
-                Option.Text("output format encoding [text, json]", "encoding", "enc") with { Default = "text" },
-                Option.Integer("number of seconds to wait before timing out a request", "timeout", "t"),
-                Option.Boolean("set debug log level", "debug", "d"),
+                Option.Text("Multiaddress of a peer's API; several, with commas, are tried in turn", "host", "l") with { Default = DefaultHost },
+                Option.Text("Cluster secret in hex, for a --host with /p2p/ID", "secret"),
+                Option.Boolean("Connect with TLS, as a --host that ends in /https does", "https", "s"),
+                Option.Boolean("Accept any TLS certificate", "no-check-certificate"),
+                Option.Text("Print results as text or json", "encoding", "enc") with { Default = "text" },
+                Option.Integer("Give a request up after this many seconds; 0: never", "timeout", "t"),
+                Option.Boolean("Log requests and responses", "debug", "d"),
                 Option.Text(
-                    "<username>[:<password>] specify BasicAuth credentials for server that\nrequires authorization. implies --https, which you can disable with --force-http",
+                    "Log in as USER:PASSWORD; turns TLS on unless --force-http is given",
                     "basic-auth") with { Environment = "CLUSTER_CREDENTIALS" },
-                Option.Boolean("force HTTP. only valid when using BasicAuth", "force-http", "f"),
+                Option.Boolean("Send the credentials without TLS", "force-http", "f"),
             ],
             Commands = commands,
             Before = StartAsync,

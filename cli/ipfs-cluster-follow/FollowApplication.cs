@@ -14,12 +14,12 @@ internal static class FollowApplication
     public static CommandLineApplication Create()
     {
         var folder = DefaultFolder();
-        return new CommandLineApplication(Name, "IPFS Cluster Follower", Version)
+        return new CommandLineApplication(Name, "help keep the content of another cluster", Version)
         {
             Help = new WrittenHelp(Text("program").Replace("{version}", Version, StringComparison.Ordinal).Replace("{folder}", folder, StringComparison.Ordinal)),
             Options =
             [
-                Option.Text("path to the followers configuration and data `FOLDER`", "config", "c") with { Default = folder, Environment = ServiceOptions.FolderVariable },
+                Option.Text("`FOLDER` of all followers", "config", "c") with { Default = folder, Environment = ServiceOptions.FolderVariable },
             ],
             TakesArguments = true,
             Action = RunAsync,
@@ -46,7 +46,7 @@ internal static class FollowApplication
     private static CommandLineApplication ForCluster(Follower follower)
     {
         var help = Text("cluster", follower.Name);
-        return new CommandLineApplication($"{Name} {follower.Name}", $"Follower peer management for \"{follower.Name}\"", Version: "")
+        return new CommandLineApplication($"{Name} {follower.Name}", "manage this follower", Version: "")
         {
             // v1.1.6 prints another heading after invalid options.
             Help = new WrittenHelp(help, help.Replace("\nOPTIONS:", "\nGLOBAL OPTIONS:", StringComparison.Ordinal)),
@@ -54,7 +54,7 @@ internal static class FollowApplication
             [
                 Create("info", InfoCommand.RunAsync),
                 Create("init", InitCommand.RunAsync) with { Options = [InitCommand.GatewayOption] },
-                Create("run", RunCommand.RunAsync) with { Options = [Option.Text("initialize cluster peer with the given URL before running", "init"), InitCommand.GatewayOption] },
+                Create("run", RunCommand.RunAsync) with { Options = [Option.Text("first set the follower up from this URL, unless it exists", "init"), InitCommand.GatewayOption] },
                 Create("list", ListCommand.RunAsync),
             ],
             // Unknown commands are treated like info, as in v1.1.6.

@@ -12,11 +12,6 @@ public static class CommandLineRunner
 
     private const int Cancelled = 125;
 
-    private static readonly Command HelpCommand = new("help", "Shows a list of commands or help for one command")
-    {
-        Aliases = ["h"], Arguments = "[command]",
-    };
-
     /// <summary>Runs it; the result is the exit code. The output is flushed, and what <see cref="CommandLineApplication.Before"/> made is disposed.</summary>
     public static async Task<int> RunAsync(CommandLineApplication program, IReadOnlyList<string> arguments, StandardStreams channels, CancellationToken cancel)
     {
@@ -115,12 +110,16 @@ public static class CommandLineRunner
     }
 
     /// <summary>
-    /// Runs <c>completion SHELL</c> and <c>manual</c>, which every program has for its packages, but no list of commands shows: scripts compare those.
+    /// Runs <c>completion SHELL</c> and <c>manual</c>, which every program has for its packages.
     /// </summary>
     private static async Task<int?> PrintGeneratedAsync(CommandLineApplication program, List<string> arguments, StandardStreams channels)
     {
         switch (arguments)
         {
+            case [_, "--help" or "-h"] or ["help" or "h", _]
+                when Help.GetGenerators(program).FirstOrDefault(command => arguments.Contains(command.Name)) is { } generator:
+                await channels.Output.WriteAsync(Help.ForCommand($"{program.Name} {generator.Name}", generator));
+                return 0;
             case ["manual"]:
                 await channels.Output.WriteAsync(ManualPage.Create(program));
                 return 0;
@@ -153,7 +152,7 @@ public static class CommandLineRunner
         }
 
         var name = root.Arguments[0];
-        if (HelpCommand.Is(name))
+        if (Help.HelpCommand.Is(name))
         {
             var topic = root.Arguments.ElementAtOrDefault(1);
             return await HelpAsync(program.Help is not null && topic is "--help" or "-h" ? null : topic, program.Commands, program.Name, () => Help.ForApplication(program), channels);
@@ -206,7 +205,7 @@ public static class CommandLineRunner
         }
 
         var name = parsed.Arguments[0];
-        if (HelpCommand.Is(name))
+        if (Help.HelpCommand.Is(name))
         {
             var topic = parsed.Arguments.ElementAtOrDefault(1);
             return await HelpAsync(topic, command.Subcommands, path, () => Help.OfGroupAsProgram(path, command, program.Version), channels);
@@ -247,7 +246,7 @@ public static class CommandLineRunner
     {
         if (topic is "--help" or "-h")
         {
-            await channels.Output.WriteAsync(Help.ForCommand(string.Empty, HelpCommand));
+            await channels.Output.WriteAsync(Help.ForCommand(string.Empty, Help.HelpCommand));
             return 0;
         }
 
@@ -257,10 +256,11 @@ public static class CommandLineRunner
             return 0;
         }
 
-        var found = HelpCommand.Is(topic) ? HelpCommand : commands.FirstOrDefault(command => command.Is(topic));
+        var found = Help.HelpCommand.Is(topic) ? Help.HelpCommand : commands.FirstOrDefault(command => command.Is(topic));
         if (found is null)
             return await NoTopicAsync(topic, channels);
-        await channels.Output.WriteAsync(Help.ForCommand($"{path} {found.Name}", found));
+        path = $"{path} {found.Name}";
+        await channels.Output.WriteAsync(found.Subcommands.Count > 0 ? Help.ForGroup(path, found) : Help.ForCommand(path, found));
         return 0;
     }
 

@@ -2,14 +2,25 @@ using System.Text;
 
 namespace Cluster.CommandLine;
 
-/// <summary>Formats the help texts as v1.1.6 does.</summary>
+/// <summary>Formats the help texts.</summary>
 internal static class Help
 {
-    public static readonly Option HelpOption = Option.Boolean("show help", "help", "h");
+    public static readonly Option HelpOption = Option.Boolean("show this text", "help", "h");
 
-    public static readonly Option VersionOption = Option.Boolean("print the version", "version", "v");
+    public static readonly Option VersionOption = Option.Boolean("show the version of this program", "version", "v");
 
-    private const string HelpCommandLine = "help, h\tShows a list of commands or help for one command";
+    public static readonly Command HelpCommand = new("help", "Explain a command") { Aliases = ["h"], Arguments = "[command]" };
+
+    /// <summary>The commands that print a file generated from the program's other commands.</summary>
+    public static Command[] GetGenerators(CommandLineApplication program) =>
+    [
+        new("completion", "Print a script that completes commands in a shell")
+        {
+            Arguments = "bash|zsh|fish",
+            Description = $"Example: source <({program.Name} completion bash)",
+        },
+        new("manual", "Print the man page") { Arguments = " ", Description = $"Example: {program.Name} manual | man -l -" },
+    ];
 
     /// <summary>The options before the command, with those that every program has.</summary>
     public static IReadOnlyList<Option> GetOptions(CommandLineApplication program) =>
@@ -20,7 +31,7 @@ internal static class Help
         program.Usage,
         program.Version,
         program.Description,
-        program.Commands.Where(command => !command.Hidden).Select(Line).Append(HelpCommandLine),
+        program.Commands.Where(command => !command.Hidden).Concat(GetGenerators(program)).Append(HelpCommand).Select(Line),
         GetOptions(program));
 
     /// <summary>Returns the output of <c>group help</c>, which differs from <c>group --help</c>.</summary>

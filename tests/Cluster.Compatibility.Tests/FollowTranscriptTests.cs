@@ -29,7 +29,7 @@ public sealed class FollowTranscriptTests(ITestOutputHelper output)
         ["unknown flag after the name: exit"] = WrongOption,
         ["--config without value: exit"] = WrongOption,
         ["-c does not work: exit"] = ShortOption,
-        ["-c does not work: stdout"] = ShortOption,
+        ["-c does not work: stdoutHas"] = ShortOption,
     };
 
     public static TheoryData<string> Transcripts => [.. Directory.Exists(Folder) ? Directory.GetFiles(Folder, "*.json").Order(StringComparer.Ordinal).Select(static file => Path.GetFileName(file)) : []];
@@ -87,6 +87,7 @@ public sealed class FollowTranscriptTests(ITestOutputHelper output)
         for (var i = 0; i < steps.Count; i++)
         {
             var step = steps[i]!.AsObject();
+            RecordedHelp.Reduce(step);
             switch (step["name"]?.GetValue<string>())
             {
                 case "info of an ipns follower":

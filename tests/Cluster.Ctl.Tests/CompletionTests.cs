@@ -24,10 +24,18 @@ public sealed class CompletionTests
     }
 
     [Theory]
-    [InlineData("zsh", "'add:Pin an item in the cluster'")]
-    [InlineData("fish", "-l rmin -r -d 'Sets the minimum replication factor for this pin'")]
+    [InlineData("zsh", "'add:Keep content that is already in IPFS'")]
+    [InlineData("fish", "-l rmin -r -d 'Fewest copies to accept; -1: all peers, 0: as configured'")]
     public async Task Other_shells_show_descriptions_too(string shell, string part) =>
         Assert.Contains(part, (await CtlResult.OfAsync("completion", shell)).Output, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("--help", "\n   completion  ")]
+    [InlineData("help completion", "completion bash|zsh|fish")]
+    [InlineData("manual -h", "man -l")]
+    [InlineData("help pin", "\n   update  ")]
+    public async Task The_help_leads_to_every_command(string line, string part) =>
+        Assert.Contains(part, (await CtlResult.OfAsync(line.Split(' '))).Output, StringComparison.Ordinal);
 
     [Fact]
     public async Task An_unknown_shell_is_answered_with_the_known_ones() =>
@@ -39,7 +47,7 @@ public sealed class CompletionTests
         var manual = (await CtlResult.OfAsync("manual")).Output;
         foreach (var command in (await CtlResult.OfAsync("commands")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ', 2)[1]))
         {
-            if (command is not ("commands" or "help" or "peers" or "pin" or "health" or "ipfs" or "rebalance"))
+            if (command is not ("commands" or "help"))
                 Assert.Contains($".SS {command}", manual.Replace(@"\-", "-", StringComparison.Ordinal), StringComparison.Ordinal);
         }
     }

@@ -60,19 +60,21 @@ public sealed class TranscriptTests : IDisposable
             string Expand(string text) => text.Replace("<deadhost>", dead).Replace("<dead>", $"/ip4/127.0.0.1/tcp/{dead.Split(':')[1]}");
             var arguments = (step["args"]?.AsArray() ?? []).Select(a => Expand(a!.GetValue<string>())).ToArray();
             var environment = (step["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
-            var run = await CtlResult.OfAsync(arguments, environment, Additions.RemoveFrom(CtlProgram.Create()));
-            run = run with { Output = Additions.RemoveFromList(run.Output) };
+            var run = await CtlResult.OfAsync(arguments, environment);
+            RecordedHelp.Reduce(step);
             if (step["check"]?.GetValue<bool>() == false || step["fault"] is not null || Exceptions.ContainsKey(step["name"]?.GetValue<string>() ?? ""))
                 continue;
             var logs = step["logs"]?.GetValue<bool>() == true;
             string Normal(string text) => Normalised(logs ? text : WithoutLogs(text), step, dead);
             string Recorded(string key) => logs ? Text(step, key) : WithoutLogs(Text(step, key));
             var exit = step["exit"]!.GetValue<int>();
-            if (run.Exit == exit && Normal(run.Output) == Recorded("stdout") && Normal(run.Error) == Recorded("stderr"))
+            var missing = step["stdoutHas"]?.AsArray().GetValues<string>().Where(part => !Normal(run.Output).Contains(part)).ToArray();
+            var sameOutput = missing is null ? Normal(run.Output) == Recorded("stdout") : missing.Length == 0;
+            if (run.Exit == exit && sameOutput && Normal(run.Error) == Recorded("stderr"))
                 continue;
             if (count++ < 5)
             {
-                failures.AppendLine($"{step["name"]}: exit {run.Exit}, recorded {exit}");
+                failures.AppendLine($"{step["name"]}: exit {run.Exit}, recorded {exit}; missing: {string.Concat(missing ?? [])}");
                 failures.AppendLine(First(Recorded("stdout") + "\n|" + Recorded("stderr"), Normal(run.Output) + "\n|" + Normal(run.Error)));
             }
         }

@@ -24,7 +24,6 @@ public sealed partial class GoldenTranscriptTests
             "the same fault as in the step \"source url\", where it is marked: v1.1.6 says that it writes a peerstore and does not; here it is written",
         [("state-crdt.json", "export after half an import")] =
             "the same fault as in the step \"the state after a bad import\", where it is marked: the old pinset is lost; here it stays",
-        [("help.json", "state export --help")] = "--salvage reads a damaged state",
         [("help.json", "state upgrade")] = "the message also names the command that does its work today",
         [("help.json", "unknown global flag")] = WrongOption,
         [("help.json", "unknown flag")] = WrongOption,
@@ -118,6 +117,7 @@ public sealed partial class GoldenTranscriptTests
         var steps = transcript["steps"]!.AsArray();
         var changes = steps.RemoveAll(step => step?["name"] is { } name && waiting.ContainsKey((file, name.GetValue<string>())));
         changes += steps.OfType<JsonObject>().Count(WaitForTheEnd);
+        changes += steps.OfType<JsonObject>().Count(RecordedHelp.Reduce);
         if (changes == 0)
             return path;
         var copy = Path.Combine(Directory.CreateTempSubdirectory("transcript-").FullName, file);

@@ -7,13 +7,13 @@ namespace Cluster.Ctl.Commands;
 /// <summary><c>health graph</c>, <c>metrics</c>, <c>alerts</c> and <c>bandwidth</c>.</summary>
 internal static class HealthCommands
 {
-    private static readonly Command Graph = new("graph", "create a graph displaying connectivity of cluster peers")
+    private static readonly Command Graph = new("graph", "Draw the connections of peers and IPFS daemons")
     {
         Description = HelpTexts.HealthGraph,
         Options =
         [
-            Option.Text("sets an output dot-file for the connectivity graph", "file", "f"),
-            Option.Boolean("causes the graph to mark nodes for ipfs peers not directly in the cluster", "all-ipfs-peers"),
+            Option.Text("Write to this file instead of standard output", "file", "f"),
+            Option.Boolean("Also draw IPFS daemons outside the cluster", "all-ipfs-peers"),
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
@@ -40,7 +40,7 @@ internal static class HealthCommands
         }),
     };
 
-    private static readonly Command Metrics = new("metrics", "List latest metrics logged by this peer")
+    private static readonly Command Metrics = new("metrics", "Show a metric of each peer, such as its free space")
     {
         Description = HelpTexts.HealthMetrics,
         Arguments = "<metric name>",
@@ -69,7 +69,7 @@ internal static class HealthCommands
         }),
     };
 
-    private static readonly Command Alerts = new("alerts", "List the latest expired metric alerts")
+    private static readonly Command Alerts = new("alerts", "Show which peers stopped reporting, and when")
     {
         Description = HelpTexts.HealthAlerts,
         Action = CtlContext.Command(async (invocation, session, cancel) =>
@@ -87,7 +87,7 @@ internal static class HealthCommands
         }),
     };
 
-    private static readonly Command Bandwidth = new("bandwidth", "Lists bandwidth stats for libp2p protocols")
+    private static readonly Command Bandwidth = new("bandwidth", "Show this peer's traffic with other peers")
     {
         Description = HelpTexts.HealthBandwidth,
         Action = CtlContext.Command(async (invocation, session, cancel) =>
@@ -100,5 +100,5 @@ internal static class HealthCommands
         }),
     };
 
-    public static Command Group { get; } = new("health", "Cluster monitoring information") { Subcommands = [Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies] };
+    public static Command Group { get; } = new("health", "Check copies, connections and metrics") { Subcommands = [Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies] };
 }

@@ -1,221 +1,173 @@
 namespace Cluster.Ctl.Commands;
 
-/// <summary>Long help texts, as in v1.1.6.</summary>
+/// <summary>Long help texts.</summary>
 internal static class HelpTexts
 {
     public const string Id = """
 
-        This command displays information about the peer that the tool is contacting
-        (usually running in localhost).
+        Other peers join through one of the addresses. The IPFS daemon is shown too.
+
+        Example:
+          ipfs-cluster-ctl id
 
         """;
 
     public const string PeersList = """
 
-        This command provides a list of the ID information of all the peers in the Cluster.
+        A peer that does not respond is listed with the error.
+
+        Example:
+          ipfs-cluster-ctl peers ls
 
         """;
 
     public const string PeersRemove = """
 
-        This command removes a peer from the cluster. If the peer is online, it will
-        automatically shut down. All other cluster peers should be online for the
-        operation to succeed, otherwise some nodes may be left with an outdated list of
-        cluster peers.
+        With automatic repair on, a live peer is drained first. It then stops itself.
+        Fails while the peer holds the last copy of a pin. In CRDT mode, use
+        "peers drain" and stop the peer instead.
+
+        Example:
+          ipfs-cluster-ctl peers rm 12D3Koo...
 
         """;
 
-    public static readonly string Add = $"""
+    public const string Add = """
 
-        Add allows to add and replicate content to several ipfs daemons, performing
-        a Cluster Pin operation on success. It takes elements from local paths as
-        well as from web URLs (accessed with a GET request). Providing several
-        arguments will automatically set --wrap-in-directory.
+        Sends files, directories or the content of URLs to the peers that will hold
+        them, and prints their CIDs. The last CID is the root, which is pinned. Several
+        paths become one directory. A CAR file needs exactly one root.
 
-        Cluster "add" works, by default, just like "ipfs add" and has similar options
-        in terms of DAG layout, chunker, hash function etc. It also supports adding
-        CAR files directly (--format car), as long as they have a single root. When
-        adding CAR files, all the options related to dag-building are ignored.
-
-        Added content will be allocated and sent block by block to the peers that
-        should pin it (among which may not necessarily be the local ipfs daemon).
-        Once all the blocks have arrived, they will be "cluster-pinned". This makes{' '}
-        cluster add slower than a local ipfs add, but the result is a fully replicated
-        on completion. If you prefer faster adding, use the --local flag to add{' '}
-        directly to the local IPFS node and pin in the destinations after that.{' '}
-        Note that the local IPFS node may not be among the destinations, which will
-        leave the unpinned content in it.
-
-        Optional replication-min and replication-max factors can be provided: -1 means
-        "pin everywhere" and 0 means use cluster's default setting (i.e., replication
-        factor set in config). Positive values indicate how many peers should pin this
-        content.
+        Examples:
+          ipfs-cluster-ctl add photo.jpg
+          ipfs-cluster-ctl add -r --name site --rmin 2 --rmax 3 public/
+          ipfs-cluster-ctl add --format car backup.car
 
         """;
 
     public const string PinAdd = """
 
-        This command tells IPFS Cluster to start managing a CID. Depending on
-        the pinning strategy, this will trigger IPFS pin requests. The CID will
-        become part of the Cluster's state and will tracked from this point.
+        Records the pin and allocates peers, whose IPFS daemons then fetch the content.
+        Success means that the record is on disk; --wait also waits for the copies.
+        Pinning a CID again changes its options.
 
-        When the request has succeeded, the command returns the status of the CID
-        in the cluster and should be part of the list offered by "pin ls".
-
-        An optional replication factor can be provided: -1 means "pin everywhere"
-        and 0 means use cluster's default setting (i.e., replication factor set in
-        config). Positive values indicate how many peers should pin this content.
-
-        An optional allocations argument can be provided, allocations should be a
-        comma-separated list of peer IDs on which we want to pin. Peers in allocations
-        are prioritized over automatically-determined ones, but replication factors
-        would still be respected.
+        Examples:
+          ipfs-cluster-ctl pin add --name report -r 2 --wait bafy...
+          ipfs-cluster-ctl pin add --expire-in 72h /ipfs/bafy.../logs
 
         """;
 
     public const string PinRemove = """
 
-        This command tells IPFS Cluster to no longer manage a CID. This will
-        trigger unpinning operations in all the IPFS nodes holding the content.
+        Removes the pin, and its holders unpin the content. The blocks stay until a
+        garbage collection. "pin restore" brings a removed pin back.
 
-        When the request has succeeded, the command returns the status of the CID
-        in the cluster. The CID should disappear from the list offered by "pin ls",
-        although unpinning operations in the cluster may take longer or fail.
+        Example:
+          ipfs-cluster-ctl pin rm bafy...
 
         """;
 
     public const string PinUpdate = """
 
-        This command will add a new pin to the cluster taking all the options from an
-        existing one, including name. This means that the new pin will bypass the
-        allocation process and will be allocated to the same peers as the existing
-        one.
+        The new pin gets the options and peers of the old one, so only the blocks that
+        differ are fetched. The old pin stays until you remove it.
 
-        The cluster peers will try to Pin the new item on IPFS using the "pin update"
-        command. This is especially efficient when the content of two pins (their DAGs)
-        are similar.
-
-        Unlike the "pin update" command in the ipfs daemon, this will not unpin the
-        existing item from the cluster. Please run "pin rm" for that.
+        Example:
+          ipfs-cluster-ctl pin update QmOld... QmNew...
 
         """;
 
     public const string PinList = """
 
-        This command will list the CIDs which are tracked by IPFS Cluster and to
-        which peers they are currently allocated. This list does not include
-        any monitoring information about the IPFS status of the CIDs, it
-        merely represents the list of pins which are part of the shared state of
-        the cluster. For IPFS-status information about the pins, use "status".
+        Shows what should be kept, and where; "status" shows what is. The types for
+        --filter are all, pin and, for sharded content, meta-pin, clusterdag-pin and
+        shard-pin.
 
-        The filter only takes effect when listing all pins. The possible values are:
-          - all (default)
-          - pin (normal pins, recursive or direct)
-          - meta-pin (sharded pins)
-          - clusterdag-pin (sharding-dag root pins)
-          - shard-pin (individual shard pins)
+        Examples:
+          ipfs-cluster-ctl pin ls
+          ipfs-cluster-ctl pin ls --removed --since 1h
 
         """;
 
-    public static readonly string Status = $"""
+    public const string Status = """
 
-        This command retrieves the status of the CIDs tracked by IPFS
-        Cluster, including which member is pinning them and any errors.
-        If one of several CIDs are provided, the status will be only fetched{' '}
-        for a single item.  Metadata CIDs are included in the status response.
+        Without a CID, shows all pins. --filter then takes:
 
-        When the --local flag is passed, it will only fetch the status from the
-        contacted cluster peer. By default, status will be fetched from all peers.
+          completed  pinned, unpinned, remote, sharded
+          running    pinning, unpinning
+          waiting    pin_queued, unpin_queued, queued (both)
+          failed     pin_error, unpin_error, cluster_error, error (all three),
+                     unexpectedly_unpinned
 
-        When the --filter flag is passed, it will only fetch the peer information
-        where status of the pin matches at least one of the filter values (a comma
-        separated list). The following are valid status values:
+        Examples:
+          ipfs-cluster-ctl status bafy...
+          ipfs-cluster-ctl status --filter error,queued
 
-          - cluster_error
-          - error
-          - pin_error
-          - pin_queued
-          - pinned
-          - pinning
-          - queued
-          - remote
-          - sharded
-          - unexpectedly_unpinned
-          - unpin_error
-          - unpin_queued
-          - unpinned
-          - unpinning
         """;
 
     public const string Recover = """
 
-        This command asks Cluster peers to re-track or re-forget CIDs in
-        error state, usually because the IPFS pin or unpin operation has failed.
+        Peers retry by themselves; this saves the wait once the cause is mended. With a
+        CID, its blocks are also checked and healed.
 
-        The command will wait for any operations to succeed and will return the status
-        of the item upon completion. Note that, when running on the full sets of tracked
-        CIDs (without argument), it may take a considerably long time.
-
-        When the --local flag is passed, it will only trigger recover
-        operations on the contacted peer (as opposed to on every peer).
+        Examples:
+          ipfs-cluster-ctl recover
+          ipfs-cluster-ctl recover bafy...
 
         """;
 
     public const string Version = """
 
-        This command retrieves the IPFS Cluster version and can be used
-        to check that it matches the CLI version (shown by -v).
+        Asks the running peer. For the version of this program, use --version.
+
+        Example:
+          ipfs-cluster-ctl version
 
         """;
 
     public const string HealthGraph = """
 
-        This command queries all connected cluster peers and their ipfs peers to generate a
-        graph of the connections.  Output is a dot file encoding the cluster's connection state.
+        The output is for Graphviz.
+
+        Example:
+          ipfs-cluster-ctl health graph | dot -Tsvg > cluster.svg
 
         """;
 
     public const string HealthMetrics = """
 
-        This commands displays the latest valid metrics of the given type logged
-        by this peer for all current cluster peers.
+        Expired values are left out. Without a name, lists the names.
 
-        If no argument is provided, the command retrieves all currently existing metric types.
-
-        Currently supported metrics depend on the informer component used,
-        but usually are:
-
-        - freespace
-        - ping
+        Example:
+          ipfs-cluster-ctl health metrics freespace
 
         """;
 
     public const string HealthAlerts = """
 
-        This command provides a list of "alerts" that the cluster has seen.
+        Each line is a metric that expired without a new value. An expired ping means
+        that the peer is down or cannot be reached.
 
-        An alert is triggered when one of the metrics seen for a peer expires, and no
-        new metrics have been received.
-
-        Different alerts may be handled in different ways. i.e. ping alerts may
-        trigger automatic repinnings if configured.
+        Example:
+          ipfs-cluster-ctl health alerts
 
         """;
 
     public const string HealthBandwidth = """
 
-        This command lists information about bytes sent, received and current bandwidth
-        rates for each libp2p protocol that the peer uses.
+        Totals and rates by protocol, without the traffic of the IPFS daemon.
+
+        Example:
+          ipfs-cluster-ctl health bandwidth
 
         """;
 
     public const string IpfsGc = """
 
-        This command will instruct current Cluster peers to run "repo gc" on their
-        respective IPFS daemons.
+        Frees the space of unpinned content on every peer. This cannot be undone.
 
-        When --local flag is passed, it will garbage collect only on the local IPFS
-        daemon, otherwise on all IPFS daemons.
+        Example:
+          ipfs-cluster-ctl ipfs gc --local
 
         """;
 }

@@ -7,14 +7,14 @@ namespace Cluster.Ctl.Commands;
 /// <summary><c>ipfs gc</c>.</summary>
 internal static class IpfsCommands
 {
-    public static Command Group { get; } = new("ipfs", "Manage IPFS daemon")
+    public static Command Group { get; } = new("ipfs", "Act on the IPFS daemons of the peers")
     {
         Subcommands =
         [
-            new("gc", "run garbage collection on IPFS repos of cluster peers")
+            new("gc", "Delete the blocks that no pin needs")
             {
                 Description = HelpTexts.IpfsGc,
-                Options = [Option.Boolean("run operation only on the contacted peer", "local")],
+                Options = [Option.Boolean("Leave the other peers out", "local")],
                 Action = CtlContext.Command(async (invocation, session, cancel) =>
                 {
                     var collected = await session.Client.CollectGarbageAsync(invocation.Boolean("local"), cancel);

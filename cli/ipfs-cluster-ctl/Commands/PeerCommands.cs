@@ -7,14 +7,14 @@ namespace Cluster.Ctl.Commands;
 /// <summary><c>id</c>, <c>version</c> and <c>peers</c>.</summary>
 internal static class PeerCommands
 {
-    public static Command Id { get; } = new("id", "Retrieve peer information")
+    public static Command Id { get; } = new("id", "Show the ID and addresses of a peer")
     {
         Description = HelpTexts.Id,
         Action = CtlContext.Command(async (invocation, session, cancel) =>
             await PrintAsync(invocation, session, await session.Client.IdAsync(cancel))),
     };
 
-    public static Command VersionOfPeer { get; } = new("version", "Retrieve cluster version")
+    public static Command VersionOfPeer { get; } = new("version", "Show the version that a peer reports")
     {
         Description = HelpTexts.Version,
         Arguments = " ",
@@ -38,11 +38,11 @@ internal static class PeerCommands
         }),
     };
 
-    public static Command Group { get; } = new("peers", "List and manage IPFS Cluster peers")
+    public static Command Group { get; } = new("peers", "List, drain and remove peers")
     {
         Subcommands =
         [
-            new("ls", "list the nodes participating in the IPFS Cluster")
+            new("ls", "show every peer with its IPFS daemon")
             {
                 Description = HelpTexts.PeersList,
                 Arguments = " ",
@@ -52,7 +52,7 @@ internal static class PeerCommands
                         await PrintAsync(invocation, session, peer);
                 }),
             },
-            new("rm", "remove a peer from the Cluster")
+            new("rm", "take a peer out of a Raft cluster")
             {
                 Description = HelpTexts.PeersRemove,
                 Arguments = "<peer ID>",

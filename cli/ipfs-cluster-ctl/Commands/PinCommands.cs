@@ -10,26 +10,26 @@ internal static class PinCommands
 {
     private static readonly Option[] WaitOptions =
     [
-        Option.Boolean("Wait for the pin to reach the minimum replication factor before returning", "wait", "w"),
-        Option.Integer("How many peers should reach the desired status to finish waiting", "wait-limit", "wl"),
-        Option.Duration("How long to --wait (in seconds). Default: forever", "wait-timeout", "wt") with { DefaultsToSeconds = true },
+        Option.Boolean("Return only when enough peers have completed the change", "wait", "w"),
+        Option.Integer("Peers that --wait needs, instead of the pin's minimum (all for an unpin)", "wait-limit", "wl"),
+        Option.Duration("End --wait with exit code 62 after this time, such as 90 or 5m; 0: never", "wait-timeout", "wt") with { DefaultsToSeconds = true },
     ];
 
-    private static readonly Command Add = new("add", "Pin an item in the cluster")
+    private static readonly Command Add = new("add", "Keep content that is already in IPFS")
     {
         Description = HelpTexts.PinAdd,
         Arguments = "<CID|Path>",
         Options =
         [
-            Option.Integer("Sets a custom replication factor (overrides -rmax and -rmin)", "replication", "r"),
-            Option.Integer("Sets the minimum replication factor for this pin", "replication-min", "rmin"),
-            Option.Integer("Sets the maximum replication factor for this pin", "replication-max", "rmax"),
-            Option.Text("Optional comma-separated list of peer IDs", "allocations", "allocs"),
-            Option.Text("Sets a name for this pin", "name", "n"),
-            Option.Text("Select a way to pin: recursive or direct", "mode") with { Default = "recursive" },
-            Option.Text("Duration after which pin should be unpinned automatically", "expire-in"),
-            Option.Texts("Pin metadata: key=value. Can be added multiple times", "metadata"),
-            Option.Boolean("Prevents fetching pin status after pinning (faster, quieter)", "no-status", "ns"),
+            Option.Integer("Number of copies: both --rmin and --rmax", "replication", "r"),
+            Option.Integer("Fewest copies to accept; -1: all peers, 0: as configured", "replication-min", "rmin"),
+            Option.Integer("Copies to aim for; -1: all peers, 0: as configured", "replication-max", "rmax"),
+            Option.Text("IDs of the peers to prefer, with commas", "allocations", "allocs"),
+            Option.Text("Name of the pin, shown in lists", "name", "n"),
+            Option.Text("recursive keeps all blocks, direct only the root", "mode") with { Default = "recursive" },
+            Option.Text("Remove the pin after this time, such as 72h", "expire-in"),
+            Option.Texts("Attach KEY=VALUE to the pin; repeat for more", "metadata"),
+            Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"),
             .. WaitOptions,
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
@@ -49,11 +49,11 @@ internal static class PinCommands
         }),
     };
 
-    private static readonly Command Remove = new("rm", "Unpin an item from the cluster")
+    private static readonly Command Remove = new("rm", "Stop keeping content")
     {
         Description = HelpTexts.PinRemove,
         Arguments = "<CID|Path>",
-        Options = [Option.Boolean("Prevents fetching pin status after unpinning (faster, quieter)", "no-status", "ns"), .. WaitOptions],
+        Options = [Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"), .. WaitOptions],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             var pin = await session.Client.UnpinPathAsync(invocation.Argument(0), cancel);
@@ -61,15 +61,15 @@ internal static class PinCommands
         }),
     };
 
-    private static readonly Command Update = new("update", "Pin a new item based on an existing one")
+    private static readonly Command Update = new("update", "Pin a new version on the peers of the old one")
     {
         Description = HelpTexts.PinUpdate,
         Arguments = "<existing-CID> <new-CID|Path>",
         Options =
         [
-            Option.Text("Sets a name for this updated pin", "name", "n"),
-            Option.Text("Duration after which the pin should be unpinned automatically after updating", "expire-in"),
-            Option.Boolean("Prevents fetching pin status after updating (faster, quieter)", "no-status", "ns"),
+            Option.Text("Name of the new pin, instead of the old name", "name", "n"),
+            Option.Text("Remove the pin after this time, such as 72h", "expire-in"),
+            Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"),
             .. WaitOptions,
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
@@ -85,11 +85,11 @@ internal static class PinCommands
         }),
     };
 
-    private static readonly Command List = new("ls", "List items in the cluster pinset")
+    private static readonly Command List = new("ls", "Show the pins with their options and allocations")
     {
         Description = HelpTexts.PinList,
         Arguments = "[CID]",
-        Options = [Option.Text("Comma separated list of pin types. See help above.", "filter") with { Default = "all" }, .. UndoCommands.ListOptions],
+        Options = [Option.Text("Types of pins to show, with commas", "filter") with { Default = "all" }, .. UndoCommands.ListOptions],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             if (invocation.Boolean("removed") || invocation.IsGiven("since"))
@@ -112,7 +112,7 @@ internal static class PinCommands
         }),
     };
 
-    public static Command Group { get; } = new("pin", "Pin and unpin and list items in IPFS Cluster")
+    public static Command Group { get; } = new("pin", "Change and list what the cluster keeps")
     {
         Subcommands = [Add, Remove, Update, List, PlacementCommands.Move, UndoCommands.Restore, UndoCommands.Purge],
     };

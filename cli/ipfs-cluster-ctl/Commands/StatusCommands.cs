@@ -8,13 +8,13 @@ namespace Cluster.Ctl.Commands;
 /// <summary><c>status</c> and <c>recover</c>.</summary>
 internal static class StatusCommands
 {
-    private static readonly Option Local = Option.Boolean("run operation only on the contacted peer", "local");
+    private static readonly Option Local = Option.Boolean("Leave the other peers out", "local");
 
-    public static Command Status { get; } = new("status", "Retrieve the status of tracked items")
+    public static Command Status { get; } = new("status", "Show how far each peer is with each pin")
     {
         Description = HelpTexts.Status,
         Arguments = "[CID1] [CID2]...",
-        Options = [Local, Option.Text("comma-separated list of filters", "filter")],
+        Options = [Local, Option.Text("Statuses to show, with commas", "filter")],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             var local = invocation.Boolean("local");
@@ -33,7 +33,7 @@ internal static class StatusCommands
         }),
     };
 
-    public static Command Recover { get; } = new("recover", "Recover tracked items in error state")
+    public static Command Recover { get; } = new("recover", "Retry failed pins and unpins now")
     {
         Description = HelpTexts.Recover,
         Arguments = "[CID]",

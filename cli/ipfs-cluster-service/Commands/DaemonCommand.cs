@@ -12,17 +12,17 @@ namespace Cluster.Service.Commands;
 /// <summary><c>daemon</c>: checks the configuration folder, then runs the services until a signal.</summary>
 internal static class DaemonCommand
 {
-    public static Command Create() => new("daemon", "Runs the IPFS Cluster peer (default)")
+    public static Command Create() => new("daemon", "run the peer until Ctrl-C or SIGTERM")
     {
         Options =
         [
-            Option.Boolean("run state migrations before starting (deprecated/unused)", "upgrade", "u"),
-            Option.Text("join a cluster providing a comma-separated list of existing peers multiaddress(es)", "bootstrap", "j"),
-            Option.Boolean("remove peer from cluster on exit. Overrides \"leave_on_shutdown\"", "leave", "x") with { Hidden = true },
+            Option.Boolean("has no effect: data is migrated whenever it is needed", "upgrade", "u"),
+            Option.Text("join the cluster of these peers: addresses with /p2p/ID, with commas", "bootstrap", "j"),
+            Option.Boolean("leave the cluster at the stop, as with leave_on_shutdown", "leave", "x") with { Hidden = true },
             Option.Text("choose the consensus component: 'crdt' or 'raft'", "consensus") with { Hidden = true },
-            Option.Boolean("enable stats collection", "stats"),
-            Option.Boolean("enable tracing collection", "tracing"),
-            Option.Boolean("do not trust bootstrap peers (only for \"crdt\" consensus)", "no-trust"),
+            Option.Boolean("serve metrics for Prometheus", "stats"),
+            Option.Boolean("send traces by OpenTelemetry", "tracing"),
+            Option.Boolean("in CRDT mode, keep the peers of --bootstrap out of the trusted ones", "no-trust"),
             Option.Boolean("begin with an empty pinset although there is data of v1.1.6", "start-empty") with { Hidden = true },
         ],
         Action = CommandContext.WithErrorHandling(RunAsync),

@@ -7,8 +7,7 @@ using Grpc.Health.V1;
 namespace Cluster.Service.Commands;
 
 /// <summary>
-/// <c>health</c>: asks the <c>grpc.health.v1</c> of each service, for probes that cannot reach its Unix socket. v1.1.6 has no such command, so the recorded
-/// help does not list it.
+/// <c>health</c>: asks the <c>grpc.health.v1</c> of each service, for probes that cannot reach its Unix socket.
 /// </summary>
 internal static class HealthCommand
 {
@@ -18,7 +17,6 @@ internal static class HealthCommand
     {
         Description = "Prints the health of each service. The exit code is 1 unless all of them are serving.",
         Options = [Option.Boolean("also check that the peer is ready: it has started, and its IPFS daemon was there", "ready")],
-        Hidden = true,
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 

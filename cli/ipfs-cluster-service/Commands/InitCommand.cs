@@ -13,18 +13,18 @@ namespace Cluster.Service.Commands;
 /// <summary><c>init</c>: writes configuration, identity and peerstore.</summary>
 internal static class InitCommand
 {
-    public static Command Create() => new("init", "Creates a configuration and generates an identity")
+    public static Command Create() => new("init", "set up a new peer")
     {
         Description = HelpTexts.Get(typeof(InitCommand).Assembly, "init"),
         Arguments = "[http-source-url]",
         Options =
         [
-            Option.Text("select consensus: 'crdt' or 'raft'", "consensus") with { Default = "crdt" },
-            Option.Text("select datastore: 'badger', 'badger3', 'leveldb' or 'pebble'", "datastore") with { Default = "pebble" },
-            Option.Boolean("prompt for the cluster secret (when no source specified)", "custom-secret", "s"),
-            Option.Text("comma-separated list of multiaddresses to init with (see help)", "peers"),
-            Option.Boolean("overwrite configuration without prompting", "force", "f"),
-            Option.Boolean("configure random ports to listen on instead of defaults", "randomports"),
+            Option.Text("mode of the cluster: crdt or raft", "consensus") with { Default = "crdt" },
+            Option.Text("section to write: pebble, badger, badger3 or leveldb; all use the same database", "datastore") with { Default = "pebble" },
+            Option.Boolean("read the secret from standard input instead of making one", "custom-secret", "s"),
+            Option.Text("addresses of the other peers, each with /p2p/ID, with commas", "peers"),
+            Option.Boolean("replace an existing configuration without asking", "force", "f"),
+            Option.Boolean("use free ports, for several peers on one machine", "randomports"),
         ],
         Action = CommandContext.WithErrorHandling(RunAsync),
     };

@@ -5,7 +5,7 @@ using Grpc.Core;
 
 namespace Cluster.Service.Commands;
 
-/// <summary><c>log-level</c>: changes the log levels of the running peer. v1.1.6 has no such command, so the recorded help does not list it.</summary>
+/// <summary><c>log-level</c>: changes the log levels of the running peer.</summary>
 internal static class LogLevelCommand
 {
     private const string purpose = "changing the log levels";
@@ -16,8 +16,14 @@ internal static class LogLevelCommand
     public static Command Create() => new("log-level", "change the log levels of the running peer")
     {
         Arguments = "<levels>",
-        Description = "Takes the same levels as the option --loglevel, for example \"info,crdt:debug\". They are valid until the peer or a service of it restarts.",
-        Hidden = true,
+        Description = """
+
+            Takes the levels of --loglevel. They last until a service restarts.
+
+            Example:
+              ipfs-cluster-service log-level info,crdt:debug
+
+            """,
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 

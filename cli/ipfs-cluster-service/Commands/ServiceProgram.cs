@@ -9,15 +9,15 @@ internal static class ServiceProgram
 {
     public const string Version = "1.1.6";
 
-    public static CommandLineProgram Create() => new("ipfs-cluster-service", "IPFS Cluster peer", Version)
+    public static CommandLineProgram Create() => new("ipfs-cluster-service", "run a Cluster.Micro peer", Version)
     {
         Description = HelpTexts.Get(typeof(InitCommand).Assembly, "program"),
         Options =
         [
-            Option.Text("path to the configuration and data `FOLDER`", "config", "c") with { Default = DefaultFolder(), Environment = ServiceOptions.FolderVariable },
-            Option.Boolean("forcefully proceed with some actions. i.e. overwriting configuration", "force", "f"),
-            Option.Boolean("enable full debug logging (very verbose)", "debug", "d"),
-            Option.Text("set overall and component-wise log levels", "loglevel", "l") with { Environment = ServiceOptions.LogLevelVariable },
+            Option.Text("`FOLDER` of this peer's settings and data", "config", "c") with { Default = DefaultFolder(), Environment = ServiceOptions.FolderVariable },
+            Option.Boolean("has no effect here: put it after the command", "force", "f"),
+            Option.Boolean("log everything", "debug", "d"),
+            Option.Text("error, warn, info or debug; also by facility: info,crdt:debug", "loglevel", "l") with { Environment = ServiceOptions.LogLevelVariable },
         ],
         Commands =
         [
@@ -26,7 +26,7 @@ internal static class ServiceProgram
             StateCommands.Create(),
             LogLevelCommand.Create(),
             HealthCommand.Create(),
-            new Command("version", "Prints the ipfs-cluster version") { Action = PrintVersionAsync },
+            new Command("version", "show the version") { Action = PrintVersionAsync },
         ],
         Before = CommandContext.CreateAsync,
         Action = HelpAsync,

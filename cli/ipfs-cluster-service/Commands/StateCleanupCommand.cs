@@ -10,10 +10,10 @@ namespace Cluster.Service.Commands;
 /// <summary><c>state cleanup</c>: removes the state of this peer.</summary>
 internal static class StateCleanupCommand
 {
-    public static Command Create() => new("cleanup", "remove persistent data")
+    public static Command Create() => new("cleanup", "put this peer's pinset aside")
     {
         Description = HelpTexts.Get(typeof(InitCommand).Assembly, "cleanup"),
-        Options = [Option.Boolean("skip confirmation prompt", "force", "f"), OfflinePeer.ConsensusOption],
+        Options = [Option.Boolean("do not ask", "force", "f"), OfflinePeer.ConsensusOption],
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 

@@ -14,20 +14,20 @@ namespace Cluster.Service.Commands;
 /// <summary><c>state crdt</c>: shows the replicated set.</summary>
 internal static class StateCrdtCommands
 {
-    public static Command Create() => new("crdt", "CRDT-state commands")
+    public static Command Create() => new("crdt", "inspect the pinset's history in CRDT mode")
     {
         DescribedByUsage = false,
         Before = CheckAsync,
         Subcommands =
         [
-            new Command("info", "Print information about the CRDT store") { Action = Opened(PrintInfoAsync) },
-            new Command("dot", "Write the CRDT-DAG as DOT file")
+            new Command("info", "show the heads and height of the history") { Action = Opened(PrintInfoAsync) },
+            new Command("dot", "draw the history for Graphviz")
             {
-                Options = [Option.Text("writes to an output file", "file", "f")],
+                Options = [Option.Text("write to this file instead of standard output", "file", "f")],
                 Action = Opened(WriteDotAsync),
             },
-            new Command("mark-dirty", "Marks the CRDT-store as dirty") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: true)) },
-            new Command("mark-clean", "Marks the CRDT-store as clean") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: false)) },
+            new Command("mark-dirty", "have the peer search the history for missing parts") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: true)) },
+            new Command("mark-clean", "withdraw that request") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: false)) },
         ],
     };
 

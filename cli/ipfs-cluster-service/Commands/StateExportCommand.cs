@@ -13,12 +13,12 @@ namespace Cluster.Service.Commands;
 /// <summary><c>state export</c>: writes the pinset, one JSON pin per line.</summary>
 internal static class StateExportCommand
 {
-    public static Command Create() => new("export", "save the state to a JSON file")
+    public static Command Create() => new("export", "write the pinset as lines of JSON")
     {
         Description = HelpTexts.Get(typeof(InitCommand).Assembly, "export"),
         Options =
         [
-            Option.Text("writes to an output file", "file", "f"),
+            Option.Text("write to this file instead of standard output", "file", "f"),
             Option.Boolean("exports what is still readable of a damaged state", "salvage"),
             OfflinePeer.ConsensusOption,
         ],

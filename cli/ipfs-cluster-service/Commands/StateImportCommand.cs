@@ -15,15 +15,16 @@ namespace Cluster.Service.Commands;
 /// </summary>
 internal static class StateImportCommand
 {
-    public static Command Create() => new("import", "load the state from a file produced by 'export'")
+    public static Command Create() => new("import", "replace the pinset by an export")
     {
         Description = HelpTexts.Get(typeof(InitCommand).Assembly, "import"),
+        Arguments = "[file]",
         Options =
         [
-            Option.Boolean("skips confirmation prompt", "force", "f"),
-            Option.Integer("Overwrite replication-factor-min for all pins on import", "replication-min", "rmin"),
-            Option.Integer("Overwrite replication-factor-max for all pins on import", "replication-max", "rmax"),
-            Option.Text("Overwrite allocations for all pins on import. Comma-separated list of peer IDs", "allocations", "allocs"),
+            Option.Boolean("do not ask", "force", "f"),
+            Option.Integer("give every pin this minimum of copies", "replication-min", "rmin"),
+            Option.Integer("give every pin this maximum of copies", "replication-max", "rmax"),
+            Option.Text("allocate every pin to these peer IDs, with commas", "allocations", "allocs"),
             OfflinePeer.ConsensusOption,
         ],
         Action = CommandContext.WithErrorHandling(RunAsync),
