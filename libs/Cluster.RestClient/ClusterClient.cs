@@ -261,6 +261,15 @@ public sealed partial class ClusterClient
     // The body decides: its code counts, not the status line's. What is no JSON is shown as it is.
     private static ClusterApiException ErrorOf(int status, byte[] body)
     {
+        // Servers send these before any handler runs, without an explanation. The options of a pin travel in the request line.
+        if (status is 414 or 431)
+        {
+            return new ClusterApiException(new ApiError(
+                status,
+                (status == 414 ? "414 URI Too Long" : "431 Request Header Fields Too Large")
+                + ": send less metadata or fewer CIDs, or raise api.restapi.max_header_bytes on the peer"));
+        }
+
         try
         {
             using var json = GoJsonSyntax.Parse(body);

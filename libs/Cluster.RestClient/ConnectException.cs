@@ -20,17 +20,18 @@ public sealed class ConnectException : IOException
     }
 
     internal static ConnectException FromSocketException(string network, string address, SocketException e) =>
-        new($"dial {network} {address}: {GetGoMessage(e)}", e);
+        new($"dial {network} {address}: {GetGoMessage(network, e)}", e);
 
-    private static string GetGoMessage(SocketException e) => e.SocketErrorCode switch
+    private static string GetGoMessage(string network, SocketException e) => e.SocketErrorCode switch
     {
         SocketError.ConnectionRefused => "connect: connection refused",
         SocketError.TimedOut => "connect: connection timed out",
         SocketError.HostUnreachable => "connect: no route to host",
         SocketError.NetworkUnreachable => "connect: network is unreachable",
+        // .NET reports ENOENT so.
+        SocketError.AddressNotAvailable when network == "unix" => "connect: no such file or directory",
         SocketError.AddressNotAvailable => "connect: cannot assign requested address",
         SocketError.ConnectionReset => "connect: connection reset by peer",
-        _ when e.NativeErrorCode == 2 => "connect: no such file or directory",
         _ when e.NativeErrorCode == 13 => "connect: permission denied",
         _ => "connect: " + e.Message,
     };

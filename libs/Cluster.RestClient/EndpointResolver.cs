@@ -12,6 +12,8 @@ public static class EndpointResolver
 {
     private const int DefaultPort = 80;
 
+    private const int TlsPort = 443;
+
     /// <summary>Whether an address needs libp2p, which this library does not include: it ends with a peer id or resolves to such addresses.</summary>
     public static bool IsLibp2p(Multiaddr address)
     {
@@ -42,7 +44,9 @@ public static class EndpointResolver
         if (first is not ("ip4" or "ip6" or "dns" or "dns4" or "dns6"))
             throw new InvalidRequestException($"{address} is not a \"thin waist\" address");
         var host = address.Components[0].Value;
-        var port = Name(address, 1) is "tcp" or "udp" ? int.Parse(address.Components[1].Value, null) : DefaultPort;
+        var hasTls = address.Components.Any(static component => component.Protocol.ToString() is "https" or "tls");
+        options = options with { Https = options.Https || hasTls };
+        var port = Name(address, 1) is "tcp" or "udp" ? int.Parse(address.Components[1].Value, null) : hasTls ? TlsPort : DefaultPort;
         var named = first.StartsWith("dns", StringComparison.Ordinal);
         if (!named || options.Https)
             return [Create(host, port, options, address.Components.Count > 1)];

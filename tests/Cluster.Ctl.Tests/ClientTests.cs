@@ -22,6 +22,44 @@ public class ClientTests
         Assert.EndsWith("An error occurred:\n  Code: 500\n  Message: some failure; another\n", run.Output);
     }
 
+    [Theory]
+    [InlineData("/https")]
+    [InlineData("/tls/http")]
+    public async Task A_host_that_names_TLS_is_greeted_with_a_handshake(string suffix)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var run = CtlResult.OfAsync("--host", $"/ip4/127.0.0.1/tcp/{((IPEndPoint)listener.LocalEndpoint).Port}{suffix}", "id");
+        var start = new byte[2];
+        using (var client = await listener.AcceptTcpClientAsync(timeout.Token))
+        {
+            await client.GetStream().ReadExactlyAsync(start, timeout.Token);
+            listener.Stop();
+        }
+
+        Assert.Equal([0x16, 0x03], start);
+        Assert.Contains("https://127.0.0.1", (await run).Output);
+    }
+
+    [Fact]
+    public async Task A_missing_socket_is_called_a_missing_file() => Assert.Contains(
+        "connect: no such file or directory",
+        (await CtlResult.OfAsync("--host", $"/unix{Path.GetTempPath()}{Guid.NewGuid():N}", "id")).Output);
+
+    [Theory]
+    [InlineData(414)]
+    [InlineData(431)]
+    public async Task A_request_with_too_long_a_head_names_the_setting(int status)
+    {
+        await using var peer = new StubPeer(StubPeer.Json("", status));
+
+        var run = await CtlResult.OfAsync("--host", peer.Host, "pin", "add", Cid);
+
+        Assert.Equal(2, run.Exit);
+        Assert.Contains("max_header_bytes", run.Output);
+    }
+
     [Fact]
     public async Task A_list_in_json_is_a_row_of_documents()
     {

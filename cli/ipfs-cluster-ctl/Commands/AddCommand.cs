@@ -41,7 +41,7 @@ internal static class AddCommand
             Option.Boolean("Store file data without a UnixFS wrapper", "raw-leaves"),
             Option.Integer("0 (Qm...) or 1 (baf...); 1 turns --raw-leaves on", "cid-version"),
             Option.Text("Hash of the blocks; any but the default gives CIDs of version 1", "hash") with { Default = DefaultHash },
-            Option.Boolean("Send the API's nocopy option; turns --raw-leaves on", "nocopy"),
+            Option.Boolean("For URLs: make the blocks of a filestore add; turns --raw-leaves on", "nocopy"),
         ],
         Action = CtlContext.Command(RunAsync),
     };
