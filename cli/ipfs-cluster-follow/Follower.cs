@@ -52,7 +52,7 @@ internal sealed class Follower
         try
         {
             return await ConfigurationFile.LoadAsync(
-                Folder.Root, _environment, checkTlsFiles: false, line => ConfigurationLogWriter.Write(loggers, line, alreadySaid: false), cancellationToken);
+                CreateContext(), line => ConfigurationLogWriter.Write(loggers, line, alreadySaid: false), cancellationToken);
         }
         catch (StartupException error)
         {
@@ -92,5 +92,6 @@ internal sealed class Follower
         Folder = Folder.Root,
         Environment = environment,
         HostName = Environment.MachineName,
+        IgnoredSections = ["api", "datastore"],
     };
 }

@@ -24,7 +24,7 @@ public static class ConfigurationFile
     /// <param name="log">Receives v1.1.6's log messages, also after an error.</param>
     /// <param name="cancellationToken">Cancels a fetch.</param>
     /// <exception cref="StartupException">The configuration cannot be loaded: <c>error loading configurations: …</c>.</exception>
-    public static async Task<LoadedConfiguration> LoadAsync(
+    public static Task<LoadedConfiguration> LoadAsync(
         string folder,
         IReadOnlyDictionary<string, string> environment,
         bool checkTlsFiles,
@@ -33,7 +33,6 @@ public static class ConfigurationFile
     {
         ArgumentNullException.ThrowIfNull(folder);
         ArgumentNullException.ThrowIfNull(environment);
-        ArgumentNullException.ThrowIfNull(log);
         var surroundings = new ConfigurationContext
         {
             Folder = folder,
@@ -41,12 +40,24 @@ public static class ConfigurationFile
             HostName = System.Environment.MachineName,
             ReadFile = checkTlsFiles ? File.ReadAllBytes : null,
         };
+        return LoadAsync(surroundings, log, cancellationToken);
+    }
+
+    /// <summary>Loads the configuration of a context's folder.</summary>
+    /// <exception cref="StartupException">The configuration cannot be loaded.</exception>
+    public static async Task<LoadedConfiguration> LoadAsync(
+        ConfigurationContext surroundings, Action<ConfigurationLogLine> log, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(surroundings);
+        ArgumentNullException.ThrowIfNull(log);
+        var (folder, environment) = (surroundings.Folder, surroundings.Environment);
         var isFetched = environment.TryGetValue(FetchedVariable, out var fetchedPath);
+        var text = string.Empty;
         try
         {
             if (isFetched)
                 return new LoadedConfiguration(Logged(ConfigurationLoader.Load(await File.ReadAllTextAsync(fetchedPath!, cancellationToken), surroundings)), null);
-            var text = await ReadAsync(Path.Combine(folder, Name), log, cancellationToken);
+            text = await ReadAsync(Path.Combine(folder, Name), log, cancellationToken);
             return ConfigurationLoader.SourceOf(text) is { } url
                 ? await LoadFromSourceAsync(url)
                 : new LoadedConfiguration(Logged(ConfigurationLoader.Load(text, surroundings)), null);
@@ -63,7 +74,8 @@ public static class ConfigurationFile
             // v1.1.6 does not name the file that is no valid JSON.
             var path = Path.Combine(folder, Name);
             var isLocal = !isFetched && error.Log.Any(static line => line.Message.StartsWith("error parsing JSON", StringComparison.Ordinal));
-            throw new StartupException("loading configurations", isLocal ? $"{error.Message} ({path}: correct it, or run \"init --force\")" : error.Message, error);
+            var position = GoJsonSyntax.GetErrorPosition(text) is var (row, column) ? $", line {row}, column {column}" : string.Empty;
+            throw new StartupException("loading configurations", isLocal ? $"{error.Message} ({path}{position})" : error.Message, error);
         }
 
         async Task<LoadedConfiguration> LoadFromSourceAsync(string url)

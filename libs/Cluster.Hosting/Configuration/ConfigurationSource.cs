@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Cluster.Model;
@@ -27,11 +28,14 @@ internal sealed class ConfigurationSource(string folder, string url)
     /// <exception cref="ConfigurationSourceException">The URL is unavailable or invalid.</exception>
     public async Task<string> FetchAsync(CancellationToken cancellationToken)
     {
-        using var client = new HttpClient { Timeout = FetchTimeout, MaxResponseContentBufferSize = MaxBytes };
+        using var handler = new SocketsHttpHandler { ConnectCallback = ConnectAsync };
+        using var client = new HttpClient(handler) { Timeout = FetchTimeout, MaxResponseContentBufferSize = MaxBytes };
         client.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("ipfs-cluster", "1.1.6"));
         try
         {
-            using var response = await client.GetAsync(ToUri(), cancellationToken);
+            var uri = ToUri();
+            handler.UseProxy = !uri.IsLoopback && !IsBelowLocalhost(uri.Host);
+            using var response = await client.GetAsync(uri, cancellationToken);
             var body = Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(cancellationToken));
             if ((int)response.StatusCode < 300)
                 return body;
@@ -86,6 +90,25 @@ internal sealed class ConfigurationSource(string folder, string url)
         {
             // Missing or damaged.
             return null;
+        }
+    }
+
+    private static bool IsBelowLocalhost(string host) => host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Takes <c>*.localhost</c> for loopback (RFC 6761), which many resolvers do not. Kubo's gateway redirects there.</summary>
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    {
+        var target = context.DnsEndPoint;
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(IsBelowLocalhost(target.Host) ? "localhost" : target.Host, target.Port, cancellationToken);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
         }
     }
 

@@ -12,6 +12,9 @@ public sealed record ConfigurationContext
     /// <summary>The default of <c>cluster.peername</c>.</summary>
     public string HostName { get; init; } = string.Empty;
 
+    /// <summary>Sections whose components keep their defaults, whatever a fetched configuration says.</summary>
+    public IReadOnlyList<string> IgnoredSections { get; init; } = [];
+
     /// <summary>
     /// Reads a TLS certificate or key, so that an invalid one is rejected when the configuration is loaded. Null skips the check. May throw
     /// the exceptions of <see cref="System.IO.File.ReadAllBytes(string)"/>.

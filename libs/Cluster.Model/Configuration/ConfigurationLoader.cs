@@ -35,7 +35,7 @@ public static class ConfigurationLoader
         return LoadRoot(document.RootElement, configurationContext, source: null);
     }
 
-    /// <summary>Loads a text downloaded from <paramref name="source"/>. Paths are still relative to the local directory.</summary>
+    /// <summary>Loads a text downloaded from <paramref name="source"/>. Its paths must stay in the local directory.</summary>
     public static ClusterConfiguration LoadFetched(string json, string source, ConfigurationContext configurationContext)
     {
         ArgumentNullException.ThrowIfNull(configurationContext);
@@ -129,7 +129,7 @@ public static class ConfigurationLoader
 
     private static ClusterConfiguration LoadRoot(JsonElement root, ConfigurationContext configurationContext, string? source)
     {
-        var context = new LoadingContext(configurationContext);
+        var context = new LoadingContext(configurationContext) { IsFetched = source is not null };
         var components = new Dictionary<(string, string), JsonElement>();
         var unknown = new List<(string, string, JsonElement)>();
         foreach (var section in Sections)

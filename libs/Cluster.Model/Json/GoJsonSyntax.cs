@@ -35,12 +35,25 @@ public static class GoJsonSyntax
         return scan.Document();
     }
 
+    /// <summary>Returns the line and column of the first syntax error, both from 1, or null if the text is valid.</summary>
+    public static (int Line, int Column)? GetErrorPosition(string json)
+    {
+        var bytes = Encoding.UTF8.GetBytes(json);
+        var scan = new Scanner(bytes);
+        if (scan.Document() is null)
+            return null;
+        var before = Encoding.UTF8.GetString(bytes, 0, scan.Position).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+        return (before.AsSpan().Count('\n') + 1, before.Length - before.LastIndexOf('\n'));
+    }
+
     private ref struct Scanner(ReadOnlySpan<byte> text)
     {
         private const string UnexpectedEnd = "unexpected end of JSON input";
 
         private readonly ReadOnlySpan<byte> _text = text;
         private int _at;
+
+        public readonly int Position => Math.Min(_at, _text.Length);
 
         public string? Document()
         {

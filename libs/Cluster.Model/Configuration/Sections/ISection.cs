@@ -23,6 +23,9 @@ internal sealed class LoadingContext(ConfigurationContext context)
 {
     public ConfigurationContext Context { get; } = context;
 
+    /// <summary>Whether the settings come from a URL, and so from somebody else than the operator of this machine.</summary>
+    public bool IsFetched { get; init; }
+
     public List<ConfigurationLogLine> Log { get; } = [];
 
     /// <summary>Returns the absolute path for a path in the file, which is relative to the configuration directory.</summary>
@@ -42,6 +45,8 @@ internal static class SectionLoading
         var defaults = T.CreateDefault(context);
         if (json is not { ValueKind: not JsonValueKind.Null } present)
             return defaults;
+        if (context.IsFetched && context.Context.IgnoredSections.Contains(T.Schema.Section))
+            return defaults;
         RawSettings raw;
         try
         {
@@ -57,6 +62,8 @@ internal static class SectionLoading
             };
         }
 
+        if (context.IsFetched)
+            FetchedPathValidator.Validate(T.Schema, raw, context.Context);
         return defaults.Apply(raw, context);
     }
 

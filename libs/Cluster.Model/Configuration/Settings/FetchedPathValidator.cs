@@ -1,0 +1,65 @@
+namespace Cluster.Model.Configuration;
+
+/// <summary>
+/// The guard that keeps the publisher of a configuration from choosing files and programs of this machine. It knows such settings by the
+/// last word of their key, so that it covers new ones too.
+/// </summary>
+internal static class FetchedPathValidator
+{
+    private const string SocketPrefix = "/unix/";
+
+    /// <summary>Entries of the configuration directory that the peer itself writes, also with a suffix such as <c>.old.0</c>.</summary>
+    private static readonly string[] ReservedNames =
+    [
+        "service.json", "identity.json", "fetched-service.json", "cluster.lock", "service-token",
+        "consensus", "tracker", "uploads", "healing", "run", "ipfs", "kubo",
+    ];
+
+    /// <exception cref="ConfigurationException">A setting names a program or a forbidden path, and no variable replaces it.</exception>
+    public static void Validate(Schema schema, RawSettings raw, ConfigurationContext context)
+    {
+        foreach (var key in schema.GetPaths())
+        {
+            var name = key.Replace("_", string.Empty, StringComparison.Ordinal).Replace('.', '_').ToUpperInvariant();
+            var variable = $"{schema.EnvironmentPrefix}_{name}";
+            if (!string.IsNullOrWhiteSpace(context.Environment.GetValueOrDefault(variable)))
+                continue;
+            foreach (var value in raw.List(key) ?? [raw.Text(key)])
+            {
+                if (value.Length > 0 && GetError(key, value, context.Folder) is { } error)
+                {
+                    throw new ConfigurationException(
+                        $"the fetched configuration sets {schema.Name}.{key} to {GoQuote.Quote(value)}, which {error}: "
+                        + $"have it removed there, or choose the value yourself with {variable}");
+                }
+            }
+        }
+    }
+
+    private static string? GetError(string key, string value, string folder) => key.Split('_', '.')[^1] switch
+    {
+        "program" or "binary" or "command" or "executable" => "is a program to run",
+        "folder" when key == "data_folder" && !value.StartsWith('/') => "depends on the working directory",
+        "path" when key == "extract_headers_path" => null, // part of a URL
+        "file" or "folder" or "dir" or "path" => GetPathError(key, value, folder),
+        "multiaddress" or "endpoint" when value.IndexOf(SocketPrefix, StringComparison.Ordinal) is >= 0 and var start =>
+            GetPathError(key, "/" + value[(start + SocketPrefix.Length)..], folder),
+        _ => null,
+    };
+
+    private static string? GetPathError(string key, string path, string folder)
+    {
+        var root = Split(folder);
+        var parts = Split(LoadingContext.Combine(folder, path));
+        // No ".." at all: after a symbolic link it leads elsewhere than it seems to.
+        if (parts.Length <= root.Length || !parts.Take(root.Length).SequenceEqual(root) || Split(path).Contains(".."))
+            return $"is not inside {folder}";
+        var entry = parts[root.Length] + ".";
+        return ReservedNames.Any(name => entry.StartsWith(name + ".", StringComparison.OrdinalIgnoreCase))
+            || (entry.StartsWith("raft.", StringComparison.OrdinalIgnoreCase) && key != "data_folder")
+            ? "belongs to the peer's own data"
+            : null;
+    }
+
+    private static string[] Split(string path) => [.. path.Split('/').Where(static part => part is not ("" or "."))];
+}

@@ -1,0 +1,96 @@
+using System.Text.Json.Nodes;
+using Cluster.Model.Configuration;
+using Cluster.Testing.FakeIpfs;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Follow.Tests;
+
+public sealed class FetchedConfigurationTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("fetched-").FullName;
+
+    private ConfigurationContext Context => new() { Folder = Path.Combine(_folder, "mine") };
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("cluster.peerstore_file", "../notes.txt")]
+    [InlineData("cluster.peerstore_file", "FOLDER-other/notes.txt")]
+    [InlineData("cluster.peerstore_file", "./identity.json")]
+    [InlineData("cluster.peerstore_file", "consensus/CURRENT")]
+    [InlineData("api.restapi.http_log_file", "logs/../../log")]
+    [InlineData("api.restapi.ssl_cert_file", "../cert")]
+    [InlineData("api.pinsvcapi.ssl_key_file", "../key")]
+    [InlineData("api.ipfsproxy.log_file", "../log")]
+    [InlineData("api.restapi.http_listen_multiaddress", "/unixFOLDER-other/socket")]
+    [InlineData("ipfs_connector.ipfshttp.node_multiaddress", "/unixFOLDER/../socket")]
+    [InlineData("observations.metrics.prometheus_endpoint", "/unixFOLDER/../socket")]
+    [InlineData("consensus.raft.data_folder", "data")]
+    [InlineData("datastore.pebble.folder", "..")]
+    [InlineData("datastore.badger3.folder", "../data")]
+    public void A_fetched_path_outside_the_folder_or_onto_own_data_is_rejected(string key, string value)
+    {
+        var error = Assert.Throws<ConfigurationException>(() => ConfigurationLoader.LoadFetched(Publish(key, value), "source", Context));
+
+        Assert.StartsWith($"the fetched configuration sets {string.Join('.', key.Split('.')[^2..])} ", error.Message);
+    }
+
+    [Fact]
+    public void Paths_in_the_folder_and_those_of_the_operator_are_used()
+    {
+        const string Key = "cluster.peerstore_file";
+        var chosen = Context with { Environment = new Dictionary<string, string> { ["CLUSTER_PEERSTOREFILE"] = "../chosen" } };
+
+        Assert.Equal("peers", ConfigurationLoader.LoadFetched(Publish(Key, "peers"), "source", Context).Cluster.PeerstoreFile);
+        Assert.Equal("../chosen", ConfigurationLoader.LoadFetched(Publish(Key, "../x"), "source", chosen).Cluster.PeerstoreFile);
+        Assert.Equal("../x", ConfigurationLoader.Load(Publish(Key, "../x"), Context).Cluster.PeerstoreFile);
+    }
+
+    [Fact]
+    public async Task A_follower_names_a_rejected_path_and_does_not_keep_the_configuration()
+    {
+        await using var server = new FakeIpfsDaemon(_ => Step.Answer(200, Publish("cluster.peerstore_file", "../notes.txt")));
+
+        var error = await Assert.ThrowsAsync<Hosting.StartupException>(() => FollowAsync($"127.0.0.1:{server.Port}"));
+
+        Assert.Contains("CLUSTER_PEERSTOREFILE", error.Message);
+        Assert.False(File.Exists(Path.Combine(Context.Folder, "fetched-service.json")));
+    }
+
+    [Fact]
+    public async Task A_follower_ignores_the_disks_of_the_publisher()
+    {
+        await using var server = new FakeIpfsDaemon(_ => Step.Answer(200, Publish("datastore.pebble.folder", "../disk")));
+
+        Assert.Empty((await FollowAsync($"127.0.0.1:{server.Port}")).Pebble.Folder);
+    }
+
+    [Fact]
+    public async Task A_gateway_on_localhost_is_followed_to_its_subdomain()
+    {
+        await using var content = new FakeIpfsDaemon(_ => Step.Answer(200, Publish("cluster.peername", "redirected")));
+        var host = $"photos.test.ipns.localhost:{content.Port}";
+        await using var gateway = new FakeIpfsDaemon(
+            _ => [Step.Text($"HTTP/1.1 301 Moved Permanently\r\nLocation: http://{host}/\r\nContent-Length: 0\r\n\r\n")]);
+
+        Assert.Equal("redirected", (await FollowAsync($"localhost:{gateway.Port}")).Cluster.PeerName);
+        Assert.Contains(Assert.Single(content.Received).Headers, header => header.Value == host);
+    }
+
+    private async Task<ClusterConfiguration> FollowAsync(string gateway)
+    {
+        var environment = new Dictionary<string, string> { ["IPFS_GATEWAY"] = gateway };
+        Assert.Equal(0, (await FollowRun.RunAsync(_folder, ["mine", "init", "photos.test"], environment)).ExitCode);
+        var follower = Follower.Find(_folder, "mine", environment)!;
+        return (await follower.LoadConfigurationAsync(NullLoggerFactory.Instance, CancellationToken.None)).Configuration;
+    }
+
+    private string Publish(string key, string value)
+    {
+        var root = JsonNode.Parse(DefaultConfiguration.Create("crdt", "pebble", new byte[32], Context).ToJson())!;
+        var names = key.Split('.');
+        var section = names[..^1].Aggregate(root, (node, name) => node[name] ??= new JsonObject());
+        section[names[^1]] = value.Replace("FOLDER", Context.Folder, StringComparison.Ordinal);
+        return root.ToJsonString();
+    }
+}
