@@ -86,7 +86,7 @@ public sealed class TransferTests : IDisposable
     public async Task An_entry_that_never_ends_is_refused()
     {
         var input = new MemoryStream(Encoding.UTF8.GetBytes("{\"name\":\"" + new string('x', 200_000)));
-        var error = await Assert.ThrowsAsync<FormatException>(
+        var error = await Assert.ThrowsAsync<StateImportException>(
             () => StateImport.RunAsync(_fixture.Store, input, new StateImportOptions { MaxEntryBytes = 100_000 }, CancellationToken.None));
         Assert.Contains("100000", error.Message, StringComparison.Ordinal);
     }
@@ -150,7 +150,7 @@ public sealed class TransferTests : IDisposable
     {
         _fixture.Put(StoreFixture.Pin(1, "before"));
         var input = Encoding.Latin1.GetBytes($"{{\"cid\":\"{StoreFixture.Cid(1)}\"}}\n{{\"cid\":\"{StoreFixture.Cid(2)}\",\"name\":\"Käse\"}}\n");
-        var error = await Assert.ThrowsAsync<FormatException>(
+        var error = await Assert.ThrowsAsync<StateImportException>(
             () => StateImport.RunAsync(_fixture.Store, new MemoryStream(input), new StateImportOptions(), CancellationToken.None));
         Assert.Equal("entry 2 is not UTF-8 text: save the file as UTF-8", error.Message);
         Assert.Equal("before", Assert.Single(_fixture.List()).Options.Name);
@@ -216,7 +216,7 @@ public sealed class GoldenImportTests
         if (item.GetProperty("exit").GetInt32() != 0)
         {
             var expected = stderr.TrimEnd('\n').Split('\n')[^1]["error importing state: ".Length..];
-            var error = await Assert.ThrowsAsync<FormatException>(
+            var error = await Assert.ThrowsAsync<StateImportException>(
                 () => StateImport.RunAsync(fixture.Store, new MemoryStream(input), Options(flags), CancellationToken.None));
             Assert.Equal(expected, error.Message);
             Assert.Equal("before", Assert.Single(fixture.List()).Options.Name);

@@ -24,6 +24,7 @@ public sealed partial class GoldenTranscriptTests
             "the same fault as in the step \"source url\", where it is marked: v1.1.6 says that it writes a peerstore and does not; here it is written",
         [("state-crdt.json", "export after half an import")] =
             "the same fault as in the step \"the state after a bad import\", where it is marked: the old pinset is lost; here it stays",
+        [("state-crdt.json", "export of sparse objects")] = "what an entry leaves out gets the defaults, so that a peer holds it",
         [("help.json", "state upgrade")] = "the message also names the command that does its work today",
         [("help.json", "unknown global flag")] = WrongOption,
         [("help.json", "unknown flag")] = WrongOption,

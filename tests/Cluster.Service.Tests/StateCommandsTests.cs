@@ -43,6 +43,24 @@ public sealed class StateCommandsTests
     }
 
     [Fact]
+    public async Task An_import_reports_its_count_the_line_of_an_error_and_an_empty_input()
+    {
+        var folder = await ServiceProcessFixture.InitialisedAsync();
+        var (_, _, log) = await RunAsync(folder, ["import", "-f"], """{"cid":"bafkqaalb"} {"cid":"bafkqaalc"}""");
+        Assert.EndsWith("imported 2 pins\n", log, StringComparison.Ordinal);
+
+        (var code, _, log) = await RunAsync(folder, ["import", "-f"], Pin + "\n" + """{"cid":"bafkqaalb","type":"pni"}""");
+        Assert.Equal(1, code);
+        Assert.Contains("at line 2; the pinset is unchanged\nerror importing state: unknown type \"pni\"", log, StringComparison.Ordinal);
+
+        var empty = Path.Combine(folder, "empty.json");
+        await File.WriteAllTextAsync(empty, "");
+        (_, _, log) = await RunAsync(folder, ["import", empty], "n\n");
+        Assert.Contains("an empty pinset", log, StringComparison.Ordinal);
+        Assert.StartsWith("{\"replication_factor_min\":-1,", (await RunAsync(folder, ["export"])).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_consensus_option_of_old_versions_is_accepted_where_it_fits()
     {
         var folder = await ServiceProcessFixture.InitialisedAsync();

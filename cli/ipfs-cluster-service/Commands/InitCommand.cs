@@ -122,6 +122,15 @@ internal static class InitCommand
         var logger = run.Loggers.CreateLogger("config");
         Try("saving the configuration", folder.Root, () => ConfigurationFolder.Create(folder.Root));
 
+        foreach (var path in (string[])[folder.Configuration, configuration.Cluster.PeerstorePath])
+        {
+            Try("keeping a copy", path, () =>
+            {
+                if (FileBackup.Create(path) is { } copy)
+                    InitLog.Kept(logger, copy);
+            });
+        }
+
         InitLog.SavingConfiguration(logger);
         var text = source.Length > 0 ? DefaultConfiguration.SourceOnly(source) : configuration.ToJson();
         Try("saving default configuration", folder.Configuration, () => ConfigurationFolder.WriteSecret(folder.Configuration, text));
@@ -177,6 +186,9 @@ internal static partial class InitLog
 {
     [LoggerMessage(EventId = 8101, Level = LogLevel.Information, Message = "Saving configuration")]
     public static partial void SavingConfiguration(ILogger config);
+
+    [LoggerMessage(EventId = 8109, Level = LogLevel.Information, Message = "the previous file is kept as {Path}")]
+    public static partial void Kept(ILogger config, string path);
 
     [LoggerMessage(EventId = 8102, Level = LogLevel.Information, Message = "Saving identity")]
     public static partial void SavingIdentity(ILogger config);

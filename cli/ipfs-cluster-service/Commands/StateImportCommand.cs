@@ -33,25 +33,37 @@ internal static class StateImportCommand
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
         using var held = ExecutionLock.Acquire(run.Folder.Root);
+        var logger = run.Loggers.CreateLogger("service");
+        // Pipes such as /dev/stdin have no length either, but are links.
+        if (!invocation.Boolean("force") && invocation.Argument(0) is { Length: > 0 } path
+            && new FileInfo(path) is { Exists: true, LinkTarget: null, Length: 0 })
+            StateCommandLog.EmptyInput(logger);
         if (!invocation.Boolean("force")
             && !await Confirmation.ConfirmAsync(invocation, "The pinset (state) of this peer will be replaced.", cancellationToken))
             return 0;
 
         var peer = await OfflinePeer.LoadAsync(invocation, run, invocation.Text("consensus"), cancellationToken);
         await using var input = await OpenAsync(invocation, cancellationToken);
+        var options = OptionsOf(invocation) with { Defaults = new(peer.Configuration.Cluster.Replication, peer.Id) };
+        ulong count;
         try
         {
             using var progress = TransferProgress.Create(
                 invocation.Error, dataOnTerminal: input is not FileStream && !Console.IsInputRedirected, "bytes", input is FileStream { CanSeek: true } file ? file.Length : 0);
             var counted = new CountingStream(input, done => progress?.Report(done));
-            await StateManager.ImportAsync(peer, counted, OptionsOf(invocation), run.Loggers.CreateLogger("service"), cancellationToken);
+            count = await StateManager.ImportAsync(peer, counted, options, logger, cancellationToken);
         }
         catch (Exception error) when (error is FormatException or IOException or StorageException or UnauthorizedAccessException)
         {
+            if (error is StateImportException invalid)
+                StateCommandLog.InvalidEntry(logger, invalid.Line);
             throw new StartupException("importing state", error.Message, error);
         }
 
-        StateCommandLog.Imported(run.Loggers.CreateLogger("service"));
+        StateCommandLog.Imported(logger);
+        StateCommandLog.ImportedPins(logger, count);
+        if (count == 0)
+            StateCommandLog.EmptyInput(logger);
         return 0;
     }
 

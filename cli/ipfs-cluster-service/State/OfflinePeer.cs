@@ -28,6 +28,8 @@ internal sealed class OfflinePeer
 
     public ClusterConfiguration Configuration { get; }
 
+    public required Libp2p.PeerId Id { get; init; }
+
     public string DatabasePath => IsCrdt ? DatabaseFolder.Get(Folder.Root, Configuration, PinStore.FolderName) : RaftFolder.State;
 
     public bool IsCrdt => Configuration.Consensus == "crdt";
@@ -49,12 +51,12 @@ internal sealed class OfflinePeer
 
         var (configuration, _) = await ConfigurationFile.LoadAsync(
             run.Folder.Root, environment, checkTlsFiles: true, line => ConfigurationLogWriter.Write(run.Loggers, line, alreadySaid: false), cancellationToken);
-        _ = IdentityLoader.Load(run.Folder.Root, environment, invocation.Error.WriteLine);
+        var identity = IdentityLoader.Load(run.Folder.Root, environment, invocation.Error.WriteLine);
         if (configuration.Consensus.Length == 0)
             throw new StartupException("creating state manager", "could not determine the consensus component");
         if (configuration.Consensus == "crdt" && configuration.Datastore.Length == 0)
             throw new StartupException("creating state manager", "unknown datastore");
-        return new OfflinePeer(run.Folder, configuration);
+        return new OfflinePeer(run.Folder, configuration) { Id = identity.Id };
     }
 
     /// <summary>Opens the database, with the pinset of v1.1.6 if there is one that was not taken over yet; an empty database when there is none.</summary>

@@ -49,4 +49,13 @@ internal static partial class StateCommandLog
 
     [LoggerMessage(8215, LogLevel.Warning, "salvaged {Count} entries; pins may be missing, and removed ones may be among them")]
     internal static partial void Salvaged(ILogger service, int count);
+
+    [LoggerMessage(8216, LogLevel.Information, "imported {Count} pins")]
+    internal static partial void ImportedPins(ILogger service, ulong count);
+
+    [LoggerMessage(8217, LogLevel.Error, "could not import the entry at line {Line}; the pinset is unchanged")]
+    internal static partial void InvalidEntry(ILogger service, long line);
+
+    [LoggerMessage(8218, LogLevel.Warning, "the input has no pins: it leaves this peer with an empty pinset. The IPFS daemon keeps its pins")]
+    internal static partial void EmptyInput(ILogger service);
 }

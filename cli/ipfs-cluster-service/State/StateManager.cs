@@ -14,25 +14,28 @@ internal static class StateManager
 {
     /// <summary>Replaces the pinset by the pins of an input and keeps a copy of the old one; invalid input changes nothing.</summary>
     /// <exception cref="FormatException">The input is not a list of pins; the message is v1.1.6's.</exception>
-    public static async Task ImportAsync(OfflinePeer peer, Stream input, StateImportOptions options, ILogger service, CancellationToken cancellationToken)
+    /// <returns>The number of pins.</returns>
+    public static async Task<ulong> ImportAsync(OfflinePeer peer, Stream input, StateImportOptions options, ILogger service, CancellationToken cancellationToken)
     {
         if (!peer.IsCrdt)
         {
-            if (await OfflineRaftState.ImportAsync(peer.RaftFolder, input, options, peer.Configuration.Raft.BackupsRotate, cancellationToken) is { } place)
+            var imported = await OfflineRaftState.ImportAsync(peer.RaftFolder, input, options, peer.Configuration.Raft.BackupsRotate, cancellationToken);
+            if (imported.OldData is { } place)
                 StateCommandLog.Kept(service, place);
-            return;
+            return imported.Count;
         }
 
         using var database = OpenUnlessDamaged(peer);
         if (database is null)
         {
-            await ReplaceDamagedAsync(peer, fresh => OfflineState.ImportAsync(fresh, input, options, cancellationToken), service);
-            return;
+            var count = 0UL;
+            await ReplaceDamagedAsync(peer, async fresh => count = await OfflineState.ImportAsync(fresh, input, options, cancellationToken), service);
+            return count;
         }
 
         var store = PinStore.Open(database);
         using var backup = Backup(store);
-        await OfflineState.ImportAsync(store, input, options, cancellationToken, Keep);
+        return await OfflineState.ImportAsync(store, input, options, cancellationToken, Keep);
         void Keep() => StateManager.Keep(backup, peer, service);
     }
 

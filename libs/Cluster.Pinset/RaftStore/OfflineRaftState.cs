@@ -22,10 +22,15 @@ public static class OfflineRaftState
     /// <param name="options">Changes to every pin.</param>
     /// <param name="backups">Number of backups to keep.</param>
     /// <param name="cancellationToken">Cancels the import; the state then stays unchanged.</param>
-    /// <returns>Where the old data is now; null if there was none.</returns>
+    /// <returns>The number of pins, and where the old data is now; null if there was none.</returns>
     /// <exception cref="FormatException">The input is not a list of pins; the message is v1.1.6's (Go's JSON).</exception>
-    public static Task<string?> ImportAsync(RaftDataFolder folder, Stream input, StateImportOptions options, int backups, CancellationToken cancellationToken) =>
-        ReplaceAsync(folder, store => StateImport.RunAsync(store, input, options, cancellationToken), backups);
+    public static async Task<(ulong Count, string? OldData)> ImportAsync(
+        RaftDataFolder folder, Stream input, StateImportOptions options, int backups, CancellationToken cancellationToken)
+    {
+        var count = 0UL;
+        var old = await ReplaceAsync(folder, async store => count = await StateImport.RunAsync(store, input, options, cancellationToken), backups);
+        return (count, old);
+    }
 
     /// <summary>Replaces the data of v1.1.6 by its pinset. The peer starts a new cluster, so that this is only for one that was alone in its cluster.</summary>
     /// <param name="folder">The peer's data.</param>

@@ -9,23 +9,27 @@ internal sealed class JsonSplitter(Stream input, int maxValueBytes)
     private int _start;
     private int _end;
     private bool _inputEnded;
+    private Scan _scan;
+
+    /// <summary>The line, from 1, in which the latest value begins.</summary>
+    internal long Line => _scan.LineBreaksBefore + 1;
 
     /// <summary>The next value, valid until the next call; null at the end of the stream.</summary>
     internal async ValueTask<ReadOnlyMemory<byte>?> NextAsync(CancellationToken cancellationToken)
     {
-        var scan = new Scan();
+        _scan = new Scan { LineBreaks = _scan.LineBreaks };
         var at = 0;
         while (true)
         {
-            if (scan.Advance(_buffer.AsSpan(_start, _end - _start), ref at))
+            if (_scan.Advance(_buffer.AsSpan(_start, _end - _start), ref at))
             {
-                var value = _buffer.AsMemory(_start + scan.Begin, at - scan.Begin);
+                var value = _buffer.AsMemory(_start + _scan.Begin, at - _scan.Begin);
                 _start += at;
                 return value;
             }
 
             if (_inputEnded)
-                return Last(scan, at);
+                return Last(_scan, at);
             await FillAsync(cancellationToken);
         }
     }
@@ -69,6 +73,10 @@ internal sealed class JsonSplitter(Stream input, int maxValueBytes)
         private bool _escaped;
         private bool _bare;
 
+        public long LineBreaks { get; set; }
+
+        public long LineBreaksBefore { get; private set; }
+
         public int Begin { get; private set; }
 
         public bool Started { get; private set; }
@@ -82,12 +90,16 @@ internal sealed class JsonSplitter(Stream input, int maxValueBytes)
             for (; at < text.Length; at++)
             {
                 var octet = text[at];
+                // The line break that ends a bare value is scanned again with the next value.
+                if (!_bare && (octet == '\r' || (octet == '\n' && (at == 0 || text[at - 1] != '\r'))))
+                    LineBreaks++;
                 if (!Started)
                 {
                     if (IsSpace(octet))
                         continue;
                     Started = true;
                     Begin = at;
+                    LineBreaksBefore = LineBreaks;
                     _bare = octet is not ((byte)'{' or (byte)'[' or (byte)'"');
                 }
 

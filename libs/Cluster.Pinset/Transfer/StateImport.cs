@@ -17,6 +17,9 @@ public sealed record StateImportOptions
     /// <summary>Not empty: the allocations of every pin.</summary>
     public IReadOnlyList<PeerId> Allocations { get; init; } = [];
 
+    /// <summary>Completes entries and checks their type; null takes them as they are.</summary>
+    public StateImportDefaults? Defaults { get; init; }
+
     /// <summary>Bytes of one entry at most.</summary>
     public int MaxEntryBytes { get; init; } = 16 << 20;
 
@@ -62,15 +65,31 @@ public static class StateImport
     {
         await using var text = await TextFileDecoder.ToUtf8Async(input, cancellationToken);
         var splitter = new JsonSplitter(text, options.MaxEntryBytes);
-        for (var number = 1; await splitter.NextAsync(cancellationToken) is { } json; number++)
+        for (var number = 1; await ReadEntryAsync(splitter, number, options, cancellationToken) is { } pin; number++)
         {
-            if (!Utf8.IsValid(json.Span))
-                throw new FormatException($"entry {number} is not UTF-8 text: save the file as UTF-8");
-            var pin = options.Apply(Read(json));
             if (pin.Cid.IsDefined)
                 yield return pin;
         }
     }
 
-    private static Pin Read(ReadOnlyMemory<byte> json) => json.Span.SequenceEqual("null"u8) ? new Pin() : ApiJsonReader.ReadPin(json);
+    private static async ValueTask<Pin?> ReadEntryAsync(
+        JsonSplitter splitter, int number, StateImportOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await splitter.NextAsync(cancellationToken) is not { } json)
+                return null;
+            if (!Utf8.IsValid(json.Span))
+                throw new FormatException($"entry {number} is not UTF-8 text: save the file as UTF-8");
+            if (json.Span.SequenceEqual("null"u8))
+                return new Pin();
+            using var entry = GoJsonSyntax.Parse(json);
+            var pin = options.Apply(ApiJsonReader.ReadPin(entry.RootElement));
+            return options.Defaults?.Complete(pin, entry.RootElement) ?? pin;
+        }
+        catch (FormatException error)
+        {
+            throw new StateImportException(error.Message, error) { Line = splitter.Line };
+        }
+    }
 }

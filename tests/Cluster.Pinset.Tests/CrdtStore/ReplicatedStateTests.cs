@@ -66,7 +66,7 @@ public sealed class ReplicatedStateTests : IDisposable
         await many.CopyToAsync(bad);
         bad.Write("{\"cid\":\"nonsense\"}"u8);
         bad.Position = 0;
-        await Assert.ThrowsAsync<FormatException>(() => ImportAsync(bad));
+        await Assert.ThrowsAsync<StateImportException>(() => ImportAsync(bad));
 
         Assert.Equal(before, await _state.ExportAsync());
         Assert.Equal(heads, _state.Heads);

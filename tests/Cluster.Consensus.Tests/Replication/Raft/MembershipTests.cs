@@ -157,7 +157,7 @@ public sealed class MembershipTests
         var export = string.Concat(Enumerable.Range(1, 5).Select(static i => $$"""{"cid":"{{TestPeer.Cid(i)}}","type":"pin","max_depth":-1}""" + "\n"));
         await OfflineRaftState.ImportAsync(
             cluster[0].Data, new MemoryStream(Encoding.UTF8.GetBytes(export)), new StateImportOptions(), backups: 2, CancellationToken.None);
-        await Assert.ThrowsAsync<FormatException>(() => OfflineRaftState.ImportAsync(
+        await Assert.ThrowsAsync<StateImportException>(() => OfflineRaftState.ImportAsync(
             cluster[0].Data, new MemoryStream("[1]"u8.ToArray()), new StateImportOptions(), backups: 2, CancellationToken.None));
 
         await cluster.StartAsync(cluster[0]);
