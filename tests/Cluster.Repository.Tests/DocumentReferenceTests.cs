@@ -5,15 +5,11 @@ namespace Cluster.Repository.Tests;
 /// <summary>Comments and pages refer only to documents that a clone of this repository has.</summary>
 public sealed partial class DocumentReferenceTests
 {
-    /// <summary>Recordings come with the description of how they were made.</summary>
-    private const string Recordings = "tests/golden/";
-
     [Fact]
     public void No_text_refers_to_a_document_that_a_clone_lacks()
     {
         // The examples below are no references.
-        var files = RepositoryFiles.In("").Where(static file => IsText(file) && Path.GetFileName(file) != $"{nameof(DocumentReferenceTests)}.cs"
-            && !file.StartsWith(Recordings, StringComparison.Ordinal)).ToArray();
+        var files = RepositoryFiles.In("").Where(static file => IsText(file) && Path.GetFileName(file) != $"{nameof(DocumentReferenceTests)}.cs").ToArray();
         Assert.NotEmpty(files);
         var missing = files.SelectMany(static file => Missing(file, RepositoryFiles.Read(file))).ToArray();
         Assert.True(missing.Length == 0, $"say in place what these refer to, or leave the reference out:\n{string.Join('\n', missing)}");
