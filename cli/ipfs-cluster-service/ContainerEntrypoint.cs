@@ -35,6 +35,9 @@ public static partial class ContainerEntrypoint
             }
         }
 
+        if (args is ["share-secret", var path])
+            return await SharedSecret.WriteAsync(path, folder, CancellationToken.None);
+
         await RunAsync("--version");
         if (File.Exists(folder.Configuration))
         {
@@ -46,6 +49,9 @@ public static partial class ContainerEntrypoint
             var consensus = Environment.GetEnvironmentVariable("IPFS_CLUSTER_CONSENSUS");
             if (await RunAsync("init", "--consensus", string.IsNullOrEmpty(consensus) ? "crdt" : consensus) is not 0 and var code)
                 return code;
+            // Only where all five services run here: those of other containers may not see this folder.
+            if ((args.Length == 0 || args.Contains("daemon")) && !File.Exists(folder.ServiceToken))
+                ServiceToken.WriteRandom(folder);
         }
 
         return await Program.Main(args.Length > 0 ? args : ["daemon"]);

@@ -63,8 +63,7 @@ public sealed class SupervisedPeer : IDisposable
             variables[ConfigurationFile.FetchedVariable] = path;
         }
 
-        var secret = start.Configuration.Cluster.Secret;
-        var token = secret.IsEmpty ? null : ServiceToken.FromSecret(secret.Span);
+        var token = ServiceToken.Load(start.Folder, environment.GetValueOrDefault, start.Configuration.Cluster.Secret.Span);
         using var consul = ConsulAgent.FromEnvironment(environment.GetValueOrDefault, start.Configuration.Cluster.PeerName);
         using var channels = new ServiceChannels(endpoints, token, ServiceTls.FromEnvironment(environment.GetValueOrDefault), consul: consul);
         var systemd = new SystemdNotifier(environment.GetValueOrDefault, loggers.CreateLogger("service"));

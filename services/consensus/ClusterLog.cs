@@ -7,6 +7,9 @@ namespace Cluster.Consensus;
 /// <summary>Log messages of the facility <c>cluster</c>. Event ids 1000 to 1099.</summary>
 internal static partial class ClusterLog
 {
+    [LoggerMessage(1099, LogLevel.Information, "starting {Release}")]
+    public static partial void Starting(ILogger logger, string release);
+
     [LoggerMessage(1000, LogLevel.Information, "IPFS Cluster v{Version} listening on:\n{Addresses}\n\n")]
     internal static partial void Listening(ILogger logger, string version, string addresses);
 

@@ -26,6 +26,9 @@ internal static class RelaxedTimeoutTranscript
         DaemonHas(transcript, ("CLUSTER_MONITORPINGINTERVAL", "30s"));
         foreach (var step in steps.OfType<JsonObject>())
             LengthenWait(step);
+        // The recorded build did not know its commit.
+        foreach (var step in steps.Where(static step => ((string?)step!["stdout"])?.Contains("\"commit\"", StringComparison.Ordinal) == true))
+            (step!["normalised"] ??= new JsonArray()).AsArray().Insert(0, new JsonObject { ["re"] = "(\"commit\": \")[0-9a-f]+", ["as"] = "$1" });
         switch (Path.GetFileName(recorded))
         {
             case "pin.json":

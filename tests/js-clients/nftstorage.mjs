@@ -80,6 +80,7 @@ async function perform (recorded) {
 function normalise (value, key) {
   if (value instanceof Date) return '<time>'
   if (typeof value === 'string') {
+    if (key === 'commit') return '<commit>'
     if (key === 'peerName') return '<name>'
     if (/^\d{4}-\d\d-\d\dT/.test(value) || value === '<time>') return '<time>'
     if (key === 'version' || value === '<version>' || /^\d+\.\d+\.\d+/.test(value)) return '<version>'

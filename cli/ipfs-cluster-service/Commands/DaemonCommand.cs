@@ -68,7 +68,7 @@ internal static class DaemonCommand
         {
             if (configuration.Datastore.Length == 0)
                 throw new StartupException("creating datastore", "unknown datastore");
-            DaemonLog.Datastore(logger, configuration.Datastore);
+            DaemonLog.Datastore(logger);
         }
 
         if (!configuration.RunsDiskInformer && !configuration.RunsPinQueueInformer && !configuration.RunsTagsInformer)
@@ -138,6 +138,6 @@ internal static partial class DaemonLog
     [LoggerMessage(EventId = 8001, Level = LogLevel.Information, Message = "Initializing. For verbose output run with \"-l debug\". Please wait...")]
     public static partial void Initializing(ILogger service);
 
-    [LoggerMessage(EventId = 8002, Level = LogLevel.Information, Message = "Datastore backend: {Name}")]
-    public static partial void Datastore(ILogger service, string name);
+    [LoggerMessage(EventId = 8002, Level = LogLevel.Information, Message = "Datastore backend: rocksdb")]
+    public static partial void Datastore(ILogger service);
 }

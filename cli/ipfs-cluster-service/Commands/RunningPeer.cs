@@ -29,10 +29,10 @@ internal sealed class RunningPeer : IDisposable
         var endpoints = new ServiceEndpoints(run.Folder.Root, environment.GetValueOrDefault);
         ServiceToken? token = null;
         ConsulAgent? consul = null;
-        if (ServiceName.All.Any(service => endpoints.Get(service) is ServiceEndpoint.Tcp))
+        if (ServiceName.All.Any(service => endpoints.GetTarget(service) is ServiceEndpoint.Tcp))
         {
             var (configuration, _) = await ConfigurationFile.LoadAsync(run.Folder.Root, environment, checkTlsFiles: false, static _ => { }, cancellationToken);
-            token = configuration.Cluster.Secret.IsEmpty ? null : ServiceToken.FromSecret(configuration.Cluster.Secret.Span);
+            token = ServiceToken.Load(run.Folder, environment.GetValueOrDefault, configuration.Cluster.Secret.Span);
             consul = ConsulAgent.FromEnvironment(environment.GetValueOrDefault, configuration.Cluster.PeerName);
         }
         else if (!Directory.Exists(endpoints.SocketFolder))

@@ -25,8 +25,14 @@ internal static class ServiceProgram
             DaemonCommand.Create(),
             StateCommands.Create(),
             LogLevelCommand.Create(),
+            SecureServicesCommand.Create(),
+            ServiceTokenCommand.Create(),
             HealthCommand.Create(),
-            new Command("version", "show the version") { Action = PrintVersionAsync },
+            new Command("version", "show the version")
+            {
+                Options = [Option.Boolean("print the release and the commit of Cluster.Micro instead", "release")],
+                Action = PrintVersionAsync,
+            },
         ],
         Before = CommandContext.CreateAsync,
         Action = HelpAsync,
@@ -42,7 +48,7 @@ internal static class ServiceProgram
 
     private static async Task<int> PrintVersionAsync(Invocation invocation, CancellationToken cancellationToken)
     {
-        await invocation.Output.WriteAsync(Version + "\n");
+        await invocation.Output.WriteAsync((invocation.Boolean("release") ? Release.Description : Version) + "\n");
         return 0;
     }
 

@@ -32,7 +32,7 @@ public sealed class ServiceChannels : IDisposable
 
     /// <summary>Channels of a peer.</summary>
     /// <param name="endpoints">Where the services are.</param>
-    /// <param name="token">The token for calls over TCP; null when the cluster has no secret.</param>
+    /// <param name="token">The token for calls over TCP; null when the peer has none.</param>
     /// <param name="tls">What certificates to use and trust; null for the system's.</param>
     /// <param name="clock">For deadlines and pauses.</param>
     /// <param name="consul">Finds services without a configured endpoint.</param>
@@ -66,7 +66,7 @@ public sealed class ServiceChannels : IDisposable
 
     private Entry Open(ServiceName service)
     {
-        var endpoint = endpoints.Get(service);
+        var endpoint = endpoints.GetTarget(service);
         var handler = new SocketsHttpHandler
         {
             ConnectCallback = new ServiceConnectCallback(endpoint, consul, clock).ConnectAsync,

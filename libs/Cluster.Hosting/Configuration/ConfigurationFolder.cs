@@ -14,6 +14,8 @@ public sealed class ConfigurationFolder
 
     public string Identity => Path.Combine(Root, "identity.json");
 
+    public string ServiceToken => Path.Combine(Root, "service-token");
+
     /// <summary>Whether a path exists, or an error prevents the check.</summary>
     public static bool MayExist(string path)
     {

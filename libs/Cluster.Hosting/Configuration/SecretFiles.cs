@@ -11,6 +11,7 @@ public static class SecretFiles
     private static readonly string[] Secrets =
     [
         "CLUSTER_SECRET", "CLUSTER_PRIVATEKEY", "CLUSTER_RESTAPI_BASICAUTHCREDENTIALS", "CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS", "CLUSTER_IPFSHTTP_APIAUTH",
+        ServiceToken.Variable,
     ];
 
     /// <summary>Sets the variables of this process. Its children inherit them.</summary>

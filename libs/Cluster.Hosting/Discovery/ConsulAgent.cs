@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 
 namespace Cluster.Hosting.Discovery;
@@ -40,11 +39,7 @@ public sealed class ConsulAgent : IDisposable
         var tls = ServiceTls.FromFiles(environment("CONSUL_CLIENT_CERT"), environment("CONSUL_CLIENT_KEY"), environment("CONSUL_CACERT"));
         var handler = new SocketsHttpHandler { UseProxy = false, ActivityHeadersPropagator = null };
         if (tls is not null)
-        {
             handler.SslOptions = tls.ClientOptions();
-            if (tls.Certificate is { } certificate)
-                handler.SslOptions.ClientCertificates = new X509CertificateCollection { certificate };
-        }
 
         // A blocking query takes up to a sixteenth longer than it was asked to; each call has a token of its own.
         var http = new HttpClient(handler) { BaseAddress = new Uri(address, "/v1/"), Timeout = TimeSpan.FromSeconds(30) };

@@ -68,8 +68,9 @@ internal sealed class ConsulRegistration(
     /// <summary>The configured address; without one, the port that the system chose.</summary>
     private (string Host, int Port) Address()
     {
+        // A service without an address has that of its node.
         if (endpoint is ServiceEndpoint.Tcp { Port: > 0 } tcp)
-            return (tcp.Host, tcp.Port);
+            return (tcp.IsWildcard ? "" : tcp.Host, tcp.Port);
         var bound = new Uri(server.Features.Get<IServerAddressesFeature>()!.Addresses.First());
         return (endpoint is ServiceEndpoint.Tcp { Host: var host } ? host : IPAddress.Loopback.ToString(), bound.Port);
     }

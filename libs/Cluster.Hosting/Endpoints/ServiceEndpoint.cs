@@ -49,6 +49,9 @@ public abstract record ServiceEndpoint
     /// <param name="Tls">Whether TLS is spoken.</param>
     public sealed record Tcp(string Host, int Port, bool Tls) : ServiceEndpoint
     {
+        /// <summary>Whether the host means all interfaces: an address to listen on, but none to connect to.</summary>
+        public bool IsWildcard => Host is "0.0.0.0" or "::";
+
         /// <inheritdoc/>
         public override string ToString() =>
             string.Create(CultureInfo.InvariantCulture, $"{(Tls ? "https" : "http")}://{(Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host)}:{Port}");

@@ -36,7 +36,7 @@ public sealed class ServiceEndpoints
         {
             if (environment(Discovery.ConsulAgent.AddressVariable) is { Length: > 0 })
                 return new ServiceEndpoint.Tcp(service.Name, 0, environment("CLUSTER_TLS_CERT_FILE") is { Length: > 0 });
-            return new ServiceEndpoint.Socket(Path.Combine(SocketFolder, service.Name + ".sock"));
+            return GetSocket(service);
         }
 
         try
@@ -48,6 +48,16 @@ public sealed class ServiceEndpoints
             throw new StartupException($"reading {service.EndpointVariable}", error.Message, error);
         }
     }
+
+    /// <summary>Returns the socket of a service in the configuration folder. A service with a TCP endpoint listens there, too.</summary>
+    public ServiceEndpoint.Socket GetSocket(ServiceName service) => new(Path.Combine(SocketFolder, service.Name + ".sock"));
+
+    /// <summary>Returns the endpoint to connect to. A wildcard address means this machine, where the socket needs no certificate for a name.</summary>
+    public ServiceEndpoint GetTarget(ServiceName service) => Get(service) switch
+    {
+        ServiceEndpoint.Tcp { IsWildcard: true } => GetSocket(service),
+        var endpoint => endpoint,
+    };
 
     /// <summary>Makes the folder of the sockets, for this user only.</summary>
     public void CreateSocketFolder()

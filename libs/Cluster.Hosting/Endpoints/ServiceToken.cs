@@ -1,14 +1,24 @@
 using System.Security.Cryptography;
 using System.Text;
+using Cluster.Hosting.Configuration;
 
 namespace Cluster.Hosting;
 
 /// <summary>
-/// Bearer token for calls between services over TCP, derived from the cluster secret. Unix sockets need none, because their folder is not accessible to other
-/// users.
+/// Bearer token for calls between services over TCP. Unix sockets need none, because their folder is not accessible to other users.
 /// </summary>
 public sealed class ServiceToken
 {
+    /// <summary>The variable with the token, for services that share no configuration folder.</summary>
+    public const string Variable = "CLUSTER_SERVICE_TOKEN";
+
+    /// <summary>The warning about a token that <see cref="IsDerived"/>.</summary>
+    public const string DerivedWarning = "the service token is derived from the cluster secret, so all peers and followers can compute it: "
+        + $"stop the peer and run \"ipfs-cluster-service secure-services\", or set {Variable}";
+
+    private const int MinLength = 32;
+    private const int MaxLength = 1024;
+
     private readonly byte[] header;
 
     private ServiceToken(string value)
@@ -17,8 +27,34 @@ public sealed class ServiceToken
         header = Encoding.ASCII.GetBytes("Bearer " + value);
     }
 
-    /// <summary>The token: 64 hexadecimal digits.</summary>
+    /// <summary>The token.</summary>
     public string Value { get; }
+
+    /// <summary>Whether the token comes from the cluster secret, because the peer has none of its own.</summary>
+    public bool IsDerived { get; private init; }
+
+    /// <summary>Returns the token of the variable, else that of the folder, else one derived from the secret; null without a secret.</summary>
+    /// <exception cref="StartupException">The token is invalid, or its file cannot be read.</exception>
+    public static ServiceToken? Load(ConfigurationFolder folder, Func<string, string?> environment, ReadOnlySpan<byte> clusterSecret)
+    {
+        if (environment(Variable) is { } text)
+            return Parse(text, Variable);
+        var path = folder.ServiceToken;
+        if (!ConfigurationFolder.MayExist(path))
+            return clusterSecret.IsEmpty ? null : FromSecret(clusterSecret);
+        try
+        {
+            return Parse(File.ReadAllText(path), path);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException("reading the service token", ConfigurationFile.Reason(path, error), error);
+        }
+    }
+
+    /// <summary>Writes a new random token to the folder.</summary>
+    public static void WriteRandom(ConfigurationFolder folder) =>
+        ConfigurationFolder.WriteSecret(folder.ServiceToken, RandomNumberGenerator.GetHexString(64, lowercase: true) + "\n");
 
     /// <summary>Derives the token by HKDF with SHA-256.</summary>
     /// <param name="clusterSecret">The 32 bytes of <c>cluster.secret</c>.</param>
@@ -28,10 +64,15 @@ public sealed class ServiceToken
             throw new ArgumentException("There is no cluster secret to derive a token from.", nameof(clusterSecret));
         Span<byte> token = stackalloc byte[32];
         HKDF.DeriveKey(HashAlgorithmName.SHA256, clusterSecret, token, [], "ipfscluster.v1 services"u8);
-        return new ServiceToken(Convert.ToHexStringLower(token));
+        return new ServiceToken(Convert.ToHexStringLower(token)) { IsDerived = true };
     }
 
     /// <summary>Whether an <c>authorization</c> header contains the token. Runs in constant time.</summary>
     public bool Matches(string? authorization) =>
         authorization is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(authorization), header);
+
+    private static ServiceToken Parse(string text, string source) =>
+        text.Trim() is { Length: >= MinLength and <= MaxLength } value && !value.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? new ServiceToken(value)
+            : throw new StartupException("reading the service token", $"{source} must hold {MinLength} to {MaxLength} ASCII characters without spaces");
 }

@@ -15,7 +15,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -138,7 +137,7 @@ public static class ServiceHost
         // Others learn from Consul which port the system has chosen.
         if (consul is not null && endpoint is ServiceEndpoint.Tcp { Port: 0 } chosen)
             endpoint = chosen with { Host = IPAddress.Loopback.ToString() };
-        var token = configuration.Cluster.Secret.IsEmpty ? null : ServiceToken.FromSecret(configuration.Cluster.Secret.Span);
+        var token = ServiceToken.Load(new ConfigurationFolder(options.Folder), options.Variable, configuration.Cluster.Secret.Span);
         var tls = ServiceTls.FromEnvironment(options.Variable);
         var catalog = new DescriptorCatalog();
         var health = new ServiceHealth();
@@ -157,7 +156,8 @@ public static class ServiceHost
 
         // A lone call spends most of its time on changes of threads. Streams of HTTP/2 run on the thread pool all the same, so that no service holds up a connection.
         builder.WebHost.UseSockets(static sockets => sockets.UnsafePreferInlineScheduling = true);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Listen(kestrel, endpoint, endpoints, tls));
+        var listener = new ServiceListener(options.Service, endpoint, endpoints, tls, loggers.CreateLogger("service"));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(listener.Configure);
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(ConnectionMemoryPool.Shared);
         builder.Services.AddRoutingCore();
         builder.Services.AddGrpc(grpc =>
@@ -203,7 +203,9 @@ public static class ServiceHost
         {
             var required = token ?? throw new StartupException(
                 $"opening the {options.Service} endpoint {endpoint}",
-                "services speak over TCP only in a cluster with a secret: set cluster.secret or CLUSTER_SECRET, or use a unix: endpoint");
+                "calls over TCP need a token, and there is no cluster.secret to derive one from: run \"ipfs-cluster-service secure-services\", or use a unix: endpoint");
+            if (required.IsDerived)
+                ServiceHostLog.DerivedToken(context.Logger("service"), options.Service, endpoint);
             application.Use(next => http => ServiceTokenMiddleware.InvokeAsync(http, required, next));
         }
 
@@ -225,50 +227,6 @@ public static class ServiceHost
             TracingLog.Exporting(logger, export.Endpoint, export.Probability);
         return new TraceExporter(export, logger, isGateway ? LogLevel.Warning : LogLevel.Debug);
     }
-
-    private static void Listen(KestrelServerOptions kestrel, ServiceEndpoint endpoint, ServiceEndpoints endpoints, ServiceTls? tls)
-    {
-        kestrel.AddServerHeader = false;
-        kestrel.Limits.MaxRequestBodySize = null;
-        kestrel.Limits.MinRequestBodyDataRate = null;
-        kestrel.Limits.MinResponseDataRate = null;
-        // One connection carries all calls of another service.
-        kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
-        kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
-        kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
-        if (endpoint is ServiceEndpoint.Socket socket)
-        {
-            endpoints.CreateSocketFolder();
-            Directory.CreateDirectory(Path.GetDirectoryName(socket.SocketPath)!);
-            // Left by a process that was killed. The supervisor lets only one process of a service run.
-            File.Delete(socket.SocketPath);
-            kestrel.ListenUnixSocket(socket.SocketPath, static listen => listen.Protocols = HttpProtocols.Http2);
-            return;
-        }
-
-        var tcp = (ServiceEndpoint.Tcp)endpoint;
-        void Secure(ListenOptions listen)
-        {
-            listen.Protocols = HttpProtocols.Http2;
-            if (!tcp.Tls)
-                return;
-            if (tls?.Certificate is not { } certificate)
-            {
-                throw new StartupException(
-                    $"opening the endpoint {tcp}", "https needs a certificate: set CLUSTER_TLS_CERT_FILE and CLUSTER_TLS_KEY_FILE");
-            }
-
-            listen.UseHttps(certificate);
-        }
-
-        // The variable names the service as the others find it; a name that is not an address means every interface of the container.
-        if (IPAddress.TryParse(tcp.Host, out var address))
-            kestrel.Listen(address, tcp.Port, Secure);
-        else if (tcp.Host == "localhost")
-            kestrel.Listen(IPAddress.Loopback, tcp.Port, Secure);
-        else
-            kestrel.ListenAnyIP(tcp.Port, Secure);
-    }
 }
 
 internal static partial class ServiceHostLog
@@ -278,4 +236,14 @@ internal static partial class ServiceHostLog
 
     [LoggerMessage(EventId = 9402, Level = LogLevel.Information, Message = "{Text}")]
     public static partial void Stopping(ILogger logger, string text);
+
+    [LoggerMessage(EventId = 9403, Level = LogLevel.Warning, Message = "the {Service} service listens on {Endpoint}, and " + ServiceToken.DerivedWarning)]
+    public static partial void DerivedToken(ILogger logger, ServiceName service, ServiceEndpoint endpoint);
+
+    [LoggerMessage(EventId = 9404, Level = LogLevel.Warning, Message = "the {Service} service listens on {Endpoint} without mutual TLS: "
+        + "use https and the variables that \"ipfs-cluster-service secure-services\" prints")]
+    public static partial void NoMutualTls(ILogger logger, ServiceName service, ServiceEndpoint endpoint);
+
+    [LoggerMessage(EventId = 9405, Level = LogLevel.Warning, Message = "could not open {Socket}, listening on TCP only: {Reason}")]
+    public static partial void NoSocket(ILogger logger, ServiceEndpoint socket, string reason);
 }

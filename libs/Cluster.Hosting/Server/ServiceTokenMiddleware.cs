@@ -8,13 +8,14 @@ internal static class ServiceTokenMiddleware
 {
     public static Task InvokeAsync(HttpContext http, ServiceToken token, RequestDelegate next)
     {
-        if (http.Request.Path.StartsWithSegments("/grpc.health.v1.Health", StringComparison.Ordinal) || token.Matches(http.Request.Headers.Authorization))
+        var isUnixSocket = http.Connection.LocalIpAddress is null;
+        if (isUnixSocket || http.Request.Path.StartsWithSegments("/grpc.health.v1.Health", StringComparison.Ordinal) || token.Matches(http.Request.Headers.Authorization))
             return next(http);
         // A trailers-only response, as gRPC has it: HTTP 200 with the status in the headers.
         http.Response.StatusCode = StatusCodes.Status200OK;
         http.Response.ContentType = "application/grpc";
         http.Response.Headers["grpc-status"] = ((int)StatusCode.Unauthenticated).ToString(System.Globalization.CultureInfo.InvariantCulture);
-        http.Response.Headers["grpc-message"] = "the call carries no valid token of this cluster";
+        http.Response.Headers["grpc-message"] = "the call carries no valid token of this cluster: send \"authorization: Bearer TOKEN\" with the token that \"ipfs-cluster-service service-token\" prints";
         return http.Response.CompleteAsync();
     }
 }

@@ -25,6 +25,7 @@ public sealed class StartupWorker(
     /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
+        ClusterLog.Starting(logger, Hosting.Release.Description);
         ClusterLog.Listening(logger, LocalPeer.Version, string.Join('\n', self.Addresses.Select(a => $"        {a}")));
         return base.StartAsync(cancellationToken);
     }

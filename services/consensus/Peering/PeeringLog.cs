@@ -6,10 +6,10 @@ namespace Cluster.Consensus.Peering;
 /// <summary>Log messages of the network side. Event ids 1200 to 1299.</summary>
 internal static partial class PeeringLog
 {
-    [LoggerMessage(1200, LogLevel.Information, "go-libp2p Resource Manager ENABLED: Limits based on max_memory: {Memory}, max_fds: {Descriptors}")]
+    [LoggerMessage(1200, LogLevel.Information, "libp2p Resource Manager ENABLED: Limits based on max_memory: {Memory}, max_fds: {Descriptors}")]
     internal static partial void LimitsOn(ILogger logger, long memory, int descriptors);
 
-    [LoggerMessage(1201, LogLevel.Information, "go-libp2p Resource Manager DISABLED")]
+    [LoggerMessage(1201, LogLevel.Information, "libp2p Resource Manager DISABLED")]
     internal static partial void LimitsOff(ILogger logger);
 
     [LoggerMessage(1202, LogLevel.Debug, "could not get heads from {Peer}: {Reason}")]

@@ -32,6 +32,7 @@ public sealed class LocalPeer(
         {
             Id = Id.ToByteString(),
             Version = Version,
+            Commit = Hosting.Release.Commit,
             RpcProtocolVersion = RpcProtocol,
             PeerName = Name,
         };

@@ -310,7 +310,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         kestrel.AddServerHeader = false;
         kestrel.AllowHostHeaderOverride = true;
         // v1.1.6 accepts any byte in a header.
-        kestrel.RequestHeaderEncodingSelector = static _ => Encoding.Latin1;
+        kestrel.RequestHeaderEncodingSelector = static header => Hosting.AuthorityEncoding.Select(header) ?? Encoding.Latin1;
         KestrelServerLimits limits = kestrel.Limits;
         limits.MaxRequestBodySize = null;
         limits.MinRequestBodyDataRate = null;

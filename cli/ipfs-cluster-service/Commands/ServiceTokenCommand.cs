@@ -1,0 +1,34 @@
+using Cluster.CommandLine;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+
+namespace Cluster.Service.Commands;
+
+/// <summary><c>service-token</c>: prints the token that the services expect over TCP.</summary>
+internal static class ServiceTokenCommand
+{
+    public static Command Create() => new("service-token", "print the token for gRPC calls to the services over TCP")
+    {
+        Description = """
+            The token gives full control of this peer. Unix sockets need none.
+
+            Example:
+              grpcurl -H "authorization: Bearer $(ipfs-cluster-service service-token)" \
+                -plaintext 127.0.0.1:9200 ipfscluster.v1.Cluster/Version
+            """,
+        Action = CommandContext.WithErrorHandling(RunAsync),
+    };
+
+    private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
+    {
+        var environment = invocation.Channels.Environment;
+        var (configuration, _) = await ConfigurationFile.LoadAsync(
+            run.Folder.Root, environment, checkTlsFiles: false, static _ => { }, cancellationToken);
+        var token = ServiceToken.Load(run.Folder, environment.GetValueOrDefault, configuration.Cluster.Secret.Span)
+            ?? throw new StartupException("reading the service token", "there is none: run \"ipfs-cluster-service secure-services\"");
+        if (token.IsDerived)
+            await invocation.Error.WriteAsync($"warning: {ServiceToken.DerivedWarning}\n");
+        await invocation.Output.WriteAsync(token.Value + "\n");
+        return 0;
+    }
+}
