@@ -43,7 +43,7 @@ public static partial class ContainerEntrypoint
         {
             await Console.Out.WriteLineAsync($"Found IPFS cluster configuration at {folder.Root}");
         }
-        else
+        else if (!args.Contains("--init"))
         {
             await Console.Out.WriteLineAsync("This container only runs ipfs-cluster-service. ipfs needs to be run separately!\nInitializing default configuration...");
             var consensus = Environment.GetEnvironmentVariable("IPFS_CLUSTER_CONSENSUS");
