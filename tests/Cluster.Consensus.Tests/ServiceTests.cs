@@ -189,7 +189,7 @@ public sealed class ServiceTests : IAsyncLifetime
         using var watch = _served.State.Watch(new V1.StateWatchRequest(), cancellationToken: Limit);
         await NextAsync(watch);
 
-        var lines = $"{{\"cid\":\"{TestPeer.Cid(7)}\",\"type\":\"pin\",\"max_depth\":-1,\"replication_factor_min\":-1,\"replication_factor_max\":-1}}\n";
+        var lines = $"{{\"cid\":\"{TestPeer.Cid(7)}\"}}\n";
         using (var import = _served.State.Import(cancellationToken: Limit))
         {
             var bytes = ByteString.CopyFromUtf8(lines);
@@ -214,6 +214,7 @@ public sealed class ServiceTests : IAsyncLifetime
         using var export = _served.State.Export(new V1.Empty(), cancellationToken: Limit);
         Assert.True(await export.ResponseStream.MoveNext(Limit));
         Assert.Contains(TestPeer.Cid(7).ToString(), export.ResponseStream.Current.Lines.ToStringUtf8(), StringComparison.Ordinal);
+        Assert.StartsWith("{\"replication_factor_min\":-1,", export.ResponseStream.Current.Lines.ToStringUtf8(), StringComparison.Ordinal);
         Assert.False(await export.ResponseStream.MoveNext(Limit));
         var info = await _served.State.InfoAsync(new V1.Empty(), cancellationToken: Limit);
         Assert.Equal((1UL, "single"), (info.Pins, info.Consensus));

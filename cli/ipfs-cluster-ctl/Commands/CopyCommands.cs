@@ -27,6 +27,9 @@ internal static class CopyCommands
 
             Exits with 1 if a pin is degraded or unavailable.
 
+            Example:
+              ipfs-cluster-ctl health copies --list
+
             """,
         Arguments = "[CID]",
         Options = [Option.Boolean("list the pins that are not healthy", "list")],
@@ -40,6 +43,9 @@ internal static class CopyCommands
             Exits with 0 if every pin of the given peers has a good copy on another peer,
             and with 1 if not. This is advice and reserves nothing: name all peers that
             will be down together in one command.
+
+            Example:
+              ipfs-cluster-ctl peers ok-to-stop peer2 peer3
 
             """,
         Arguments = "<peer name or ID>...",

@@ -22,6 +22,10 @@ internal static class PlacementCommands
             Gives new holders to pins below their minimum because a peer or its IPFS
             daemon is down, a disk is full or a copy is damaged. It does not wait for
             replicas.repair_delay, and works also with disable_repinning.
+
+            Example:
+              ipfs-cluster-ctl repair --wait
+
             """,
         Arguments = " ",
         Options = [DryRun, Wait],
@@ -46,6 +50,10 @@ internal static class PlacementCommands
                     Puts the copies of each pin into as many regions as possible, then moves copies
                     until every peer's used share of its StorageMax is within five points of the
                     mean. Pins placed with --allocations or "pin move" stay. Repairs go first.
+
+                    Example:
+                      ipfs-cluster-ctl rebalance start --wait
+
                     """,
                 Arguments = " ",
                 Options = [Wait],
@@ -65,6 +73,10 @@ internal static class PlacementCommands
             The peer gets no new copies and keeps serving while others take over its pins.
             After --wait has exited with 0, its machine can be destroyed. The drain goes on
             after restarts, and stays in force until --cancel or "peers rm".
+
+            Example:
+              ipfs-cluster-ctl peers drain peer3 --wait
+
             """,
         Arguments = "<peer ID or name>",
         Options = [Wait, Cancel, DryRun, List],
@@ -87,6 +99,10 @@ internal static class PlacementCommands
         Description = """
             Fails if the peer holds the last good copy of a pin. Otherwise it gets no new
             copies, and is replaced only for pins that lose another holder as well.
+
+            Example:
+              ipfs-cluster-ctl peers maintenance peer3 --for 2h
+
             """,
         Arguments = "<peer ID or name>",
         Options = [Option.Duration("Length of the maintenance from now, such as 2h", "for"), Cancel, List],
@@ -110,6 +126,10 @@ internal static class PlacementCommands
         Description = """
             The given peers become the only holders; their number must fit the pin's
             replication factors. Former holders leave once all of them have confirmed.
+
+            Example:
+              ipfs-cluster-ctl pin move bafy... --to peer1,peer2
+
             """,
         Arguments = "<CID>",
         Options = [Option.Text("Comma-separated IDs or names of all peers that are to hold the pin", "to"), Wait],

@@ -19,6 +19,10 @@ internal static class ScrubCommand
             The peers continue if this command is interrupted or if they restart. Use
             --attach to wait for them again. The exit code is 1 if a copy stays damaged
             or a peer could not be checked.
+
+            Example:
+              ipfs-cluster-ctl scrub --peer peer3
+
             """,
         Arguments = "[CID]",
         Options =

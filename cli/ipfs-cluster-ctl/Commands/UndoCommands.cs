@@ -23,6 +23,10 @@ internal static class UndoCommands
 
             The peers keep the content for replicas.unpin_grace. After that it lasts
             until their IPFS daemons collect garbage. Check with 'health copies'.
+
+            Example:
+              ipfs-cluster-ctl pin restore --since 30m
+
             """,
         Arguments = "[CID]",
         Options = [Option.Text("restore all that was unpinned within this time, such as 10m", "since")],
@@ -35,6 +39,10 @@ internal static class UndoCommands
             Ends replicas.unpin_grace for an unpinned item, so that garbage collection
             can free its space, and drops it from 'pin ls --removed' on all peers.
             The exit code is 1 if a peer could not do so. Repeat the command then.
+
+            Example:
+              ipfs-cluster-ctl pin purge bafy...
+
             """,
         Arguments = "<CID>",
         Action = CtlContext.Command(PurgeAsync),

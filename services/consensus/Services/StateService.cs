@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Consensus.Peerset;
 using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -17,7 +18,9 @@ namespace Cluster.Consensus.Services;
 /// <summary>Implements <c>ipfscluster.v1.State</c>: the shared state for the tracker and tools.</summary>
 /// <remarks>Not derived from the generated base class: its methods are bound by name and must be virtual.</remarks>
 [BindServiceMethod(typeof(StateBinding), nameof(StateBinding.BindService))]
-public class StateService(IConsensus consensus, IHostApplicationLifetime lifetime, TimeProvider timeProvider, ILoggerFactory loggers)
+public class StateService(
+    IConsensus consensus, ClusterOptions settings, LocalPeer localPeer, IHostApplicationLifetime lifetime, TimeProvider timeProvider,
+    ILoggerFactory loggers)
 {
     private const int MaxLookups = 10_000;
 
@@ -102,7 +105,10 @@ public class StateService(IConsensus consensus, IHostApplicationLifetime lifetim
         _logger.WithErrorHandlingAsync(async () =>
         {
             using var input = new ImportStream(requestStream);
-            var options = ToOptions(await input.ReadOptionsAsync(context.CancellationToken));
+            var options = ToOptions(await input.ReadOptionsAsync(context.CancellationToken)) with
+            {
+                Defaults = new(settings.DefaultReplication, localPeer.Id),
+            };
             return new V1.StateImportResponse { Pins = await consensus.ImportAsync(input, options, context.CancellationToken) };
         });
 
