@@ -27,6 +27,8 @@ public static class PinMapper
             Timestamp = pin.Timestamp.ToMessage(),
             Options = pin.Options.ToMessage(),
             HasUserAllocations = pin.HasUserAllocations,
+            Author = pin.Author,
+            RemovedBy = pin.RemovedBy,
         };
         AddPeers(message.LeavingPeers, pin.LeavingPeers);
         AddPeers(message.Allocations, pin.Allocations);

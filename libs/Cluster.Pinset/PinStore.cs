@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
 using Cluster.Pinset.History;
@@ -36,6 +37,8 @@ public sealed class PinStore
         _totals = totals;
         _recent = new ChangeBuffer(totals.Sequence);
         Requests = new RequestState(this);
+        Owners = new OwnerIndex(this);
+        Lists = new ListIndex(this);
         Runs = new RunHistory(database, totals.Sequence);
         Unpins = new UnpinProgress(database, Runs);
         History = new UnpinHistory(this);
@@ -61,6 +64,18 @@ public sealed class PinStore
 
     /// <summary>The requests of the Pinning Service API.</summary>
     public RequestState Requests { get; }
+
+    /// <summary>The usage of users with the role <c>pin</c>.</summary>
+    public OwnerIndex Owners { get; }
+
+    /// <summary>The index of the Pinning Service API's lists.</summary>
+    public ListIndex Lists { get; }
+
+    /// <summary>The users and their keys.</summary>
+    public AccessState Access { get; } = new();
+
+    /// <summary>The users whose removals are being committed. A replicated removal has no room for its author.</summary>
+    public ConcurrentDictionary<Cid, string> Removers { get; } = new();
 
     /// <summary>The orders of operators.</summary>
     public MarkState Marks { get; } = new();

@@ -95,6 +95,8 @@ public sealed class PinTransaction : IDisposable
     {
         if (!RemoveOld(cid, staysUpdate: false, out var record))
             return RemoveSystemRecord(cid);
+        if (_store.Removers.TryGetValue(cid, out var remover))
+            record = PinRecord.WithRemover(record, remover);
         var number = ++_sequence;
         var generation = _before.Generation;
         Batch.Delete(_key.Begin(generation, StateKeys.Pins).Add(cid.Bytes).Span);

@@ -54,6 +54,12 @@ public sealed partial class StateSnapshot : IDisposable
     /// <summary>The requests of the Pinning Service API.</summary>
     public RequestReader Requests => new(this);
 
+    /// <summary>The pins of users with the role <c>pin</c>.</summary>
+    public OwnedPinReader Owned => new(this);
+
+    /// <summary>The lists of the Pinning Service API.</summary>
+    public ListIndexReader Lists => new(this);
+
     internal Snapshot Native { get; }
 
     internal Database Database => _store.Database;

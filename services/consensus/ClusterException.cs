@@ -21,6 +21,12 @@ public enum ClusterErrorKind
     /// <summary>The other peer does not trust this one. Combined responses omit it.</summary>
     NotTrusted,
 
+    /// <summary>The role or the quota of the caller does not allow it.</summary>
+    Denied,
+
+    /// <summary>The item to create exists.</summary>
+    AlreadyExists,
+
     /// <summary>Not with this kind of consensus.</summary>
     Unimplemented,
 

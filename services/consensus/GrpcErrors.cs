@@ -16,7 +16,8 @@ internal static class GrpcErrors
         ClusterErrorKind.FailedPrecondition => StatusCode.FailedPrecondition,
         ClusterErrorKind.ResourceExhausted => StatusCode.ResourceExhausted,
         ClusterErrorKind.Unavailable => StatusCode.Unavailable,
-        ClusterErrorKind.NotTrusted => StatusCode.PermissionDenied,
+        ClusterErrorKind.NotTrusted or ClusterErrorKind.Denied => StatusCode.PermissionDenied,
+        ClusterErrorKind.AlreadyExists => StatusCode.AlreadyExists,
         ClusterErrorKind.Unimplemented => StatusCode.Unimplemented,
         _ => StatusCode.Internal,
     };

@@ -198,6 +198,13 @@ public sealed partial class PinTracker : IDisposable
             _core.Progressed(id, _time.GetUtcNow(), bytes);
     }
 
+    /// <inheritdoc cref="OperationTracker.GetFetchedBytes"/>
+    public long GetFetchedBytes(Cid cid)
+    {
+        lock (_lock)
+            return _core.GetFetchedBytes(cid);
+    }
+
     /// <summary>The IPFS daemon is away.</summary>
     public void ReportDaemonLost() => ApplyInput(_core.DaemonLost);
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ipld;
 using Libp2p;
 
@@ -11,6 +12,13 @@ public sealed record PinningRequest
 {
     private const string ContentKey = "cid";
     private const string UserPrefix = "meta/";
+    private const string OwnerKey = "owner";
+    private const string MinimumKey = "min";
+    private const string MaximumKey = "max";
+    private const string ExpiryKey = "until";
+    private const string SizeKey = "size";
+    private const string FailureKey = "failure";
+    private const string FailedContentKey = "failed-cid";
 
     /// <summary>ID of the request, which contains its creation time.</summary>
     public required PinningRequestId Id { get; init; }
@@ -27,6 +35,26 @@ public sealed record PinningRequest
     /// <summary>Addresses of peers that may have the content. A peer ID is not required.</summary>
     public IReadOnlyList<Multiaddr> Origins { get; init; } = [];
 
+    /// <summary>The user with the role <c>pin</c> who made the request; empty for any other. Only such a request stores the next four.</summary>
+    public string Owner { get; init; } = string.Empty;
+
+    /// <summary>The copies that the owner requires.</summary>
+    public ReplicationFactors Replication { get; init; }
+
+    /// <summary>Time at which the request is removed, to a second; zero for never.</summary>
+    public GoTime ExpireAt { get; init; }
+
+    /// <summary>Bytes of the content as far as they were known when the request was made.</summary>
+    public long Size { get; init; }
+
+    /// <summary>The reason why the cluster no longer fetches the content; empty if the request has not failed.</summary>
+    public string Failure { get; init; } = string.Empty;
+
+    /// <summary>
+    /// The CID that the request keeps pinned. A failed one names its own entry, which is never pinned, so that older versions release the content too.
+    /// </summary>
+    public Cid HeldCid => Failure.Length == 0 ? Cid : Id.ToEntryCid();
+
     /// <summary>Reads a request from a pin of the pinset.</summary>
     /// <returns>False if the pin is an ordinary one.</returns>
     public static bool TryFromPin(Pin pin, out PinningRequest? request)
@@ -34,7 +62,8 @@ public sealed record PinningRequest
         ArgumentNullException.ThrowIfNull(pin);
         request = null;
         if (pin.Type != PinType.Meta || !PinningRequestId.TryFromEntry(pin.Cid.Bytes, out var id) || pin.Options.Metadata is not { } metadata
-            || !metadata.TryGetValue(ContentKey, out var content) || !Cid.TryParse(content, out var cid, out _))
+            || !(metadata.TryGetValue(FailedContentKey, out var content) || metadata.TryGetValue(ContentKey, out content))
+            || !Cid.TryParse(content, out var cid, out _))
         {
             return false;
         }
@@ -49,6 +78,18 @@ public sealed record PinningRequest
                 .Select(static entry => KeyValuePair.Create(entry.Key[UserPrefix.Length..], entry.Value))),
             Origins = pin.Options.Origins ?? [],
         };
+        if (metadata.TryGetValue(OwnerKey, out var owner))
+        {
+            request = request with
+            {
+                Owner = owner,
+                Replication = new((int)ReadNumber(metadata, MinimumKey), (int)ReadNumber(metadata, MaximumKey)),
+                ExpireAt = ReadNumber(metadata, ExpiryKey) is > 0 and var seconds ? GoTime.FromUnix(seconds) : GoTime.Zero,
+                Size = Math.Max(0, ReadNumber(metadata, SizeKey)),
+                Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
+            };
+        }
+
         return true;
     }
 
@@ -67,9 +108,42 @@ public sealed record PinningRequest
             Origins = Origins,
             Metadata = Metadata.From(
             [
-                KeyValuePair.Create(ContentKey, Cid.ToString()),
+                KeyValuePair.Create(ContentKey, HeldCid.ToString()),
+                .. GetOwnerEntries(),
                 .. Meta.Select(static entry => KeyValuePair.Create(UserPrefix + entry.Key, entry.Value)),
             ]),
         },
     };
+
+    /// <summary>Returns the pin that the owner sees. Of the content's pin, which users share, it has only the allocations.</summary>
+    public Pin ToOwnedPin(Pin? content) => new()
+    {
+        Cid = Cid,
+        Type = PinType.Data,
+        Allocations = Failure.Length == 0 ? content?.Allocations ?? [] : [],
+        MaxDepth = PinDepth.Recursive,
+        Timestamp = Id.Created.ToStoredPrecision(),
+        Author = Owner,
+        Options = new PinOptions { Replication = Replication, Name = Name, Origins = Origins, Metadata = Meta.Count == 0 ? null : Meta, ExpireAt = ExpireAt },
+    };
+
+    private static long ReadNumber(Metadata metadata, string key) =>
+        long.TryParse(metadata.GetValueOrDefault(key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    private IEnumerable<KeyValuePair<string, string>> GetOwnerEntries()
+    {
+        if (Owner.Length == 0)
+            yield break;
+        yield return new(OwnerKey, Owner);
+        yield return new(MinimumKey, Replication.Minimum.ToString(CultureInfo.InvariantCulture));
+        yield return new(MaximumKey, Replication.Maximum.ToString(CultureInfo.InvariantCulture));
+        if (!ExpireAt.IsZero)
+            yield return new(ExpiryKey, ExpireAt.UnixSeconds.ToString(CultureInfo.InvariantCulture));
+        if (Size > 0)
+            yield return new(SizeKey, Size.ToString(CultureInfo.InvariantCulture));
+        if (Failure.Length == 0)
+            yield break;
+        yield return new(FailureKey, Failure);
+        yield return new(FailedContentKey, Cid.ToString());
+    }
 }

@@ -37,6 +37,12 @@ public static class RequestedContent
         };
     }
 
+    /// <summary>Returns metadata with the mark of a content whose fetch counts against a quota: one that spells out the expiry 0.</summary>
+    public static Metadata MarkMetered(Metadata? metadata, Cid cid) => Metadata.From([.. metadata ?? Metadata.Empty, KeyValuePair.Create(Key, $"{cid} 0")]);
+
+    /// <summary>Whether metadata is a result of <see cref="MarkMetered"/>.</summary>
+    public static bool IsMetered(IReadOnlyDictionary<string, string> metadata) => metadata.GetValueOrDefault(Key) is [.., ' ', '0'];
+
     /// <summary>
     /// Returns what remains of a marked pin without requests: the pin as it was before them if it has not expired, otherwise null.
     /// </summary>

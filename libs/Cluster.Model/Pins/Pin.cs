@@ -23,6 +23,12 @@ public sealed record Pin
     /// <summary>Whether a user chose the allocations, so that rebalancing leaves them alone. Not part of the JSON form.</summary>
     public bool HasUserAllocations { get; init; }
 
+    /// <summary>The user who wrote the pin; empty if it is unknown. Not part of the JSON form.</summary>
+    public string Author { get; init; } = string.Empty;
+
+    /// <summary>Of a removed pin, the user who removed it through the local peer; otherwise empty. Not part of the JSON form.</summary>
+    public string RemovedBy { get; init; } = string.Empty;
+
     /// <summary>Number of levels of the DAG to pin, or a constant of <see cref="PinDepth"/>.</summary>
     public int MaxDepth { get; init; }
 

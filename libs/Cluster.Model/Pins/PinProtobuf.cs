@@ -13,9 +13,10 @@ public static class PinProtobuf
 {
     private const string Malformed = "proto: cannot parse invalid wire-format data";
 
-    // v1.1.6 skips these fields. Field 100 belongs to the CRDT store.
+    // v1.1.6 skips these fields. Fields 100 and 104 belong to the CRDT store.
     private const int LeavingPeersField = 101;
     private const int HasUserAllocationsField = 102;
+    private const int AuthorField = 103;
 
     /// <summary>Writes <paramref name="pin"/> to <paramref name="output"/>.</summary>
     public static void Write(IBufferWriter<byte> output, Pin pin)
@@ -79,6 +80,7 @@ public static class PinProtobuf
         string? badAllocation = null;
         List<PeerId>? leaving = null;
         var hasUserAllocations = false;
+        var author = string.Empty;
 
         var reader = new ProtobufReader(bytes);
         while (reader.Next())
@@ -101,6 +103,7 @@ public static class PinProtobuf
                     (leaving ??= []).Add(leavingPeer);
                     break;
                 case (HasUserAllocationsField, 0): hasUserAllocations = reader.Number != 0; break;
+                case (AuthorField, 2): author = Encoding.UTF8.GetString(reader.Content); break;
             }
         }
 
@@ -115,6 +118,7 @@ public static class PinProtobuf
             Allocations = allocations,
             LeavingPeers = leaving?.ToArray() ?? [],
             HasUserAllocations = hasUserAllocations,
+            Author = author,
             MaxDepth = depth,
             Reference = ReadCid(reference),
             Timestamp = ReadTime(timestamp),
@@ -149,6 +153,7 @@ public static class PinProtobuf
         for (var i = 0; i < pin.LeavingPeers.Count; i++)
             fields.BytesAlways(LeavingPeersField, pin.LeavingPeers[i].Bytes);
         fields.Varint(HasUserAllocationsField, pin.HasUserAllocations ? 1UL : 0);
+        fields.Text(AuthorField, pin.Author);
     }
 
     private static void OptionsOf(ref ProtobufWriter fields, PinOptions options)

@@ -1,6 +1,7 @@
 using System.Text;
 using Cluster.Model;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Crdt;
 
 namespace Cluster.Pinset.CrdtStore;
@@ -8,9 +9,11 @@ namespace Cluster.Pinset.CrdtStore;
 /// <summary>
 /// The rule that no automatic write undoes a user's. The set merges as in v1.1.6, where the highest addition wins. The pinset shows the
 /// highest that is, or is based on, the best user's addition. A key where the two differ is a conflict until a correcting write ends it.
-/// For one transaction. Not thread-safe.
+/// A hold is the best addition only if <see cref="HoldRule"/> lets it replace those below. For one transaction. Not thread-safe.
 /// </summary>
-public sealed class AutomaticWrites(ICrdtTransaction set)
+/// <param name="set">The set.</param>
+/// <param name="pins">The pinset before the changes that are resolved. It only saves reads.</param>
+public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins = null)
 {
     /// <summary>First byte of the rows that name conflicts; the key follows. A row may outlast its conflict.</summary>
     public const byte ConflictPrefix = (byte)'C';
@@ -24,7 +27,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set)
     public byte[]? GetVisible(string key)
     {
         var winner = MerkleCrdt.Get(set, key);
-        return BasedOnCodec.Read(winner) is null ? winner : Select(key)?.Value;
+        return MayBeHidden(winner) ? Select(key)?.Value : winner;
     }
 
     /// <summary>Returns whether peers that know only the merge show something else for a key.</summary>
@@ -46,19 +49,32 @@ public sealed class AutomaticWrites(ICrdtTransaction set)
     /// <summary>Turns changes of the set, from an index on, into changes of the visible values.</summary>
     public void Resolve(CrdtOutput output, int start = 0)
     {
+        Dictionary<string, int>? counts = null;
         for (var i = start; i < output.Changes.Count; i++)
         {
-            if (output.Changes[i].Value is { } value && BasedOnCodec.Read(value.Span) is not null)
+            if (output.Changes[i].Value is { } value && MayBeHidden(value.Span) && !IsVisibleHold(output.Changes[i], value.Span))
                 output.Changes[i] = CreateChange(output.Changes[i].Key);
         }
 
         foreach (var key in output.Outranked.Distinct())
         {
-            if (BasedOnCodec.Read(MerkleCrdt.Get(set, key)) is not null)
+            if (MayBeHidden(MerkleCrdt.Get(set, key)))
                 output.Changes.Add(CreateChange(key));
         }
 
         output.Outranked.Clear();
+
+        // Popular content has an addition for each request. A new highest one need only be compared with the visible pin.
+        bool IsVisibleHold(KeyChange change, ReadOnlySpan<byte> value)
+        {
+            if (change.Restored || BasedOnCodec.Read(value) is not null)
+                return false;
+            if (!change.Existed)
+                return true;
+            counts ??= output.Changes.Skip(start).CountBy(each => each.Key).ToDictionary();
+            return counts[change.Key] == 1 && CrdtPinEntry.TryRead(change.Key, value, out var cid, out var hold, out _)
+                && pins?.Find(cid) is { } visible && HoldRule.MayReplace(hold!, visible);
+        }
     }
 
     /// <summary>Writes new allocations if the visible pin is the expected one. Earlier writes of the key must be flushed.</summary>
@@ -100,6 +116,13 @@ public sealed class AutomaticWrites(ICrdtTransaction set)
             nodes.Remove(new DeltaTombstone(key, GetBase(addition).ToElementId()));
     }
 
+    private static bool MayBeHidden(ReadOnlySpan<byte> winner) => HoldCodec.IsHold(winner) || BasedOnCodec.Read(winner) is not null;
+
+    private static Addition? SelectBest(IEnumerable<Addition> additions) =>
+        additions.Where(IsByUser).Order(Addition.Rank).Aggregate((Addition?)null, static (best, next) =>
+            best is not null && HoldCodec.IsHold(next.Value) && PinProtobuf.TryParse(next.Value, out var hold, out _)
+            && PinProtobuf.TryParse(best.Value, out var other, out _) && !HoldRule.MayReplace(hold!, other!) ? best : next);
+
     private static BlockId GetBase(Addition addition) => BasedOnCodec.Read(addition.Value) ?? addition.Node;
 
     private static bool IsByUser(Addition addition) => BasedOnCodec.Read(addition.Value) is null;
@@ -116,16 +139,19 @@ public sealed class AutomaticWrites(ICrdtTransaction set)
         var nodes = _additions.GetNodes(key);
         if (nodes.Count == 0 || MerkleCrdt.Get(set, key) is not { } winner)
             return null;
-        if (BasedOnCodec.Read(winner) is not { } basedOn)
+        if (!MayBeHidden(winner) || (nodes.Count == 1 && BasedOnCodec.Read(winner) is null))
             return (winner, nodes.Count == 1 ? nodes[0] : Read(key, nodes).Where(IsByUser).Max(Addition.Rank)?.Node ?? nodes[0]);
 
         // Most pins have one user's addition. Its block, which may hold thousands of pins, is not read then.
-        if (nodes.Contains(basedOn) && (nodes.Count == 2 || !Read(key, nodes.Where(node => node != basedOn)).Any(IsByUser)))
+        if (BasedOnCodec.Read(winner) is { } basedOn && nodes.Contains(basedOn)
+            && (nodes.Count == 2 || !Read(key, nodes.Where(node => node != basedOn)).Any(IsByUser)))
+        {
             return (winner, basedOn);
+        }
 
         // Nodes arrive out of order: a base that is not merged yet may be the best.
         var additions = Read(key, nodes);
-        var best = additions.Where(IsByUser).Max(Addition.Rank)?.Node;
+        var best = SelectBest(additions)?.Node;
         var visible = additions.Where(each => GetBase(each) == best || _additions.IsAwaited(key, GetBase(each))).Max(Addition.Rank);
         return visible is null ? null : (visible.Value, GetBase(visible));
     }

@@ -43,6 +43,7 @@ public sealed class AllocationChange
         HasUserAllocations = placement.HasUserAllocations,
     };
 
-    // A Raft member drops these two fields until it is upgraded. With them in the hash, members would later decide differently.
-    private static byte[] Hash(Pin pin) => SHA256.HashData(PinRecord.ToBytes(pin with { LeavingPeers = [], HasUserAllocations = false }));
+    // A Raft member drops these fields until it is upgraded. With them in the hash, members would later decide differently.
+    private static byte[] Hash(Pin pin) =>
+        SHA256.HashData(PinRecord.ToBytes(pin with { LeavingPeers = [], HasUserAllocations = false, Author = string.Empty }));
 }

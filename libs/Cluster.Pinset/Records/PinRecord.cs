@@ -20,7 +20,7 @@ public static class PinRecord
         var options = pin.Options;
         var optionsSize = OptionsSize(pin);
         var size = SizeOfBytes(pin.Cid.Bytes.Length) + 2 + SizeOfPeers(pin.Allocations) + 6 + SizeOfBytes(pin.Reference.Bytes.Length)
-            + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2;
+            + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2 + SizeOfText(pin.Author);
         var bytes = new byte[size];
         var writer = new ProtobufWriter(bytes);
         writer.Bytes(1, pin.Cid.Bytes);
@@ -39,6 +39,7 @@ public static class PinRecord
         for (var i = 0; i < pin.LeavingPeers.Count; i++)
             writer.BytesAlways(8, pin.LeavingPeers[i].Bytes);
         writer.Varint(9, pin.HasUserAllocations ? 1UL : 0);
+        writer.Text(10, pin.Author);
         return writer.Length == bytes.Length ? bytes : bytes[..writer.Length];
     }
 
@@ -53,6 +54,7 @@ public static class PinRecord
         ReadOnlySpan<byte> options = default;
         List<PeerId>? allocations = null, leaving = null;
         var hasUserAllocations = false;
+        string author = string.Empty, removedBy = string.Empty;
         var reader = new ProtobufReader(record, Name);
         while (reader.Next())
         {
@@ -67,6 +69,8 @@ public static class PinRecord
                 case 7: options = reader.Content; break;
                 case 8: (leaving ??= []).Add(PeerId.FromBytes(reader.Content)); break;
                 case 9: hasUserAllocations = reader.Number != 0; break;
+                case 10: author = Encoding.UTF8.GetString(reader.Content); break;
+                case 11: removedBy = Encoding.UTF8.GetString(reader.Content); break;
             }
         }
 
@@ -77,11 +81,21 @@ public static class PinRecord
             Allocations = allocations is null ? [] : allocations,
             LeavingPeers = leaving?.ToArray() ?? [],
             HasUserAllocations = hasUserAllocations,
+            Author = author,
+            RemovedBy = removedBy,
             MaxDepth = depth,
             Reference = reference,
             Timestamp = timestamp,
             Options = ReadOptions(options, PinDepth.ToMode(depth)),
         };
+    }
+
+    /// <summary>Returns a removed record with its remover. <see cref="ToBytes"/> omits that field, so a restored pin loses it.</summary>
+    internal static byte[] WithRemover(byte[] record, string user)
+    {
+        var field = new byte[SizeOfText(user)];
+        new ProtobufWriter(field).Text(11, user);
+        return [.. record, .. field];
     }
 
     internal static GoTime ReadTime(ReadOnlySpan<byte> bytes)

@@ -7,7 +7,12 @@ namespace Cluster.Pinset.SystemRecords;
 /// </summary>
 public static class SystemRecordKinds
 {
-    internal static readonly ISystemRecordKind[] All = [new RequestKind(), new MarkKind()];
+    internal static readonly ISystemRecordKind[] All =
+    [
+        new RequestKind(),
+        new CachedRecordKind((byte)'k', Mark.CidPrefix, static (store, records) => store.Marks.Load(records)),
+        new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records)),
+    ];
 
     /// <summary>Returns whether a CID is that of a system record.</summary>
     public static bool IsRecord(ReadOnlySpan<byte> cid)

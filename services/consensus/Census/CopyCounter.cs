@@ -91,6 +91,7 @@ public sealed class CopyCounter
             Error = holder.Report.Current?.Error ?? holder.Report.Error,
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.Report.Current?.Size ?? 0,
+            FetchedBytes = holder.Report.Current?.FetchedBytes ?? 0,
             CheckedAt = ToTime(holder.Report.Current?.CheckedAt),
             IsVerified = holder.Report.Current?.Verified ?? false,
         }),

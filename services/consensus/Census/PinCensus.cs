@@ -18,6 +18,9 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
     /// <summary>Size in bytes; 0 if it was not reported.</summary>
     public ulong Size { get; init; }
 
+    /// <summary>Progress of a running fetch; 0 if it was not reported.</summary>
+    public ulong FetchedBytes { get; init; }
+
     /// <summary>Time at which the blocks were last hashed; null if it was not reported.</summary>
     public DateTimeOffset? CheckedAt { get; init; }
 

@@ -13,6 +13,10 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
 {
     private static readonly IReadOnlyCollection<PeerId> NoPeers = [];
 
+    internal TimeProvider TimeProvider => clock;
+
+    internal ReplicationFactors DefaultReplication => settings.DefaultReplication;
+
     /// <summary>Returns the pin to commit for a request.</summary>
     /// <param name="requested">The requested pin; its allocations are kept.</param>
     /// <exception cref="ClusterException">The request is invalid; the message is v1.1.6's.</exception>
@@ -22,11 +26,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     internal Pin PlanPin(Pin requested, out Pin? lowered)
     {
         lowered = null;
-        ThrowIfFollower();
-        if (!requested.Cid.IsDefined)
-            throw new ClusterException(ClusterErrorKind.InvalidArgument, PinValidation.BadPin);
-        if (Mark.IsReserved(requested.Cid))
-            throw new ClusterException(ClusterErrorKind.InvalidArgument, "this CID is reserved for the orders of operators");
+        ThrowIfNotPinnable(requested.Cid);
         // An update to the same CID changes the name and the expiry; v1.1.6 resets all other options.
         if (requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || state.Find(requested.Cid) is { Type: PinType.Data }))
             return PlanUpdate(requested);
@@ -41,6 +41,30 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
 
         LogPinning(pin);
         return pin;
+    }
+
+    /// <summary>Plans the pin of a <see cref="StateOperationKind.Hold"/>. It has the holders of the existing pin, and more if it needs more.</summary>
+    internal Pin PlanHold(Pin requested, Pin? existing)
+    {
+        ThrowIfNotPinnable(requested.Cid);
+        if (existing is { Type: not PinType.Data })
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this CID cannot be pinned as a whole: ask an administrator");
+        var factors = HoldRule.Max(requested.Options.Replication, (existing ?? requested).Options.Replication);
+        var pin = requested with { Options = requested.Options with { Replication = factors } };
+        if (existing is not null)
+            pin = factors == existing.Options.Replication ? pin with { Allocations = existing.Allocations, LeavingPeers = existing.LeavingPeers } : pin with { Allocations = [] };
+        pin = Plan(pin, existing);
+        LogPinning(pin);
+        return pin;
+    }
+
+    private void ThrowIfNotPinnable(Cid cid)
+    {
+        ThrowIfFollower();
+        if (!cid.IsDefined)
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, PinValidation.BadPin);
+        if (SystemRecordKinds.IsRecord(cid.Bytes))
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "this CID is reserved for the records of the cluster");
     }
 
     private Pin Plan(Pin requested, Pin? existing)

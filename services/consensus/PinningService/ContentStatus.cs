@@ -1,3 +1,4 @@
+using Cluster.Consensus.Status;
 using Cluster.Model;
 using V1 = Cluster.Contracts.V1;
 
@@ -49,7 +50,7 @@ internal static class ContentStatus
     internal static string Describe(V1.GlobalPinInfo status)
     {
         if (!status.InPinset)
-            return "the content was unpinned by an administrator of the cluster; request it again to pin it";
+            return GlobalStatus.UnpinnedByAdministrator;
         var holders = status.Peers.Where(static peer => peer.Status is not (V1.TrackerStatus.Remote or V1.TrackerStatus.Sharded)).ToList();
         var pinned = holders.Count(static peer => peer.Status == V1.TrackerStatus.Pinned);
         if (pinned == holders.Count && pinned > 0)

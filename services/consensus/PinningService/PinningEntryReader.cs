@@ -1,103 +1,117 @@
 using Cluster.Model;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
-using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PinningService;
 
-/// <summary>
-/// Lists requests and pins without a request together, the newest first, from two indexes. The caller decides how far it reads. One thread;
-/// the snapshot must live as long.
-/// </summary>
-internal sealed class PinningEntryReader(StateSnapshot snapshot)
+/// <summary>Finds the entries that match a filter, by the cheapest index. Not thread-safe; the snapshot must outlive the entries.</summary>
+/// <param name="snapshot">The pinset, with its list index built.</param>
+/// <param name="owner">The user whose requests are listed; empty for all entries.</param>
+/// <param name="filter">The filter.</param>
+/// <param name="states">The states of contents.</param>
+/// <param name="cancellationToken">Cancels a long walk.</param>
+internal sealed class PinningEntryReader(
+    StateSnapshot snapshot, string owner, PinningFilter filter, ContentStates states, CancellationToken cancellationToken)
 {
-    /// <summary>All that was made from one time (included) to another (excluded), in microseconds since 1970.</summary>
-    internal IEnumerable<PinningEntry> Read(long from, long to)
+    // Of several terms the rarest is walked; beyond these bounds, telling which would cost more than it saves.
+    private const int MaxSampledTerms = 8;
+    private const int MaxSampledRows = 2000;
+
+    /// <summary>Returns the entries, the newest first, and their number.</summary>
+    public (IEnumerable<PinningEntry> Entries, long Count) Read()
     {
-        using var requests = ReadRequests(from, to).GetEnumerator();
-        using var pins = ReadPins(from, to).GetEnumerator();
-        var (hasRequest, hasPin) = (requests.MoveNext(), pins.MoveNext());
-        while (hasRequest || hasPin)
+        if (filter.Cids.Count > 0)
         {
-            if (hasRequest && (!hasPin || requests.Current.Microseconds >= pins.Current.Microseconds))
-            {
-                yield return requests.Current;
-                hasRequest = requests.MoveNext();
-            }
-            else
-            {
-                yield return pins.Current;
-                hasPin = pins.MoveNext();
-            }
+            var contents = filter.Cids.Distinct().ToArray();
+            var failed = contents.SelectMany(cid => Read(new ListScope(owner, IsInPinset: false), ListTerm.FromFailedContent(cid)));
+            return Sort(contents.SelectMany(ReadHolding).Concat(failed).Where(entry => Matches(entry) && HasWantedState(entry)));
         }
+
+        var present = ReadPresent();
+        if (!filter.Wants(V1.PinningState.Failed))
+            return present;
+        var absent = ReadIndex(isInPinset: false);
+        return (Merge(present.Entries, absent.Entries), present.Count + absent.Count);
     }
 
-    /// <summary>The entries of some contents, the newest first.</summary>
-    internal IEnumerable<PinningEntry> Read(IEnumerable<Cid> contents, long from, long to)
+    private static (IEnumerable<PinningEntry>, long) Sort(IEnumerable<PinningEntry> entries)
     {
-        var entries = new List<PinningEntry>();
-        foreach (var content in contents.Distinct())
+        var sorted = entries.OrderByDescending(static entry => entry.Microseconds).ToArray();
+        return (sorted, sorted.Length);
+    }
+
+    private static IEnumerable<PinningEntry> Merge(IEnumerable<PinningEntry> first, IEnumerable<PinningEntry> second)
+    {
+        using var other = second.GetEnumerator();
+        var hasOther = other.MoveNext();
+        foreach (var entry in first)
+        {
+            for (; hasOther && other.Current.Microseconds > entry.Microseconds; hasOther = other.MoveNext())
+                yield return other.Current;
+            yield return entry;
+        }
+
+        for (; hasOther; hasOther = other.MoveNext())
+            yield return other.Current;
+    }
+
+    /// <summary>Reads the entries whose content is in the pinset. While all peers report, only the unfinished ones are not pinned.</summary>
+    private (IEnumerable<PinningEntry> Entries, long Count) ReadPresent()
+    {
+        var unfinished = states.Unfinished.Where(cid => snapshot.Find(cid) is { Type: PinType.Data }).SelectMany(ReadHolding).Where(Matches);
+        if (states.IsComplete && !filter.Wants(V1.PinningState.Pinned) && states.Unfinished.Count <= MaxSampledRows)
+            return Sort(unfinished.Where(HasWantedState));
+        var (all, count) = ReadIndex(isInPinset: true);
+        var wanted = all.Where(HasWantedState);
+        if (!states.IsComplete || count <= states.Unfinished.Count)
+            return (wanted, wanted.LongCount());
+        return filter.Wants(V1.PinningState.Pinned)
+            ? (wanted, count - unfinished.LongCount(entry => !HasWantedState(entry)))
+            : (wanted, unfinished.LongCount(HasWantedState));
+    }
+
+    private (IEnumerable<PinningEntry> Entries, long Count) ReadIndex(bool isInPinset)
+    {
+        var scope = new ListScope(owner, isInPinset);
+        var terms = filter.Meta.Take(MaxSampledTerms).Select(static pair => ListTerm.FromMeta(pair.Key, pair.Value)).ToList();
+        if (filter is { Name.Length: > 0, Match: V1.NameMatch.Exact })
+            terms.Add(ListTerm.FromName(filter.Name));
+        var term = terms.Count > 1
+            ? terms.MinBy(each => snapshot.Lists.Count(scope, each, filter.From, filter.To, MaxSampledRows))
+            : terms.FirstOrDefault(ListTerm.All);
+        var entries = Read(scope, term).Where(Matches);
+        var isExact = terms.Count <= 1 && (filter.Name.Length == 0 || filter.Match == V1.NameMatch.Exact);
+        return (entries, isExact ? snapshot.Lists.Count(scope, term, filter.From, filter.To) : entries.LongCount());
+    }
+
+    private IEnumerable<PinningEntry> Read(ListScope scope, ListTerm term) => snapshot.Lists.Read(scope, term, filter.From, filter.To);
+
+    private IEnumerable<PinningEntry> ReadHolding(Cid content)
+    {
+        if (owner.Length > 0)
+        {
+            foreach (var request in snapshot.Owned.ListRequests(owner, content).Where(static request => request.Failure.Length == 0))
+                yield return new PinningEntry(request);
+        }
+        else if (snapshot.Requests.CountFor(content.Bytes) > 0)
         {
             using var requests = snapshot.Requests.ListFor(content);
-            var any = false;
             while (requests.MoveNext())
-            {
-                any = true;
-                if (PinningRequest.TryFromPin(snapshot.Requests.Find(requests.Id)!, out var request))
-                    entries.Add(new PinningEntry(request!));
-            }
-
-            if (!any && snapshot.Find(content) is { Type: PinType.Data } pin)
-                entries.Add(new PinningEntry(pin));
+                yield return new PinningEntry(snapshot.Requests.FindRequest(requests.Id)!);
         }
-
-        return entries.Where(entry => entry.Microseconds >= from && entry.Microseconds < to).OrderByDescending(static entry => entry.Microseconds);
-    }
-
-    private IEnumerable<PinningEntry> ReadRequests(long from, long to)
-    {
-        using var cursor = snapshot.Requests.List(from, to);
-        while (cursor.MoveNext())
+        else if (snapshot.Find(content) is { Type: PinType.Data } pin)
         {
-            if (PinningRequest.TryFromPin(PinRecord.Read(cursor.Record), out var request))
-                yield return new PinningEntry(request!);
+            yield return new PinningEntry(pin);
         }
     }
 
-    private IEnumerable<PinningEntry> ReadPins(long from, long to)
+    private bool Matches(PinningEntry entry)
     {
-        // The index knows whole seconds: those at both ends are read completely, and the entries of each second sorted.
-        var second = new List<(long Microseconds, Cid Cid)>();
-        using var cursor = snapshot.Created(ToSeconds(from), to == long.MaxValue ? long.MaxValue : ToSeconds(to) + 1, newestFirst: true);
-        while (cursor.MoveNext())
-        {
-            var cid = cursor.Cid;
-            var time = PinningEntry.MicrosecondsOf(cursor.Seconds, cid.Bytes);
-            if (second.Count > 0 && ToSeconds(second[0].Microseconds) != cursor.Seconds)
-            {
-                foreach (var entry in Sort(second))
-                    yield return entry;
-                second.Clear();
-            }
-
-            if (time >= from && time < to)
-                second.Add((time, cid));
-        }
-
-        foreach (var entry in Sort(second))
-            yield return entry;
+        cancellationToken.ThrowIfCancellationRequested();
+        return entry.Microseconds >= filter.From && entry.Microseconds < filter.To && filter.Matches(entry);
     }
 
-    private IEnumerable<PinningEntry> Sort(List<(long Microseconds, Cid Cid)> second)
-    {
-        second.Sort(static (a, b) => b.Microseconds.CompareTo(a.Microseconds));
-        foreach (var (_, cid) in second)
-        {
-            if (snapshot.Requests.CountFor(cid.Bytes) == 0 && snapshot.Find(cid) is { Type: PinType.Data } pin)
-                yield return new PinningEntry(pin);
-        }
-    }
-
-    private static long ToSeconds(long microseconds) => (long)Math.Floor(microseconds / 1_000_000m);
+    private bool HasWantedState(PinningEntry entry) => filter.WantsAnyState || filter.Wants(states.Of(entry, snapshot));
 }

@@ -33,8 +33,11 @@ public sealed record PinningFilter
     /// <summary>First time that is not included.</summary>
     public long To { get; init; } = long.MaxValue;
 
-    /// <summary>Whether every entry passes but for its state.</summary>
-    public bool IsEverything => Cids.Count == 0 && Name.Length == 0 && Meta.Count == 0 && From == long.MinValue / 2 && To == long.MaxValue;
+    /// <summary>Whether the state of an entry does not matter.</summary>
+    public bool WantsAnyState => States.Count is 0 or 4;
+
+    /// <summary>Whether entries in a state pass.</summary>
+    public bool Wants(V1.PinningState state) => WantsAnyState || States.Contains(state);
 
     /// <summary>Whether an entry has the name and the metadata.</summary>
     public bool Matches(PinningEntry entry) => MatchesName(entry.Name) && MatchesMeta(entry.Meta);
@@ -73,51 +76,45 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
 {
     private const int StatusesAtOnce = 64;
 
+    // With the delegates, a page stays below the 4 MB that gRPC clients accept.
+    private const int MaxPageBytes = 3 << 19;
+
     /// <summary>The newest entries that match, and the number of all that do.</summary>
     public async Task<(ulong Count, IReadOnlyList<PinningItem> Items)> ListAsync(PinningFilter filter, int limit, CancellationToken cancellationToken)
     {
-        var anyState = filter.States.Count is 0 or 4;
-        var states = anyState ? ContentStates.AllPinned : await unfinished.ReadAsync(cancellationToken);
-        using var snapshot = consensus.State.CreateSnapshot();
-        var reader = new PinningEntryReader(snapshot);
+        var states = filter.WantsAnyState ? ContentStates.AllPinned : await unfinished.ReadAsync(cancellationToken);
+        using var snapshot = await CreateIndexedSnapshotAsync(cancellationToken);
+        var (entries, count) = new PinningEntryReader(snapshot, CallerContext.Owner ?? string.Empty, filter, states, cancellationToken).Read();
         var items = new List<PinningItem>();
-        var count = 0UL;
-        var requests = snapshot.Requests.Totals;
-        var canSkipRest = states.IsComplete && filter.IsEverything && (anyState || filter.States is { Count: 1 } && filter.States.Contains(V1.PinningState.Pinned));
         var candidates = new List<PinningEntry>();
-        var entries = filter.Cids.Count > 0 ? reader.Read(filter.Cids, filter.From, filter.To) : reader.Read(filter.From, filter.To);
+        var bytes = 0;
         PinningEntry? beyond = null;
-        foreach (var entry in entries)
+        foreach (var entry in entries.Take((int)Math.Min(count, int.MaxValue)))
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            if (!filter.Matches(entry) || !(anyState || filter.States.Contains(states.Of(entry, snapshot, requests.Unpinned == 0))))
-                continue;
-            count++;
-            if (items.Count < limit)
+            bytes += PinProtobuf.Size(entry.Pin ?? entry.Request!.ToOwnedPin(null));
+            if (items.Count == limit || (bytes > MaxPageBytes && items.Count + candidates.Count > 0))
             {
-                candidates.Add(entry);
-                if (candidates.Count < Math.Min(StatusesAtOnce, limit - items.Count))
-                    continue;
-                count -= await ResolveAsync(candidates, filter, anyState, items, cancellationToken);
-                continue;
+                beyond = entry;
+                break;
             }
 
-            beyond ??= entry;
-            if (canSkipRest)
-                break;
+            candidates.Add(entry);
+            if (candidates.Count == Math.Min(StatusesAtOnce, limit - items.Count))
+                count -= await ResolveAsync(candidates, filter, items, cancellationToken);
         }
 
-        if (candidates.Count > 0)
-            count -= await ResolveAsync(candidates, filter, anyState, items, cancellationToken);
+        count -= await ResolveAsync(candidates, filter, items, cancellationToken);
         if (beyond is not null)
             KeepTimesTogether(items, beyond);
-        return (canSkipRest && beyond is not null ? CountAll(snapshot, requests, states) : count, items);
+        return ((ulong)count, items);
     }
 
     /// <summary>The status of an entry.</summary>
     public async Task<PinningItem> DescribeAsync(PinningEntry entry, CancellationToken cancellationToken)
     {
-        var status = await statuses.StatusAsync(entry.Cid, local: false, cancellationToken);
+        if (entry.Request is { Failure.Length: > 0 })
+            return new PinningItem(entry, new V1.GlobalPinInfo(), V1.PinningState.Failed);
+        var status = await statuses.GetSharedAsync(entry.Cid, local: false, cancellationToken);
         var holders = status.Peers.Select(peer => ((TrackerStatus)(int)peer.Status, consensus.IsTrusted(peer.Peer.ToPeerId())));
         var pin = status.InPinset ? consensus.State.Find(entry.Cid) : null;
         return new PinningItem(entry, status, pin is null ? V1.PinningState.Failed : ContentStatus.Combine(pin, holders));
@@ -125,14 +122,14 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
 
     /// <summary>Asks for the statuses of candidates and takes over those that are as wanted.</summary>
     /// <returns>How many are not: their state has changed since they were counted.</returns>
-    private async Task<ulong> ResolveAsync(
-        List<PinningEntry> candidates, PinningFilter filter, bool anyState, List<PinningItem> items, CancellationToken cancellationToken)
+    private async Task<int> ResolveAsync(
+        List<PinningEntry> candidates, PinningFilter filter, List<PinningItem> items, CancellationToken cancellationToken)
     {
         var described = await Task.WhenAll(candidates.Select(entry => DescribeAsync(entry, cancellationToken)));
         candidates.Clear();
-        var wanted = described.Where(item => anyState || filter.States.Contains(item.State)).ToList();
+        var wanted = described.Where(item => filter.Wants(item.State)).ToList();
         items.AddRange(wanted);
-        return (ulong)(described.Length - wanted.Count);
+        return described.Length - wanted.Count;
     }
 
     /// <summary>
@@ -148,9 +145,17 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
             items.RemoveRange(first, items.Count - first);
     }
 
-    private static ulong CountAll(StateSnapshot snapshot, RequestTotals requests, ContentStates states)
+    private async Task<StateSnapshot> CreateIndexedSnapshotAsync(CancellationToken cancellationToken)
     {
-        var all = requests.Requests + (long)snapshot.Totals.CountOf(PinType.Data) - requests.Contents;
-        return (ulong)Math.Max(0, states == ContentStates.AllPinned ? all : all - requests.Unpinned - states.CountUnfinished(snapshot));
+        while (true)
+        {
+            var snapshot = consensus.State.CreateSnapshot();
+            if (snapshot.Lists.IsBuilt)
+                return snapshot;
+            snapshot.Dispose();
+            cancellationToken.ThrowIfCancellationRequested();
+            consensus.State.Lists.BuildPage();
+            await Task.Yield();
+        }
     }
 }

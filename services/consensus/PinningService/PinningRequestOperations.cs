@@ -2,6 +2,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 
 namespace Cluster.Consensus.PinningService;
@@ -20,6 +21,8 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
         planner.ThrowIfFollower();
         if (FindRepeated(request) is { } done)
             return done;
+        if (CallerContext.Owner is { } owner)
+            return await pins.WriteAsync(pins.Owned.PlanRequest(owner, request, null), cancellationToken);
         var content = await PlanContentAsync(request, cancellationToken);
         await pins.WriteAsync(request.Cid, [StateOperation.Put(content), StateOperation.Put(request.ToPin())], cancellationToken);
         return content;
@@ -34,6 +37,9 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
         if (FindRepeated(request) is { } done)
             return done;
         var old = Find(replaced);
+        // A request stays with its owner, also when an administrator replaces it.
+        if (old.Request is { Owner.Length: > 0 } owned)
+            return await pins.WriteAsync(pins.Owned.PlanRequest(owned.Owner, request, owned), cancellationToken);
         Pin content;
         if (old.Cid == request.Cid && old.Pin is { } own)
             content = RequestedContent.Mark(own);
@@ -72,9 +78,11 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     {
         using var snapshot = consensus.State.CreateSnapshot();
         if (PinningRequestId.TryParse(id, out var requestId))
-            return snapshot.Requests.Find(requestId) is { } entry && PinningRequest.TryFromPin(entry, out var request) ? new(request!) : throw NotFound();
+            return snapshot.Requests.FindRequest(requestId) is { } request && IsVisible(request) ? new(request) : throw NotFound();
         if (!Cid.TryParse(id, out var cid, out var error))
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"error decoding requestID: {error}");
+        if (CallerContext.Owner is { } owner)
+            return new(snapshot.Owned.FindNewest(owner, cid) ?? throw NotFound());
         using (var requests = snapshot.Requests.ListFor(cid))
         {
             if (requests.MoveNext() && snapshot.Requests.Find(requests.Id) is { } newest && PinningRequest.TryFromPin(newest, out var request))
@@ -88,8 +96,10 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     private Pin? FindRepeated(PinningRequest request)
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        return snapshot.Requests.Find(request.Id) is null ? null : snapshot.Find(request.Cid);
+        return snapshot.Requests.FindRequest(request.Id) is not { } made ? null : IsVisible(made) ? snapshot.Find(request.Cid) : throw NotFound();
     }
+
+    private static bool IsVisible(PinningRequest request) => CallerContext.Owner is not { } owner || request.Owner == owner;
 
     private static ClusterException NotFound() => new(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
 
@@ -104,6 +114,9 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
         if (!isOurs && existing!.Type == PinType.Data && PinDepth.ToMode(existing.MaxDepth) == PinMode.Recursive)
             return existing.Options.HasExpiry ? RequestedContent.Mark(existing) : existing;
         var options = isOurs || existing!.Type != PinType.Data ? OptionsOf(request) : existing.Options with { Mode = PinMode.Recursive };
+        // Users with the role pin may rely on more copies than the default.
+        if (isOurs && existing is not null && consensus.State.Access.Current.Users.Count > 0)
+            options = options with { Replication = HoldRule.Max(existing.Options.Replication, planner.DefaultReplication) };
         var pin = await pins.PlanPinAsync(Pin.WithOptions(request.Cid, options), cancellationToken);
         return isOurs || pin.Options.HasExpiry ? RequestedContent.Mark(pin) : pin;
     }

@@ -3,6 +3,7 @@ using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -71,33 +72,18 @@ internal sealed class ContentStates(IReadOnlyList<ContentReport> peers, bool isC
     /// <summary>For lists that want every state.</summary>
     internal static ContentStates AllPinned { get; } = new([], isComplete: true);
 
-    /// <summary>Whether all members answered; else <see cref="CountUnfinished"/> misses what only the others hold.</summary>
+    /// <summary>Whether all members answered; else <see cref="Unfinished"/> misses what only the others hold.</summary>
     internal bool IsComplete => isComplete;
 
+    /// <summary>The contents that any peer has not finished.</summary>
+    internal IReadOnlyCollection<Cid> Unfinished => _unfinished;
+
     /// <summary>The state of an entry's content.</summary>
-    /// <param name="entry">The entry.</param>
-    /// <param name="snapshot">The pinset.</param>
-    /// <param name="allPinned">Whether the contents of all requests are in the pinset, so that they need no looking up.</param>
-    internal V1.PinningState Of(PinningEntry entry, StateSnapshot snapshot, bool allPinned)
+    internal V1.PinningState Of(PinningEntry entry, StateSnapshot snapshot)
     {
-        var isUnfinished = _unfinished.Contains(entry.Cid);
-        if (isComplete && allPinned && !isUnfinished)
-            return V1.PinningState.Pinned;
-        var pin = entry.Pin ?? snapshot.Find(entry.Cid);
-        return pin is null ? V1.PinningState.Failed : Of(pin);
-    }
-
-    /// <summary>Number of entries whose content is in the pinset and not pinned yet.</summary>
-    internal long CountUnfinished(StateSnapshot snapshot)
-    {
-        var sum = 0L;
-        foreach (var cid in _unfinished)
-        {
-            if (snapshot.Find(cid) is { Type: PinType.Data } pin && Of(pin) != V1.PinningState.Pinned)
-                sum += Math.Max(1, snapshot.Requests.CountFor(cid.Bytes));
-        }
-
-        return sum;
+        if ((entry.Pin ?? snapshot.Find(entry.Request!.HeldCid)) is not { Type: PinType.Data } pin)
+            return V1.PinningState.Failed;
+        return isComplete && !_unfinished.Contains(pin.Cid) ? V1.PinningState.Pinned : Of(pin);
     }
 
     private V1.PinningState Of(Pin pin)

@@ -104,6 +104,9 @@ public enum StateOperationKind
 
     /// <summary>Changes the allocations of a pin, unless its record has changed or is gone. It never undoes a user's write.</summary>
     Reallocate,
+
+    /// <summary>Adds a pin, or strengthens the present one by <see cref="Pinset.SystemRecords.HoldRule"/> when it is carried out.</summary>
+    Hold,
 }
 
 /// <summary>One entry of the log.</summary>
@@ -123,6 +126,9 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
 
     /// <summary>Adds or replaces a pin.</summary>
     public static StateOperation Put(Pin pin) => new(StateOperationKind.Pin, pin.Cid, pin);
+
+    /// <summary>Creates the write of a content's pin for a user with the role <c>pin</c>.</summary>
+    public static StateOperation Hold(Pin pin) => new(StateOperationKind.Hold, pin.Cid, pin);
 
     /// <summary>Creates an operation that removes a pin.</summary>
     public static StateOperation Remove(Cid cid) => new(StateOperationKind.Unpin, cid, null);

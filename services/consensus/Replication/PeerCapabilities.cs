@@ -83,7 +83,8 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
     /// <summary>Returns whether another peer announced a kind when it was last seen.</summary>
     internal bool Announces(PeerId peer, StateOperationKind kind) => _announced.TryGetValue(peer, out var kinds) && kinds.Contains(kind);
 
-    private static string GetProtocol(StateOperationKind kind) => $"/cluster-micro/operations/{(int)kind}";
+    /// <summary>Returns the protocol that announces a kind.</summary>
+    internal static string GetProtocol(StateOperationKind kind) => $"/cluster-micro/operations/{(int)kind}";
 
     private bool Understands(PeerId peer, StateOperationKind kind) =>
         peer == _host.Id || _kinds.Assumed.Contains(kind) || Announces(peer, kind);

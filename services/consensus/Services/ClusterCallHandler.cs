@@ -31,10 +31,18 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
         List<Task>? others = null;
         foreach (var call in calls)
         {
+            // The asynchronous parts of a call keep the caller that they began with.
+            if (!Equals(CallerContext.Current, call.Caller))
+                CallerContext.Current = call.Caller;
             try
             {
                 switch (call.CallCase)
                 {
+                    case V1.Call.CallOneofCase.Pin when CallerContext.Owner is { } owner:
+                        var owned = parts.Operations.Owned.PlanPin(owner, call.Pin.ToModel(), call.Pin.Size);
+                        writes.AddOwned(owned, StartWrite(call, ref spans));
+                        written.Add(new V1.CallResult { Id = call.Id, Pin = owned.Pin.ToMessage() });
+                        break;
                     case V1.Call.CallOneofCase.Pin:
                         var pinSpan = StartWrite(call, ref spans);
                         var allocating = parts.Operations.PlanPinAsync(call.Pin.ToModel(), cancellationToken);

@@ -132,6 +132,12 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     public virtual Task Allocations(V1.AllocationsRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
+            if (CallerContext.Owner is { } owner)
+            {
+                await new OwnedPinStreamer(parts.Consensus.State, owner, responseStream).WritePinsAsync(StateService.TypesOf(request.Types_), context.CancellationToken);
+                return;
+            }
+
             using var snapshot = parts.Consensus.State.CreateSnapshot();
             var filter = new PinFilter { Types = StateService.TypesOf(request.Types_) };
             await PinRecordStreamer.WriteAsync(snapshot, filter, (message, _) => { }, responseStream, context.CancellationToken);
@@ -145,6 +151,8 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     public virtual Task StatusAll(V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => request.Cids.Count > 0
             ? StatusOfAsync(request, responseStream, context.CancellationToken)
+            : CallerContext.Owner is { } owner
+            ? new OwnedPinStreamer(parts.Consensus.State, owner, responseStream).WriteStatusesAsync(parts.Status, request, context.CancellationToken)
             : parts.Listing.StatusAllAsync(
                 request.StatusMask, request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken));
 
@@ -196,9 +204,14 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         _logger.WithErrorHandlingAsync(() =>
         {
             var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
+            long? remainingBytes = null;
+            if (CallerContext.Owner is { } owner)
+                (pin, remainingBytes) = parts.Operations.Owned.PlanUpload(owner, pin);
             var response = new V1.BlockAllocateResponse { ReplicationFactorMin = parts.Planner.GetMinCopies(pin) };
+            if (remainingBytes is { } bytes)
+                response.RemainingBytes = bytes;
             var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
-            foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, excluded, request.Size))
+            foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, excluded, Math.Min(request.Size, remainingBytes ?? long.MaxValue)))
                 response.Peers.Add(peer.ToByteString());
             return Task.FromResult(response);
         });

@@ -4,6 +4,7 @@ using Cluster.Consensus.Status;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
 using Grpc.Core;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -106,7 +107,7 @@ public class PinningApiService(
     {
         var message = ToMessage(item.Entry);
         message.State = item.State;
-        message.Details = ContentStatus.Describe(item.Status);
+        message.Details = item.Entry.Request is { Failure: { Length: > 0 } failure } ? failure : ContentStatus.Describe(item.Status);
         var holders = item.Status.Peers.Where(static peer => peer.Status is not (V1.TrackerStatus.Remote or V1.TrackerStatus.ClusterError))
             .Select(static peer => peer.Peer.ToPeerId()).ToArray();
         message.Delegates.Add(await delegates.SelectAsync(holders, cancellationToken));

@@ -3,6 +3,7 @@ using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -19,10 +20,16 @@ public sealed class GlobalStatus(
     /// <summary>Timeout of a peer; then it is listed with an error.</summary>
     public static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(15);
 
+    internal const string UnpinnedByAdministrator = "the content was unpinned by an administrator of the cluster; request it again to pin it";
+
     private const int ConcurrentShards = 16;
 
-    /// <summary>Status of a CID.</summary>
+    /// <summary>Status of a CID. For a <see cref="CallerContext.Owner"/> only its own pins exist.</summary>
     public ValueTask<V1.GlobalPinInfo> StatusAsync(Cid cid, bool local, CancellationToken cancellationToken) =>
+        CallerContext.Owner is { } owner ? GetOwnedAsync(owner, cid, local, cancellationToken) : GetSharedAsync(cid, local, cancellationToken);
+
+    /// <summary>Status of the pin that all users of a content share.</summary>
+    internal ValueTask<V1.GlobalPinInfo> GetSharedAsync(Cid cid, bool local, CancellationToken cancellationToken) =>
         GetAsync(cid, local, recover: false, cancellationToken);
 
     /// <summary>
@@ -35,6 +42,29 @@ public sealed class GlobalStatus(
         var status = await GetAsync(cid, local, recover: true, cancellationToken);
         if (local && !status.InPinset && status.Peers.All(p => p.Status == V1.TrackerStatus.Unpinned))
             throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+        return status;
+    }
+
+    private async ValueTask<V1.GlobalPinInfo> GetOwnedAsync(string owner, Cid cid, bool local, CancellationToken cancellationToken)
+    {
+        PinningRequest? request;
+        using (var snapshot = consensus.State.CreateSnapshot())
+            request = snapshot.Owned.FindNewest(owner, cid);
+        var content = request is null ? null : consensus.State.Find(request.HeldCid);
+        var status = request?.ToOwnedPin(content).ToGlobalPinInfo() ?? reports.CreateUnknown(cid);
+        if (content is null)
+        {
+            var error = request is { Failure.Length: > 0 } ? request.Failure : UnpinnedByAdministrator;
+            foreach (var peer in local ? [self.Id] : await consensus.PeersAsync(cancellationToken))
+                status.Peers.Add(request is null ? reports.Create(peer, V1.TrackerStatus.Unpinned) : reports.Create(peer, V1.TrackerStatus.PinError, error));
+            return status;
+        }
+
+        status.Peers.Add((await GetSharedAsync(cid, local, cancellationToken)).Peers);
+
+        // An earlier time would be that of another user's pin.
+        foreach (var peer in status.Peers.Where(peer => peer.Timestamp?.Seconds < status.Created.Seconds))
+            peer.Timestamp = status.Created;
         return status;
     }
 

@@ -6,11 +6,14 @@ public enum Permission
     /// <summary>Changes peers or their work, or passes a request to the IPFS daemon. Also required for requests without a route.</summary>
     Admin,
 
-    /// <summary>Adds content, pins and unpins.</summary>
+    /// <summary>Adds content, pins and unpins. Open to the role <c>pin</c>, like <see cref="ReadOwnPins"/>.</summary>
     WritePins,
 
-    /// <summary>Reads pins, pinning requests and their statuses.</summary>
+    /// <summary>Reads the pins of all users.</summary>
     ReadPins,
+
+    /// <summary>Reads pins only through calls that consensus confines to the caller's own if its role is <c>pin</c>.</summary>
+    ReadOwnPins,
 
     /// <summary>Reads peers, metrics and other facts of the whole cluster.</summary>
     ReadCluster,

@@ -3,6 +3,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Telemetry;
+using Cluster.Model.PinningService;
 using Cluster.Tracker.Operations;
 using Google.Protobuf;
 using Grpc.Core;
@@ -91,9 +92,11 @@ internal sealed class ConnectorSession : IRequestSink
     private static ConnectorPinRequest PinRequest(TrackedPin pin)
     {
         var request = new ConnectorPinRequest { Cid = pin.Cid.ToByteString(), MaxDepth = pin.MaxDepth };
-        if (pin.PinUpdate is { } source)
-            request.PinUpdate = source.ToByteString();
         var details = PinInfo.Parser.ParseFrom(pin.Details.Span);
+
+        // pin/update reports no fetched bytes. pin/add too fetches only what the old version lacks.
+        if (pin.PinUpdate is { } source && !RequestedContent.IsMetered(details.Metadata))
+            request.PinUpdate = source.ToByteString();
         request.Origins.Add(details.Origins);
         request.Allocated = details.Allocations.Count > 0;
         return request;

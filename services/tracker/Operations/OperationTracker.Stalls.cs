@@ -1,3 +1,5 @@
+using Ipld;
+
 namespace Cluster.Tracker.Operations;
 
 // Pins without progress: content that cannot be found must not keep other content waiting.
@@ -23,6 +25,9 @@ public sealed partial class OperationTracker
         _stalled.Remove(operation);
         _runningOf[(int)OperationType.Pin]++;
     }
+
+    /// <summary>Returns the progress of a running pin; otherwise 0.</summary>
+    public long GetFetchedBytes(Cid cid) => _byCid.TryGetValue(cid, out var operation) ? operation.Bytes : 0;
 
     private void ScheduleStallCheck(DateTimeOffset now) =>
         _nextStallCheck = QueuedOf(OperationType.Pin) > 0 && _runningOf[(int)OperationType.Pin] > 0 && !IsDaemonAway && !_collectingGarbage

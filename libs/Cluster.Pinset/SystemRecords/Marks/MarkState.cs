@@ -1,6 +1,4 @@
-using Cluster.Pinset.Keys;
-using Cluster.Pinset.Records;
-using Cluster.Storage;
+using Cluster.Model;
 using Libp2p;
 
 namespace Cluster.Pinset.SystemRecords;
@@ -37,23 +35,9 @@ public sealed class MarkState
     public bool IsClosed(PeerId peer, TimeProvider timeProvider) => _all.Length > 0 && timeProvider.GetUtcNow() is var now
         && (Find(MarkType.Drain, peer, now) ?? Find(MarkType.Maintenance, peer, now)) is not null;
 
-    internal void Load(PinStore store)
+    internal void Load(IReadOnlyList<Pin> records)
     {
-        var marks = new List<Mark>();
-
-        // A version that knew no marks has stored them as pins.
-        foreach (var (kind, offset) in new[] { (MarkKind.RowKind, 0), (StateKeys.Pins, sizeof(ulong)) })
-        {
-            var prefix = new KeyBuilder().Begin(store.Totals.Generation, kind).Add(Mark.CidPrefix);
-            using var rows = store.Database.CreateCursor(CursorRange.Prefix(prefix.Span));
-            while (rows.MoveNext())
-            {
-                if (Mark.FromPin(PinRecord.Read(rows.Value[offset..])) is { } mark)
-                    marks.Add(mark);
-            }
-        }
-
-        _all = [.. marks];
+        _all = [.. records.Select(Mark.FromPin).OfType<Mark>()];
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 }

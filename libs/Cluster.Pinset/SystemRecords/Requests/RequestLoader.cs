@@ -11,6 +11,7 @@ namespace Cluster.Pinset.SystemRecords;
 internal sealed class RequestLoader(Database database, WriteBatch batch, byte generation, Action writeIfFull) : ISystemRecordLoader
 {
     private readonly KeyBuilder _key = new();
+    private bool _hasOwners;
 
     public bool TryAdd(Pin entry)
     {
@@ -18,9 +19,10 @@ internal sealed class RequestLoader(Database database, WriteBatch batch, byte ge
             return false;
         _key.Begin(generation, RequestKeys.Requests).AddId(request!.Id);
         if (database.GetBytes(_key.Span) is { } earlier && PinningRequest.TryFromPin(PinRecord.Read(earlier), out var old))
-            batch.Delete(new KeyBuilder().Begin(generation, RequestKeys.ByContent).AddContent(old!.Cid.Bytes).AddId(old.Id).Span);
+            batch.Delete(new KeyBuilder().Begin(generation, RequestKeys.ByContent).AddContent(old!.HeldCid.Bytes).AddId(old.Id).Span);
         batch.Put(_key.Span, PinRecord.ToBytes(entry));
-        batch.Put(_key.Begin(generation, RequestKeys.ByContent).AddContent(request.Cid.Bytes).AddId(request.Id).Span, default);
+        batch.Put(_key.Begin(generation, RequestKeys.ByContent).AddContent(request.HeldCid.Bytes).AddId(request.Id).Span, default);
+        _hasOwners |= request.Owner.Length > 0;
         return true;
     }
 
@@ -53,6 +55,8 @@ internal sealed class RequestLoader(Database database, WriteBatch batch, byte ge
             totals = Add(totals, content, count);
         }
 
+        if (_hasOwners)
+            OwnerIndexWriter.Rebuild(database, generation);
         if (totals.Requests > 0)
             totals.Write(batch, generation);
     }

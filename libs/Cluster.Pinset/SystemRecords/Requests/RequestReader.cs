@@ -27,6 +27,9 @@ public readonly struct RequestReader(StateSnapshot snapshot)
         return value.Found ? PinRecord.Read(value.Span) : null;
     }
 
+    /// <summary>Returns a request, or null.</summary>
+    public PinningRequest? FindRequest(PinningRequestId id) => Find(id) is { } entry && PinningRequest.TryFromPin(entry, out var request) ? request : null;
+
     /// <summary>Number of requests for a content.</summary>
     public long CountFor(ReadOnlySpan<byte> content)
     {

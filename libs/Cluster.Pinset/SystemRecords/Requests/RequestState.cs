@@ -1,3 +1,5 @@
+using Cluster.Storage;
+
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>The part of the requests that is kept in memory: their totals, and a signal for unsettled pins. Thread-safe.</summary>
@@ -6,6 +8,9 @@ public sealed class RequestState(PinStore store)
     private readonly Lock _lock = new();
     private RequestTotals _requests;
     private TaskCompletionSource _unsettled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Raised on the thread that commits, after a request with an owner has changed. Handlers must not block or throw.</summary>
+    public event Action<OwnedPinChange>? OwnedChanged;
 
     /// <summary>Numbers of the requests now.</summary>
     public RequestTotals Totals
@@ -25,6 +30,15 @@ public sealed class RequestState(PinStore store)
     {
         lock (_lock)
             return _unsettled.Task.WaitAsync(cancellationToken);
+    }
+
+    internal void Publish(RequestChange change)
+    {
+        if (OwnedChanged is { } handlers && (change.After ?? change.Before) is { Owner.Length: > 0 } request)
+        {
+            var kind = change.After is null ? OwnedPinChangeKind.Removed : request.Failure.Length > 0 ? OwnedPinChangeKind.Failed : OwnedPinChangeKind.Added;
+            handlers(new OwnedPinChange(request.Owner, request.ToOwnedPin(null), kind, request.Failure));
+        }
     }
 
     internal void Publish(RequestTotals totals, bool unsettled)
@@ -57,6 +71,18 @@ public sealed class RequestState(PinStore store)
     /// <summary>Reads the requests on disk, before the first write.</summary>
     internal void Load()
     {
+        var (database, generation) = (store.Database, store.Totals.Generation);
+        if (!database.IsReadOnly && RequestTotals.IsFromOlderVersion(database, generation))
+        {
+            OwnerIndexWriter.Rebuild(database, generation);
+            using var batch = new WriteBatch();
+            batch.DeletePrefix(ListKeys.GetPrefix(generation));
+            RequestTotals.Read(database, generation).Write(batch, generation);
+            database.Write(batch, Durability.Synced);
+        }
+
+        store.Lists.Load();
+        store.Owners.Signal();
         using var snapshot = store.CreateSnapshot();
         Publish(snapshot.Requests.Totals, snapshot.Requests.Unsettled(1).Count > 0);
     }

@@ -10,7 +10,11 @@ namespace Cluster.Pinset.SystemRecords;
 /// <param name="Unpinned">Requests whose content is not pinned.</param>
 public readonly record struct RequestTotals(long Requests, long Contents, long Unpinned)
 {
-    internal const int Size = 24;
+    // Versions that keep no index of owners write the three numbers without the last byte.
+    private const int Size = 25;
+
+    internal static bool IsFromOlderVersion(Database database, byte generation) =>
+        database.GetBytes([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals]) is { Length: < Size };
 
     internal static RequestTotals Read(Database database, byte generation, Snapshot? snapshot = null)
     {
@@ -30,6 +34,7 @@ public readonly record struct RequestTotals(long Requests, long Contents, long U
         BinaryPrimitives.WriteInt64LittleEndian(value, Requests);
         BinaryPrimitives.WriteInt64LittleEndian(value[8..], Contents);
         BinaryPrimitives.WriteInt64LittleEndian(value[16..], Unpinned);
+        value[^1] = 1;
         batch.Put([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals], value);
     }
 }

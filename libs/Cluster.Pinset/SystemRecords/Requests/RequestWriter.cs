@@ -15,11 +15,13 @@ public sealed class RequestWriter : ISystemRecordWriter
     private readonly PinTransaction _transaction;
     private readonly byte _generation;
     private readonly KeyBuilder _key = new();
-    private readonly Dictionary<Cid, byte[]?> _stagedRequests = []; // by entry; null: removed
+    private readonly Dictionary<PinningRequestId, RequestChange> _changes = [];
     private readonly Dictionary<Cid, long> _requestCounts = []; // by content
     private readonly HashSet<Cid> _touchedContents = [];
+    private readonly ListIndexWriter? _lists;
     private RequestTotals _requests;
     private bool _unsettled;
+    private OwnerIndexWriter? _owners;
 
     internal RequestWriter(PinStore store, PinTransaction transaction)
     {
@@ -27,6 +29,7 @@ public sealed class RequestWriter : ISystemRecordWriter
         _transaction = transaction;
         _generation = store.Totals.Generation;
         _requests = store.Requests.Totals;
+        _lists = store.Lists.CreateWriter(transaction.Batch);
     }
 
     private WriteBatch Batch => _transaction.Batch;
@@ -71,9 +74,9 @@ public sealed class RequestWriter : ISystemRecordWriter
         RemoveRequest(entry.Cid);
         var record = PinRecord.ToBytes(entry);
         Batch.Put(_key.Begin(_generation, RequestKeys.Requests).AddId(request!.Id).Span, record);
-        Batch.Put(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request.Cid.Bytes).AddId(request.Id).Span, default);
-        _stagedRequests[entry.Cid] = record;
-        Count(request.Cid, 1);
+        Batch.Put(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request.HeldCid.Bytes).AddId(request.Id).Span, default);
+        _changes[request.Id] = _changes.GetValueOrDefault(request.Id) with { After = request };
+        Count(request.HeldCid, 1);
         return true;
     }
 
@@ -83,14 +86,19 @@ public sealed class RequestWriter : ISystemRecordWriter
     {
         if (!PinningRequestId.TryFromEntry(entry.Bytes, out var id))
             return false;
-        if (!_stagedRequests.TryGetValue(entry, out var record))
-            record = _store.Database.GetBytes(_key.Begin(_generation, RequestKeys.Requests).AddId(id).Span);
-        if (record is null || !PinningRequest.TryFromPin(PinRecord.Read(record), out var request))
+        if (!_changes.TryGetValue(id, out var change)
+            && _store.Database.GetBytes(_key.Begin(_generation, RequestKeys.Requests).AddId(id).Span) is { } record
+            && PinningRequest.TryFromPin(PinRecord.Read(record), out var stored))
+        {
+            change = new RequestChange(stored, stored);
+        }
+
+        if (change.After is not { } request)
             return false;
         Batch.Delete(_key.Begin(_generation, RequestKeys.Requests).AddId(id).Span);
-        Batch.Delete(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request!.Cid.Bytes).AddId(id).Span);
-        _stagedRequests[entry] = null;
-        Count(request.Cid, -1);
+        Batch.Delete(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request.HeldCid.Bytes).AddId(id).Span);
+        _changes[id] = change with { After = null };
+        Count(request.HeldCid, -1);
         return true;
     }
 
@@ -120,6 +128,7 @@ public sealed class RequestWriter : ISystemRecordWriter
 
     void ISystemRecordWriter.OnPinChanged(Cid content, bool wasData, Pin? pin)
     {
+        _lists?.OnPinChanged(content, pin);
         var isData = pin?.Type == PinType.Data;
         if (isData && pin!.Options.Metadata is not null && RequestedContent.IsMarked(pin))
             _touchedContents.Add(content);
@@ -159,7 +168,23 @@ public sealed class RequestWriter : ISystemRecordWriter
 
         if (_requestCounts.Count > 0 || _touchedContents.Count > 0)
             _requests.Write(Batch, _generation);
+        foreach (var change in _changes.Values)
+        {
+            if (change is { Before.Owner.Length: > 0 } or { After.Owner.Length: > 0 })
+                (_owners ??= new(_store.Database, Batch, _generation)).Apply(change, _store.Options.TimeProvider.GetUtcNow());
+        }
+
+        _owners?.Finish();
+        _lists?.Apply(_changes, _requestCounts);
     }
 
-    void ISystemRecordWriter.Publish() => _store.Requests.Publish(_requests, _unsettled);
+    void ISystemRecordWriter.Publish()
+    {
+        _store.Requests.Publish(_requests, _unsettled);
+        if (_owners is null)
+            return;
+        _store.Owners.Signal();
+        foreach (var change in _changes.Values)
+            _store.Requests.Publish(change);
+    }
 }

@@ -216,7 +216,7 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
         var value = operation.Kind switch
         {
             StateOperationKind.Pin => PinProtobuf.ToBytes(operation.Pin!),
-            StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate => [],
+            StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Hold => [],
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),
         };
         return value.Length <= MaxPinBytes

@@ -31,8 +31,8 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
         Ancestors = new AncestorProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
         _heads = new HeadsProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
 
-        // Other peers receive a reallocation as a pin with a field that they may skip.
-        Capabilities = new PeerCapabilities(network.Host, kinds with { Assumed = [.. kinds.Assumed, StateOperationKind.Reallocate] });
+        // Other peers receive a reallocation or a hold as a pin with a field that they may skip.
+        Capabilities = new PeerCapabilities(network.Host, kinds with { Assumed = [.. kinds.Assumed, StateOperationKind.Reallocate, StateOperationKind.Hold] });
         _observing = network.Host.Observe(this);
         _reading = ReadBroadcastsAsync();
         network.Attach(this);

@@ -3,6 +3,7 @@ using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Crdt;
 using Ipld;
 
@@ -11,6 +12,27 @@ namespace Cluster.Consensus.CrdtReplication;
 /// <content>Writes that depend on the pinset. They are decided after the merges, pins and unpins of their transaction.</content>
 internal sealed partial class CrdtWriter
 {
+    /// <summary>Writes the holds into the open node, which has their requests. The pinset must show the merges already.</summary>
+    private static void Hold(IReadOnlyList<CommitRequest> requests, LocalWrite write)
+    {
+        var operations = requests.SelectMany(request => request.Operations).ToArray();
+        var written = new Dictionary<Cid, (Pin? Pin, bool IsHold)>();
+        foreach (var (kind, cid, pin) in operations)
+        {
+            if (kind is StateOperationKind.Pin or StateOperationKind.Unpin && !SystemRecordKinds.IsRecord(cid.Bytes))
+                written[cid] = (pin, IsHold: pin is null);
+        }
+
+        foreach (var (_, cid, wanted) in operations.Where(operation => operation.Kind == StateOperationKind.Hold))
+        {
+            // A node has one value for a key: if that stands for an administrator's pin too, it keeps that rank.
+            var (present, isHold) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), true);
+            var pin = HoldRule.Merge(present, wanted!);
+            written[cid] = (pin, isHold);
+            write.Nodes.Put(CrdtPinEntry.FromCid(cid), isHold ? HoldCodec.Write(pin) : PinProtobuf.ToBytes(pin));
+        }
+    }
+
     private void Settle(List<StateOperation> operations, LocalWrite write)
     {
         foreach (var operation in operations)

@@ -200,7 +200,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var set = new CrdtTransaction(_store.Database, transaction.Batch, transaction.DagKeyPrefix);
         foreach (var input in inputs)
             Apply(input, set, output);
-        var automatic = new AutomaticWrites(set);
+        var automatic = new AutomaticWrites(set, transaction);
         automatic.Resolve(output);
         if (_removals.Reorder(_core, set, transaction.Batch, output.Changes))
             _inbox.SignalWriter();
@@ -209,6 +209,9 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var write = new LocalWrite(transaction, set, automatic, nodes, output);
         List<StateOperation>? settling = null;
         List<AllocationChange>? reallocations = null;
+        var holds = requests.Any(request => request.Operations.Any(operation => operation.Kind == StateOperationKind.Hold));
+        if (holds)
+            Project(write);
         foreach (var request in requests)
         {
             for (var i = 0; i < request.Operations.Count; i++)
@@ -229,12 +232,16 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                     case StateOperationKind.Reallocate:
                         (reallocations ??= []).Add(request.Operations[i].Change!);
                         break;
+                    case StateOperationKind.Hold:
+                        break;
                     default:
                         throw OperationKinds.CreateUnknownError(request.Operations[i].Kind);
                 }
             }
         }
 
+        if (holds)
+            Hold(requests, write);
         Project(write);
         if (settling is not null)
             Settle(settling, write);

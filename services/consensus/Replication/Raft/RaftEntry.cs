@@ -24,8 +24,8 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
     {
         switch (operation.Kind)
         {
-            case StateOperationKind.Pin:
-                return [(byte)StateOperationKind.Pin, .. PinRecord.ToBytes(operation.Pin!)];
+            case StateOperationKind.Pin or StateOperationKind.Hold:
+                return [(byte)operation.Kind, .. PinRecord.ToBytes(operation.Pin!)];
             case StateOperationKind.Unpin:
                 return [(byte)StateOperationKind.Unpin, .. operation.Cid.Bytes];
             case StateOperationKind.Settle:
@@ -101,9 +101,9 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
         {
             switch ((StateOperationKind)operation[0])
             {
-                case StateOperationKind.Pin:
+                case StateOperationKind.Pin or StateOperationKind.Hold:
                     var pin = PinRecord.Read(operation[1..]);
-                    return pin.Cid.IsDefined ? StateOperation.Put(pin) : throw new FormatException("a pin in the Raft log has no CID");
+                    return pin.Cid.IsDefined ? new((StateOperationKind)operation[0], pin.Cid, pin) : throw new FormatException("a pin in the Raft log has no CID");
                 case StateOperationKind.Unpin:
                     return StateOperation.Remove(Cid.FromBytes(operation[1..]));
                 case StateOperationKind.Settle when operation.Length > 17:

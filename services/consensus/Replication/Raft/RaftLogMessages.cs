@@ -22,7 +22,7 @@ internal static partial class RaftLogMessages
                     continue;
                 switch (operations[i].Kind)
                 {
-                    case StateOperationKind.Pin:
+                    case StateOperationKind.Pin or StateOperationKind.Hold:
                         RaftPinned(logger, operations[i].Cid);
                         break;
                     case StateOperationKind.Unpin:

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Replication;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Libp2p;
 
@@ -115,6 +116,9 @@ internal sealed class RaftStateMachine
             case StateOperationKind.Reallocate:
                 if (operation.Change!.ApplyTo(transaction.Find(operation.Cid)) is { } reallocated)
                     transaction.Put(reallocated);
+                break;
+            case StateOperationKind.Hold:
+                transaction.Put(HoldRule.Merge(transaction.Find(operation.Cid), operation.Pin!));
                 break;
             default:
                 throw OperationKinds.CreateUnknownError(operation.Kind);

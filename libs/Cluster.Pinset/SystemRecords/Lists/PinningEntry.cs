@@ -2,7 +2,7 @@ using Cluster.Model;
 using Cluster.Model.PinningService;
 using Ipld;
 
-namespace Cluster.Consensus.PinningService;
+namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>An item of the Pinning Service API: a request, or a pin that was created in another way.</summary>
 public sealed class PinningEntry
@@ -39,7 +39,8 @@ public sealed class PinningEntry
     public string Name => Request?.Name ?? Pin!.Options.Name;
 
     /// <summary>The metadata, without our own mark.</summary>
-    public Metadata Meta => Request?.Meta ?? Metadata.From((Pin!.Options.Metadata ?? Metadata.Empty).Where(static entry => entry.Key != RequestedContent.Key));
+    public Metadata Meta => Request?.Meta
+        ?? Metadata.From((Pin!.Options.Metadata ?? Metadata.Empty).Where(static entry => entry.Key != RequestedContent.Key));
 
     /// <summary>Time of creation, in microseconds since 1970.</summary>
     public long Microseconds => _microseconds;
@@ -48,8 +49,8 @@ public sealed class PinningEntry
     public GoTime Created => GoTime.FromUnix(Math.DivRem(_microseconds, 1_000_000, out var rest), rest * 1000);
 
     /// <summary>
-    /// The time of a pin without a request. The pinset keeps whole seconds, and clients page by time: the CID decides about the rest, so that
-    /// pins of one second have different times, the same on every peer.
+    /// The time of a pin without a request. The pinset keeps whole seconds, and clients page by time: the CID decides about the rest,
+    /// so that pins of one second have different times, the same on every peer.
     /// </summary>
     public static long MicrosecondsOf(long seconds, ReadOnlySpan<byte> cid)
     {

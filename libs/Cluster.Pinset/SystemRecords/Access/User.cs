@@ -1,0 +1,27 @@
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>Roles of users, numbered as in <c>types.proto</c>. The numbers are replicated.</summary>
+public enum UserRole
+{
+    Admin = 1,
+    Read = 2,
+    Pin = 3,
+}
+
+/// <summary>A user of the APIs. A limit of zero is none.</summary>
+/// <param name="Name">The name, which its requests carry.</param>
+/// <param name="Role">The role.</param>
+/// <param name="Created">Time of creation, to a millisecond. It tells the user from an earlier one of that name.</param>
+public sealed record User(string Name, UserRole Role, DateTimeOffset Created)
+{
+    public long MaxPins { get; init; }
+
+    public long MaxBytes { get; init; }
+
+    public int MaxReplication { get; init; }
+
+    public int MaxRequestsPerSecond { get; init; }
+
+    /// <summary>Time after which a request fails if its content cannot be fetched, in whole seconds.</summary>
+    public TimeSpan FetchTimeout { get; init; }
+}

@@ -1,0 +1,77 @@
+using System.Buffers.Binary;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.Keys;
+using Cluster.Storage;
+using Ipld;
+
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>The requests of users with the role <c>pin</c> in a snapshot, which must outlive every enumeration.</summary>
+public sealed class OwnedPinReader(StateSnapshot snapshot)
+{
+    private byte Generation => snapshot.Totals.Generation;
+
+    public OwnerUsage GetUsage(string owner) => OwnerUsage.Read(snapshot.Database, Generation, owner, snapshot.Native);
+
+    /// <summary>Returns the bytes that a request counts for.</summary>
+    public long GetSize(PinningRequest request)
+    {
+        using var row = snapshot.Database.Get(new KeyBuilder().GetRow(Generation, request), snapshot.Native);
+        return row.Found ? BinaryPrimitives.ReadInt64LittleEndian(row.Span) : 0;
+    }
+
+    /// <summary>Returns a user's pin of a CID, or null.</summary>
+    public Pin? Find(string owner, Cid cid) => FindNewest(owner, cid)?.ToOwnedPin(snapshot.Find(cid));
+
+    /// <summary>Returns the newest request of a user for a CID, which stands for its pin; or null.</summary>
+    public PinningRequest? FindNewest(string owner, Cid cid) => ListRequests(owner, cid).FirstOrDefault();
+
+    /// <summary>Lists the pins of a user in the order of their CIDs' bytes.</summary>
+    public IEnumerable<Pin> List(string owner, Cid after = default)
+    {
+        var prefix = new KeyBuilder().BeginOwner(Generation, owner).Span.ToArray();
+        var start = after.IsDefined ? KeyRange.EndOfPrefix([.. prefix, .. after.Bytes])! : prefix;
+        PinningRequest? last = null;
+        foreach (var request in Read(prefix, start))
+        {
+            if (last is not null && last.Cid != request.Cid)
+                yield return last.ToOwnedPin(snapshot.Find(last.Cid));
+            last = request;
+        }
+
+        if (last is not null)
+            yield return last.ToOwnedPin(snapshot.Find(last.Cid));
+    }
+
+    /// <summary>Lists the requests of a user for a CID, the newest first; for an undefined CID, all its requests.</summary>
+    public IEnumerable<PinningRequest> ListRequests(string owner, Cid cid = default) =>
+        Read(new KeyBuilder().BeginOwner(Generation, owner).Add(cid.Bytes).Span.ToArray(), descending: true);
+
+    /// <summary>Returns the users whose requests keep a CID pinned.</summary>
+    public IReadOnlyCollection<string> GetOwners(Cid cid)
+    {
+        if (snapshot.Requests.CountFor(cid.Bytes) == 0)
+            return [];
+        var requests = Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(cid.Bytes).Span.ToArray());
+        return requests.Select(request => request.Owner).Where(owner => owner.Length > 0).ToHashSet();
+    }
+
+    /// <summary>Lists the requests of a queue, the oldest first.</summary>
+    public IEnumerable<PinningRequest> ListQueue(SizeQueue queue, PinningRequestId after = default)
+    {
+        var key = new KeyBuilder().BeginQueue(Generation, queue);
+        return Read(key.Span.ToArray(), key.AddId(after).Add(0).Span.ToArray());
+    }
+
+    /// <summary>Lists the requests that have an expiry, the earliest first.</summary>
+    public IEnumerable<PinningRequest> ListExpiring() => Read(new KeyBuilder().BeginExpiry(Generation).Span.ToArray());
+
+    private IEnumerable<PinningRequest> Read(byte[] prefix, byte[]? start = null, bool descending = false)
+    {
+        using var rows = snapshot.Database.CreateCursor(
+            CursorRange.FromRange(start ?? prefix, KeyRange.EndOfPrefix(prefix)), snapshot.Native);
+        while (descending ? rows.MovePrevious() : rows.MoveNext())
+            yield return snapshot.Requests.FindRequest(PinningRequestId.FromBytes(rows.Key[^PinningRequestId.Size..]))!;
+    }
+}

@@ -1,0 +1,29 @@
+using System.Text;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.Keys;
+
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>Keys of the index of requests by owner. It is local to a peer.</summary>
+internal static class OwnerKeys
+{
+    internal const byte Kind = (byte)'Y';
+
+    /// <summary>owner → <see cref="OwnerUsage"/>.</summary>
+    internal static byte[] GetUsage(byte generation, string owner) =>
+        [(byte)(StateKeys.Generation0 + generation), Kind, (byte)'u', .. Encoding.UTF8.GetBytes(owner)];
+
+    /// <summary>owner, CID, request ID → size (8 bytes, little-endian).</summary>
+    internal static KeyBuilder BeginOwner(this KeyBuilder key, byte generation, string owner) =>
+        key.Begin(generation, Kind).Add((byte)'o').AddName(Encoding.UTF8.GetBytes(owner));
+
+    internal static ReadOnlySpan<byte> GetRow(this KeyBuilder key, byte generation, PinningRequest request) =>
+        key.BeginOwner(generation, request.Owner).Add(request.Cid.Bytes).AddId(request.Id).Span;
+
+    /// <summary>queue, request ID → nothing.</summary>
+    internal static KeyBuilder BeginQueue(this KeyBuilder key, byte generation, SizeQueue queue) =>
+        key.Begin(generation, Kind).Add((byte)queue);
+
+    /// <summary>expiry, request ID → nothing.</summary>
+    internal static KeyBuilder BeginExpiry(this KeyBuilder key, byte generation) => key.Begin(generation, Kind).Add((byte)'e');
+}

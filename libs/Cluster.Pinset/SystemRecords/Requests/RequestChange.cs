@@ -1,0 +1,6 @@
+using Cluster.Model.PinningService;
+
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>A request before and after a transaction; null where it does not exist.</summary>
+internal readonly record struct RequestChange(PinningRequest? Before, PinningRequest? After);

@@ -1,0 +1,92 @@
+using Cluster.Contracts;
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>Admits writes within quotas. It counts those that are being committed, so one peer never overshoots. Thread-safe.</summary>
+internal sealed class QuotaGuard(PinStore state)
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Pending> _pending = [];
+
+    /// <summary>Returns the error for a growth that a user has no room for, or null.</summary>
+    public static ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth)
+    {
+        if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
+            return CreateError($"{user.Name} has {usage.Pins} of {user.MaxPins} pins");
+
+        // Content of an unknown size needs at least a byte.
+        return growth != default && user.MaxBytes > 0 && usage.Bytes + growth.Bytes + (growth.Bytes > 0 ? 0 : 1) > user.MaxBytes
+            ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes")
+            : null;
+    }
+
+    /// <summary>Counts a write until <see cref="Release"/>.</summary>
+    /// <exception cref="ClusterException">It does not fit.</exception>
+    public void Reserve(OwnedWrite write)
+    {
+        var user = write.User;
+        lock (_lock)
+        {
+            var pending = _pending.GetValueOrDefault(user.Name) ?? new Pending();
+
+            // Two replacements of one request free it only once.
+            if (write.Replaced is { } replaced && (!Exists(replaced) || !pending.Replaced.Add(replaced)))
+                throw new ClusterException(ClusterErrorKind.Unavailable, "the request is being replaced by another call: try again");
+            if (FindError(user, state.Owners.GetUsage(user.Name).Add(pending.Sum.Pins, pending.Sum.Bytes), write.Growth) is not null
+                && FindError(user, CountExactly(user.Name, pending), write.Growth) is { } error)
+            {
+                pending.Replaced.Remove(write.Replaced ?? default);
+                throw error;
+            }
+
+            pending.Writes.Add(write);
+            pending.Sum = pending.Sum.Add(write.Growth.Pins, Math.Max(0, write.Growth.Bytes));
+            _pending[user.Name] = pending;
+        }
+    }
+
+    public void Release(List<OwnedWrite> writes)
+    {
+        lock (_lock)
+        {
+            foreach (var write in writes)
+            {
+                var pending = _pending[write.User.Name];
+                pending.Writes.Remove(write);
+                pending.Replaced.Remove(write.Replaced ?? default);
+                pending.Sum = pending.Sum.Add(-write.Growth.Pins, -Math.Max(0, write.Growth.Bytes));
+                if (pending.Writes.Count == 0)
+                    _pending.Remove(write.User.Name);
+            }
+        }
+    }
+
+    private static ClusterException CreateError(string text) =>
+        new(ClusterErrorKind.Denied, $"{Denials.QuotaExceeded}{text}: remove pins, or ask an administrator for more");
+
+    private bool Exists(PinningRequestId id)
+    {
+        using var snapshot = state.CreateSnapshot();
+        return snapshot.Requests.Find(id) is not null;
+    }
+
+    // A write is in the pinset a moment before it is released.
+    private OwnerUsage CountExactly(string owner, Pending pending)
+    {
+        using var snapshot = state.CreateSnapshot();
+        return pending.Writes.Where(write => snapshot.Requests.Find(write.Request.Id) is null)
+            .Aggregate(snapshot.Owned.GetUsage(owner), (sum, write) => sum.Add(write.Growth.Pins, Math.Max(0, write.Growth.Bytes)));
+    }
+
+    private sealed class Pending
+    {
+        public HashSet<OwnedWrite> Writes { get; } = new(ReferenceEqualityComparer.Instance);
+
+        public HashSet<PinningRequestId> Replaced { get; } = [];
+
+        public OwnerUsage Sum { get; set; }
+    }
+}
