@@ -185,6 +185,9 @@ public sealed partial class ClusterClient
                     if (!await documents.MoveNextAsync())
                         break;
                     using var json = GoJsonSyntax.Parse(documents.Current);
+                    // The form of an error where trailers are dropped.
+                    if (json.RootElement.ValueKind == JsonValueKind.String)
+                        throw new ClusterApiException(new ApiError(500, json.RootElement.GetString()!));
                     item = read(json.RootElement);
                 }
                 catch (Exception e) when (e is IOException or FormatException or OperationCanceledException && !cancel.IsCancellationRequested)

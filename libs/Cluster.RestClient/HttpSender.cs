@@ -88,6 +88,8 @@ internal static class HttpSender
         var target = endpoint.NeedsAbsoluteTarget ? $"{endpoint.Scheme}://{endpoint.Authority}{request.Target}" : request.Target;
         head.Append(request.Method).Append(' ').Append(Escaped(target)).Append(" HTTP/1.1\r\nHost: ").Append(endpoint.Authority);
         head.Append("\r\nUser-Agent: ipfs-cluster-ctl/1.1.6\r\n");
+        // A proxy that drops trailers removes the first header only. The peer then reports errors in another way.
+        head.Append("TE: trailers\r\nX-Expects-Trailers: 1\r\n");
         if (endpoint.ProxyAuthorization is not null)
             head.Append("Proxy-Authorization: ").Append(endpoint.ProxyAuthorization).Append("\r\n");
         foreach (var (name, value) in request.Headers)

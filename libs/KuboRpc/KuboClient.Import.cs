@@ -24,7 +24,8 @@ public sealed partial class KuboClient
     /// <summary>Longest CAR section that Kubo accepts.</summary>
     private const int MaxImportedSectionSize = 8 * 1024 * 1024;
 
-    private const string ImportTarget = "dag/import?allow-big-block=true&fast-provide-root=false&pin-roots=";
+    // Kubo announces the roots if its Import.FastProvideRoot says so. Waiting for the DHT would make a stored copy count as failed.
+    private const string ImportTarget = "dag/import?allow-big-block=true&fast-provide-wait=false&pin-roots=";
 
     // While a request with pin-roots runs, Kubo collects no garbage; and while it waits to do so, it starts no pins. So a request ends after this
     // time, or when no block arrives for a while, and another one continues.

@@ -70,6 +70,9 @@ internal static partial class GatewayLog
     [LoggerMessage(5012, LogLevel.Warning, "repo/stat of peer {Peer} failed, it is not part of the sum: {Reason}", EventName = "RepoStatFailed")]
     public static partial void RepoStatFailed(ILogger logger, string peer, string reason);
 
+    [LoggerMessage(5060, LogLevel.Warning, "could not read the Import settings of the IPFS daemon, adding with those read last or Kubo's defaults: {Reason}", EventName = "ImportSettingsUnread")]
+    public static partial void ImportSettingsUnread(ILogger logger, string reason);
+
     [LoggerMessage(5013, LogLevel.Debug, "response headers could not be copied from the IPFS daemon: {Reason}", EventName = "HeaderExtractionFailed")]
     public static partial void HeaderExtractionFailed(ILogger logger, string reason);
 }

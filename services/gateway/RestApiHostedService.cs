@@ -24,7 +24,7 @@ internal sealed class RestApiHostedService(ServiceContext context, ServiceClient
         try
         {
             ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new RestErrors(), cancellationToken).ConfigureAwait(false);
-            options = options with { Extension = publicApi };
+            options = options with { Extension = publicApi, Hosts = section.Console.Hosts };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("restapilog"), time) : new AccessLog(context.Logger("restapilog"), time);
             var api = new RestApi(peer, context.Loggers);
             face = new ApiServer(options, new Router(api.Routes), log, context.Loggers, time);

@@ -23,7 +23,7 @@ public sealed class ImportTests
         Assert.Equal(new KuboImportResult(100, blocks.Sum(block => block.Data.Length)), result);
         Assert.Equal(result.Bytes, observer.Sum);
         var request = Assert.Single(daemon.Received);
-        Assert.Equal("dag/import?allow-big-block=true&fast-provide-root=false&pin-roots=true&stats=true", request.Command);
+        Assert.Equal("dag/import?allow-big-block=true&fast-provide-wait=false&pin-roots=true&stats=true", request.Command);
         var (roots, received) = await ReadAsync(request, 0);
         Assert.Empty(roots);
         Assert.Equal(blocks.Select(block => (block.Cid, Convert.ToHexString(block.Data.Span))), received);

@@ -1,4 +1,5 @@
 using Cluster.Contracts.V1;
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 
 namespace Cluster.Hosting.Batching;
@@ -12,9 +13,9 @@ namespace Cluster.Hosting.Batching;
 /// <typeparam name="TResult">A result with the id of its call.</typeparam>
 /// <typeparam name="TResultBatch">Several results.</typeparam>
 public abstract class BatchAdapter<TCall, TCallBatch, TResult, TResultBatch>
-    where TCall : class
+    where TCall : class, IMessage
     where TCallBatch : class, new()
-    where TResult : class, new()
+    where TResult : class, IMessage, new()
     where TResultBatch : class, new()
 {
     /// <summary>Handling of too many calls.</summary>

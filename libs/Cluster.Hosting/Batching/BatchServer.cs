@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
@@ -30,9 +31,9 @@ public static class BatchServer
         CancellationToken stopping,
         CancellationToken cancellationToken,
         ILogger? logger = null)
-        where TCall : class
+        where TCall : class, IMessage
         where TCallBatch : class, new()
-        where TResult : class, new()
+        where TResult : class, IMessage, new()
         where TResultBatch : class, new()
     {
         using var stream = new BatchServerStream<TCall, TCallBatch, TResult, TResultBatch>(adapter, maxPendingCalls, cancellationToken);
@@ -63,9 +64,9 @@ public static class BatchServer
         int maxPendingCalls,
         CancellationToken stopping,
         CancellationToken cancellationToken)
-        where TCall : class
+        where TCall : class, IMessage
         where TCallBatch : class, new()
-        where TResult : class, new()
+        where TResult : class, IMessage, new()
         where TResultBatch : class, new()
     {
         using var stream = new BatchServerStream<TCall, TCallBatch, TResult, TResultBatch>(adapter, maxPendingCalls, cancellationToken);

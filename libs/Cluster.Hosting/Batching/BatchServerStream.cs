@@ -1,5 +1,7 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 
@@ -7,9 +9,9 @@ namespace Cluster.Hosting.Batching;
 
 /// <summary>The server side of one duplex stream: reads batches of calls, starts their handlers and sends the results in batches.</summary>
 internal sealed class BatchServerStream<TCall, TCallBatch, TResult, TResultBatch> : IDisposable
-    where TCall : class
+    where TCall : class, IMessage
     where TCallBatch : class, new()
-    where TResult : class, new()
+    where TResult : class, IMessage, new()
     where TResultBatch : class, new()
 {
     private const int MaxBatchSize = 2048;
@@ -144,8 +146,13 @@ internal sealed class BatchServerStream<TCall, TCallBatch, TResult, TResultBatch
             while (await Results.TakeAsync(results) is { } taken)
             {
                 results = taken;
-                for (var start = 0; start < results.Count; start += MaxBatchSize)
-                    await WriteAsync(responses, results, start, Math.Min(start + MaxBatchSize, results.Count));
+                for (int start = 0, end = 0; start < results.Count; start = end)
+                {
+                    for (var bytes = 0; end < results.Count && end - start < MaxBatchSize && bytes < MessagePages.PageBytes; end++)
+                        bytes += results[end].CalculateSize();
+                    await WriteAsync(responses, results, start, end);
+                }
+
                 results.Clear();
             }
         }

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Cluster.Contracts;
 using Cluster.Hosting.Clients;
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 
@@ -19,9 +21,9 @@ namespace Cluster.Hosting.Batching;
 /// <typeparam name="TResultBatch">Several results.</typeparam>
 public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
     BatchAdapter<TCall, TCallBatch, TResult, TResultBatch> adapter, Action? batchRead = null)
-    where TCall : class
+    where TCall : class, IMessage
     where TCallBatch : class, new()
-    where TResult : class, new()
+    where TResult : class, IMessage, new()
     where TResultBatch : class, new()
 {
     /// <summary>Maximum number of calls in a message. A batch of pins then has about 100 KiB.</summary>
@@ -126,10 +128,12 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
             await Task.Yield();
             var batch = new TCallBatch();
             var calls = adapter.GetCalls(batch);
-            while (calls.Count < MaxBatchSize && _queue.Reader.TryRead(out var queued))
+            var bytes = 0;
+            while (calls.Count < MaxBatchSize && bytes < MessagePages.PageBytes && _queue.Reader.TryRead(out var queued))
             {
                 if (queued.Call is null)
                     continue;
+                bytes += queued.Call.CalculateSize();
                 if (queued.Pending.TrySend())
                     calls.Add(queued.Call);
                 else

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Hosting.Telemetry;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Cluster.Hosting.Batching;
@@ -14,9 +15,9 @@ namespace Cluster.Hosting.Batching;
 /// <typeparam name="TResult">A result.</typeparam>
 /// <typeparam name="TResultBatch">Several results.</typeparam>
 public sealed class BatchingClient<TCall, TCallBatch, TResult, TResultBatch> : IAsyncDisposable
-    where TCall : class
+    where TCall : class, IMessage
     where TCallBatch : class, new()
-    where TResult : class, new()
+    where TResult : class, IMessage, new()
     where TResultBatch : class, new()
 {
     private readonly Func<CallOptions, AsyncDuplexStreamingCall<TCallBatch, TResultBatch>> _open;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Server;
 using Cluster.Hosting.Telemetry;
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
@@ -10,9 +11,9 @@ namespace Cluster.Hosting.Batching;
 
 /// <summary>Runs the calls of a batched stream one by one, and cancels them on request of the client.</summary>
 internal sealed class CallDispatcher<TCall, TCallBatch, TResult, TResultBatch> : IDisposable
-    where TCall : class
+    where TCall : class, IMessage
     where TCallBatch : class, new()
-    where TResult : class, new()
+    where TResult : class, IMessage, new()
     where TResultBatch : class, new()
 {
     private readonly BatchAdapter<TCall, TCallBatch, TResult, TResultBatch> _adapter;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -65,7 +66,7 @@ public static class GoJsonSyntax
 
         private string? Value(int depth)
         {
-            if (depth > MaxDepth)
+            if (depth > MaxDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
                 return "exceeded max depth";
             Spaces();
             if (_at >= _text.Length)

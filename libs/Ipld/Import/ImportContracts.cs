@@ -84,6 +84,12 @@ public sealed record ImportOptions
     /// <summary>Whether every file must have its path at the client.</summary>
     public bool NoCopy { get; init; }
 
+    /// <summary>Widths of the nodes of files and directories.</summary>
+    public DagShape Shape { get; init; } = new();
+
+    /// <summary>Follows Kubo where v1.1.6 differs: top-level directories do not share entries, and progress objects have the whole path.</summary>
+    public bool FollowsKubo { get; init; }
+
     /// <summary>The upload is one CAR file.</summary>
     public bool Car { get; init; }
 }

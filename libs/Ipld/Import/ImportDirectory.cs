@@ -10,23 +10,25 @@ internal sealed class ImportDirectory
     private const string GetNotSupportedError = "dagservice: a Get operation was attempted while cluster-adding (this is likely a bug)";
 
     private readonly CidPrefix _prefix;
+    private readonly DagShape _shape;
     private readonly IBlockSink _blocks;
     private readonly DirectoryNode _node;
     private readonly Dictionary<string, ImportDirectory> _open = new(StringComparer.Ordinal);
     private readonly List<string> _openOrder = [];
     private IpldBlock? _root;
 
-    private ImportDirectory(CidPrefix prefix, IBlockSink blocks)
+    private ImportDirectory(CidPrefix prefix, DagShape shape, IBlockSink blocks)
     {
         _prefix = prefix;
+        _shape = shape;
         _blocks = blocks;
-        _node = new DirectoryNode(prefix);
+        _node = new DirectoryNode(prefix, shape);
     }
 
     /// <summary>Creates an empty directory. Its block is written even if entries follow, as in v1.1.6.</summary>
-    public static async ValueTask<ImportDirectory> CreateAsync(CidPrefix prefix, IBlockSink blocks, CancellationToken cancellationToken)
+    public static async ValueTask<ImportDirectory> CreateAsync(CidPrefix prefix, DagShape shape, IBlockSink blocks, CancellationToken cancellationToken)
     {
-        var directory = new ImportDirectory(prefix, blocks);
+        var directory = new ImportDirectory(prefix, shape, blocks);
         await directory.WriteIfValidAsync(cancellationToken).ConfigureAwait(false);
         return directory;
     }
@@ -47,7 +49,7 @@ internal sealed class ImportDirectory
                     throw new ImportException(GetNotSupportedError);
                 }
 
-                next = await CreateAsync(_prefix, _blocks, cancellationToken).ConfigureAwait(false);
+                next = await CreateAsync(_prefix, _shape, _blocks, cancellationToken).ConfigureAwait(false);
                 var root = await next.FlushAsync(cancellationToken).ConfigureAwait(false);
                 current.Set(name, root.Cid, root.CumulativeSize);
                 current._open.Add(name, next);

@@ -3,6 +3,9 @@ namespace Ipld;
 /// <summary>Paths of uploaded parts.</summary>
 public static class ImportPath
 {
+    /// <summary>Maximum number of names in a path. The importer uses the stack for each.</summary>
+    public const int MaxDepth = 512;
+
     /// <summary>The clean absolute path of a part: URL-query-decoded where possible, <c>.</c> and <c>..</c> resolved.</summary>
     /// <param name="fileName">The <c>filename</c> parameter; null or empty gives <c>/</c>.</param>
     public static string FromFileName(string? fileName)

@@ -6,6 +6,9 @@ namespace Ipld;
 /// </summary>
 internal sealed class UnixFsImporter
 {
+    // Nothing links the root directory of top-level files, but it is part of the shards of v1.1.6. Writing it after each takes quadratic time.
+    private const int MaxRootWrites = 100;
+
     private readonly ImportOptions _options;
     private readonly CidPrefix _prefix;
     private readonly IBlockSink _blocks;
@@ -14,6 +17,7 @@ internal sealed class UnixFsImporter
     private ImportDirectory? _root;
     private string _outputPrefix = "";
     private Cid _lastFile;
+    private int _topLevelFiles;
 
     public UnixFsImporter(ImportOptions options, IBlockSink blocks, IImportOutput output, PartCursor cursor)
     {
@@ -28,6 +32,7 @@ internal sealed class UnixFsImporter
             throw new ImportException("hash function name not known");
         }
 
+        options.Shape.Validate();
         _options = options;
         _prefix = new CidPrefix(options.CidVersion, code);
         _blocks = blocks;
@@ -39,6 +44,11 @@ internal sealed class UnixFsImporter
     public async ValueTask<Cid> AddAsync(string name, UploadNode node, CancellationToken cancellationToken)
     {
         _outputPrefix = name;
+        if (_options.FollowsKubo && node.Directory is not null)
+        {
+            _root = null;
+        }
+
         if (node.Directory is { } directory)
         {
             await AddEntriesAsync("", directory, cancellationToken).ConfigureAwait(false);
@@ -51,7 +61,11 @@ internal sealed class UnixFsImporter
         var root = await RootAsync(cancellationToken).ConfigureAwait(false);
         if (node.Directory is null)
         {
-            await root.FlushIfValidAsync(cancellationToken).ConfigureAwait(false);
+            if (++_topLevelFiles <= MaxRootWrites)
+            {
+                await root.FlushIfValidAsync(cancellationToken).ConfigureAwait(false);
+            }
+
             root.Close();
             return _lastFile;
         }
@@ -112,14 +126,15 @@ internal sealed class UnixFsImporter
 
     private async ValueTask<DagRoot> AddFileAsync(string path, ImportPart part, CancellationToken cancellationToken)
     {
-        var content = _options.Progress ? new ProgressStream(part.Content, path, _output) : part.Content;
+        var name = _options.FollowsKubo ? ImportPath.Join(_outputPrefix, path) : path;
+        var content = _options.Progress ? new ProgressStream(part.Content, name, _output) : part.Content;
         using var chunker = Chunker.Create(_options.Chunker, content);
         if (_options.NoCopy && string.IsNullOrEmpty(part.AbsolutePath))
         {
             throw new ImportException("missing file path or URL, can't create filestore reference");
         }
 
-        var layout = new FileDagBuilder(_prefix, _options.RawLeaves, chunker, _blocks);
+        var layout = new FileDagBuilder(_prefix, _options.RawLeaves, _options.Shape.MaxFileLinks, chunker, _blocks);
         return _options.Trickle
             ? await layout.BuildTrickleAsync(cancellationToken).ConfigureAwait(false)
             : await layout.BuildBalancedAsync(cancellationToken).ConfigureAwait(false);
@@ -155,7 +170,7 @@ internal sealed class UnixFsImporter
     }
 
     private async ValueTask<ImportDirectory> RootAsync(CancellationToken cancellationToken) =>
-        _root ??= await ImportDirectory.CreateAsync(_prefix, _blocks, cancellationToken).ConfigureAwait(false);
+        _root ??= await ImportDirectory.CreateAsync(_prefix, _options.Shape, _blocks, cancellationToken).ConfigureAwait(false);
 
     private ValueTask OutputAsync(string path, Cid cid, ulong cumulativeSize, CancellationToken cancellationToken) =>
         _output.WriteAsync(new ImportOutput(ImportPath.Join(_outputPrefix, path), cid, 0, cumulativeSize), cancellationToken);

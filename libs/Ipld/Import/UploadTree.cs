@@ -18,6 +18,10 @@ internal sealed class PartCursor(IAsyncEnumerator<ImportPart> parts)
             if (await parts.MoveNextAsync().ConfigureAwait(false))
             {
                 _next = parts.Current;
+                if (_next.Path.AsSpan().Count('/') > ImportPath.MaxDepth)
+                {
+                    throw new ImportException($"the path {GoQuote.Text(_next.Path[1..65])}... is more than {ImportPath.MaxDepth} levels deep");
+                }
             }
             else
             {

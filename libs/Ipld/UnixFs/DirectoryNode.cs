@@ -4,25 +4,27 @@ using Ipld.Hashing;
 namespace Ipld;
 
 /// <summary>
-/// Entries of a directory and their blocks: one block while small; a HAMT (fan-out 256, murmur3) from the entry on that raises the estimated
-/// size above 256 KiB.
+/// Entries of a directory and their blocks: one block while small; a HAMT (murmur3) from the entry on that passes a limit of its shape.
 /// </summary>
 internal sealed class DirectoryNode
 {
-    /// <summary>Estimate above which a directory is sharded: names and CIDs of its entries, in bytes.</summary>
-    private const long ShardingThreshold = 256 * 1024;
-    private const int Fanout = 256;
+    private const int EmptyBlockSize = 4;
 
+    private readonly DagShape _shape;
+    private readonly int _slotBits;
     private readonly CidPrefix _prefix;
     private readonly Dictionary<string, DagPbLink> _entries = new(StringComparer.Ordinal);
     private long _estimate;
     private bool _sharded;
 
     /// <exception cref="MultihashException">The hash function cannot be computed.</exception>
-    public DirectoryNode(CidPrefix prefix)
+    public DirectoryNode(CidPrefix prefix, DagShape shape)
     {
         MultihashSum.EnsureSupported(prefix.HashCode);
         _prefix = prefix;
+        _shape = shape;
+        _slotBits = int.Log2(shape.HamtFanout);
+        _estimate = shape.MeasuresBlocks ? EmptyBlockSize : 0;
     }
 
     public bool Contains(string name) => _entries.ContainsKey(name);
@@ -33,13 +35,13 @@ internal sealed class DirectoryNode
         var link = new DagPbLink(cid, name, cumulativeSize);
         if (_entries.TryGetValue(name, out var old))
         {
-            _estimate -= old.NameBytes.Length + old.Cid.Bytes.Length;
+            _estimate -= Measure(old);
         }
 
-        _estimate += link.NameBytes.Length + cid.Bytes.Length;
+        _estimate += Measure(link);
         _entries[name] = link;
         // Once sharded it stays so: entries are replaced by ones of like size, never removed.
-        _sharded |= _estimate > ShardingThreshold;
+        _sharded |= _estimate > _shape.MaxDirectoryBytes || (_shape.MaxDirectoryLinks > 0 && _entries.Count > _shape.MaxDirectoryLinks);
     }
 
     /// <summary>Names in the order of the links: by name, or by hash where sharded.</summary>
@@ -74,16 +76,16 @@ internal sealed class DirectoryNode
         return encoded;
     }
 
-    // One slot table: entries sorted by hash, alike in the bytes above this depth. A slot with one entry holds it,
+    // One slot table: entries sorted by hash, alike in the bits above this depth. A slot with one entry holds it,
     // a slot with more holds a table of the next depth.
     private DagPbLink EncodeShard(ReadOnlySpan<HashedEntry> entries, int depth, List<IpldBlock> encoded)
     {
-        if (depth == sizeof(ulong))
+        if ((depth + 1) * _slotBits > 64)
         {
             throw new ImportException("sharded directory too deep");
         }
 
-        var bits = new byte[Fanout / 8];
+        var bits = new byte[_shape.HamtFanout / 8];
         var links = new List<DagPbLink>();
         while (!entries.IsEmpty)
         {
@@ -102,7 +104,7 @@ internal sealed class DirectoryNode
         }
 
         var used = bits.AsMemory(bits.AsSpan().IndexOfAnyExcept((byte)0));
-        return Add(links, new UnixFsNode { Type = UnixFsType.HamtShard, Data = used, HashType = MultihashCode.Murmur3, Fanout = Fanout }, encoded);
+        return Add(links, new UnixFsNode { Type = UnixFsType.HamtShard, Data = used, HashType = MultihashCode.Murmur3, Fanout = (ulong)_shape.HamtFanout }, encoded);
     }
 
     private DagPbLink Add(IReadOnlyList<DagPbLink> links, UnixFsNode data, List<IpldBlock> encoded)
@@ -123,15 +125,15 @@ internal sealed class DirectoryNode
 
     private HashedEntry[] Hashed() => [.. _entries.Values.Select(link => new HashedEntry(Murmur3.Hash(link.NameBytes.Span), link))];
 
-    private static int Slot(ulong hash, int depth) => (int)(hash >> (56 - (8 * depth))) & 0xff;
+    private int Measure(DagPbLink link) => _shape.MeasuresBlocks
+        ? ProtobufWriter.BytesSize(ProtobufWriter.BytesSize(link.Cid.Bytes.Length) + ProtobufWriter.BytesSize(link.NameBytes.Length) + ProtobufWriter.VarintSize(link.Size))
+        : link.NameBytes.Length + link.Cid.Bytes.Length;
 
-    private static byte[] SlotName(int slot, ReadOnlySpan<byte> name)
-    {
-        var prefixed = new byte[2 + name.Length];
-        Encoding.ASCII.GetBytes(Convert.ToHexString([(byte)slot]), prefixed);
-        name.CopyTo(prefixed.AsSpan(2));
-        return prefixed;
-    }
+    private int Slot(ulong hash, int depth) => (int)(hash >> (64 - (_slotBits * (depth + 1)))) & (_shape.HamtFanout - 1);
+
+    // The slot has as many hexadecimal digits as the highest one.
+    private byte[] SlotName(int slot, ReadOnlySpan<byte> name) =>
+        [.. Encoding.ASCII.GetBytes(slot.ToString("X", null).PadLeft((_slotBits + 3) / 4, '0')), .. name];
 
     private readonly record struct HashedEntry(ulong Hash, DagPbLink Link);
 }

@@ -8,13 +8,10 @@ namespace Ipld;
 /// <param name="FileSize">Bytes of content.</param>
 internal readonly record struct DagRoot(Cid Cid, ulong CumulativeSize, ulong FileSize);
 
-/// <summary>Builds the DAG of one file while its content is read: balanced or trickle, 174 links a node.</summary>
+/// <summary>Builds the DAG of one file while its content is read: balanced or trickle.</summary>
 /// <remarks>Memory: one piece, and the links of one node per level.</remarks>
-internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, Chunker chunker, IBlockSink blocks)
+internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, int maxLinks, Chunker chunker, IBlockSink blocks)
 {
-    /// <summary>Maximum number of links of a node: 8 KiB at 47 bytes a link.</summary>
-    private const int MaxLinks = 174;
-
     /// <summary>Smaller pieces are copied: a buffer of the chunker would hold much more memory than they need.</summary>
     private const int MinGivenSize = 64 * 1024;
 
@@ -46,7 +43,7 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, Chunker c
 
     private async ValueTask<DagRoot> FillBalancedAsync(InnerNode node, int depth, CancellationToken cancellationToken)
     {
-        while (node.Count < MaxLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
+        while (node.Count < maxLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
         {
             node.Add(depth == 1
                 ? await NextLeafAsync(UnixFsType.File, cancellationToken).ConfigureAwait(false)
@@ -60,7 +57,7 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, Chunker c
     private async ValueTask<DagRoot> FillTrickleAsync(int maxDepth, CancellationToken cancellationToken)
     {
         var node = new InnerNode();
-        while (node.Count < MaxLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
+        while (node.Count < maxLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
         {
             node.Add(await NextLeafAsync(UnixFsType.Raw, cancellationToken).ConfigureAwait(false));
         }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.RawMessages;
+using Cluster.Contracts;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PeerRpc;
@@ -44,7 +45,7 @@ internal static class PinInfoSorter
         foreach (var item in spilled.Count == 0 ? run.Sorted() : spilled.Merge(run))
         {
             message.Field(V1.TrackerStatusAllResponse.ItemsFieldNumber, item.Span);
-            if (++count < PageItems)
+            if (++count < PageItems && message.Length < MessagePages.PageBytes)
                 continue;
             cancellationToken.ThrowIfCancellationRequested();
             yield return new PinInfoPage(message.Span.ToArray());

@@ -170,6 +170,17 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         _logger.WithErrorHandlingAsync(() => parts.Membership.CollectGarbageAsync(request.Local, context.CancellationToken));
 
     /// <summary>See the contract.</summary>
+    public virtual async Task StreamRepoGc(V1.ClusterRepoGcRequest request, IServerStreamWriter<V1.RepoGc> responseStream, ServerCallContext context)
+    {
+        foreach (var result in (await RepoGc(request, context)).Peers)
+        {
+            await responseStream.WriteAsync(new V1.RepoGc { Peer = result.Peer, PeerName = result.PeerName, Error = result.Error }, context.CancellationToken);
+            foreach (var keys in MessagePages.Split(result.Keys))
+                await responseStream.WriteAsync(new V1.RepoGc { Keys = { keys } }, context.CancellationToken);
+        }
+    }
+
+    /// <summary>See the contract.</summary>
     public virtual Task<V1.ConnectGraphResponse> ConnectGraph(V1.Empty request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => parts.Membership.ConnectGraphAsync(context.CancellationToken));
 
@@ -236,9 +247,13 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
                 }
             }
 
-            message.Clear();
-            message.Message(batch);
-            await responseStream.WriteAsync(message, cancellationToken);
+            foreach (var items in MessagePages.Split(batch.Items).DefaultIfEmpty([]))
+            {
+                message.Clear();
+                message.Message(new V1.GlobalPinInfoBatch { Items = { items }, Failures = { batch.Failures } });
+                batch.Failures.Clear();
+                await responseStream.WriteAsync(message, cancellationToken);
+            }
         }
     }
 }

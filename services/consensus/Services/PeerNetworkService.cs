@@ -173,9 +173,9 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
     {
         await foreach (var page in pages)
         {
-            var response = new V1.PeerTrackerStatusAllResponse();
-            response.Items.Add(page.Decode().Items);
-            await responses.WriteAsync(response, context.CancellationToken);
+            // The pages of an older peer are cut by count only.
+            foreach (var items in MessagePages.Split(page.Decode().Items))
+                await responses.WriteAsync(new V1.PeerTrackerStatusAllResponse { Items = { items } }, context.CancellationToken);
         }
     }
 

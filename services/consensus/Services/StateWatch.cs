@@ -157,7 +157,9 @@ internal sealed class StateWatch(
     /// <summary>Appends a serialized <c>StateChange</c>.</summary>
     private void Append(ulong sequence, ChangeKind kind, ReadOnlySpan<byte> record, string traceParent = "")
     {
-        // A trace context has 55 characters of ASCII.
+        // A trace context has 55 characters of ASCII. A client can send a longer text, which is none.
+        if (traceParent.Length > 55)
+            traceParent = "";
         Span<byte> context = stackalloc byte[traceParent.Length];
         Encoding.ASCII.GetBytes(traceParent, context);
         var size = (sequence == 0 ? 0 : 1 + RawMessage.VarintSize(sequence))

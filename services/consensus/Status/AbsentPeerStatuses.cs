@@ -11,8 +11,6 @@ namespace Cluster.Consensus.Status;
 /// <summary>Lists from the pinset what a peer that cannot list should hold, each with <c>cluster_error</c>.</summary>
 internal sealed class AbsentPeerStatuses(PinStore state, PinInfoBuilder reports)
 {
-    private const int PageSize = 256;
-
     /// <summary>Returns the peers that have allocations and are no members.</summary>
     public PeerId[] FindDeparted(IReadOnlyList<PeerId> members)
     {
@@ -44,7 +42,7 @@ internal sealed class AbsentPeerStatuses(PinStore state, PinInfoBuilder reports)
             Metadata = { pin.Metadata },
             InPinset = true,
         });
-        return statuses.Chunk(PageSize).Select(page => PinInfoPage.From(new() { Items = { page } })).ToAsyncEnumerable();
+        return MessagePages.Split(statuses).Select(page => PinInfoPage.From(new() { Items = { page } })).ToAsyncEnumerable();
     }
 
     private IEnumerable<Pin> ReadAllocated(PeerId peer)

@@ -12,8 +12,6 @@ public sealed class UndoApiService(
     IConsensus consensus, RemovedPinReader reader, PinRestorer restorer, PinPurger purger, ILoggerFactory loggers)
     : V1.UndoService.UndoServiceBase
 {
-    private const int MaxItemsPerMessage = 256;
-
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
     /// <inheritdoc/>
@@ -80,7 +78,7 @@ public sealed class UndoApiService(
             RemovedAt = removed.RemovedAt.ToMessage(),
             Skipped = skipped,
         });
-        foreach (var chunk in items.Chunk(MaxItemsPerMessage))
+        foreach (var chunk in MessagePages.Split(items))
             await stream.WriteAsync(new V1.RemovedPins { Items = { chunk } }, cancellationToken);
     }
 }

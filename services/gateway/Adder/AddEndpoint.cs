@@ -33,6 +33,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     /// <summary>Adds the upload and writes the added files to the response.</summary>
     public async ValueTask AddAsync(RequestContext exchange, AddParameters parameters, string boundary, AddedOutputWriter write)
     {
+        await exchange.BeginUploadAsync().ConfigureAwait(false);
         GatewayLog.Adding(logger, exchange.LoggedTarget);
         using AddResponse response = AddResponse.Create(exchange, parameters, write);
         await response.BeginAsync().ConfigureAwait(false);
@@ -85,6 +86,8 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         Progress = parameters.Progress,
         NoCopy = parameters.NoCopy,
         Car = parameters.Car,
+        Shape = parameters.Shape,
+        FollowsKubo = parameters.FollowsKubo,
     };
 
     private static async IAsyncEnumerable<ImportPart> PartsAsync(MultipartReader reader, [EnumeratorCancellation] CancellationToken cancellationToken)

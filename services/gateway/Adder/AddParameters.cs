@@ -27,6 +27,12 @@ public sealed record AddParameters
     /// <summary>Whether leaves are raw blocks without UnixFS.</summary>
     public bool RawLeaves { get; init; }
 
+    /// <inheritdoc cref="Ipld.ImportOptions.Shape"/>
+    public Ipld.DagShape Shape { get; init; } = new();
+
+    /// <inheritdoc cref="Ipld.ImportOptions.FollowsKubo"/>
+    public bool FollowsKubo { get; init; }
+
     /// <summary>Whether all top-level entries are wrapped in a directory.</summary>
     public bool Wrap { get; init; }
 

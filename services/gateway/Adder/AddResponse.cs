@@ -1,9 +1,10 @@
 using Cluster.Gateway.Http;
 using Cluster.Model;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace Cluster.Gateway.Adder;
 
-/// <summary>Sends the added files to the client: as a stream, or as one array at the end.</summary>
+/// <summary>Sends the added files to the client: as a stream, or all at the end.</summary>
 internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter write) : IAddOutput, IDisposable
 {
     protected RequestContext Exchange => exchange;
@@ -14,7 +15,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
     {
         exchange.ResponseHeaders.CacheControl = "no-cache";
         exchange.CloseConnection();
-        return parameters.Stream ? new Streamed(exchange, write) : new Buffered(exchange, write);
+        return parameters.Stream && !Relays.IsRelayed(exchange) ? new Streamed(exchange, write) : new Buffered(exchange, write, isArray: !parameters.Stream);
     }
 
     /// <summary>Starts the response before the upload is read.</summary>
@@ -58,36 +59,53 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
         public override void Dispose() => _body.Dispose();
     }
 
-    /// <summary>Sends one array at the end.</summary>
-    private sealed class Buffered(RequestContext exchange, AddedOutputWriter write) : AddResponse(exchange, write)
+    /// <summary>Sends an array or lines at the end, or an error status. nginx stops sending an upload once its response has begun.</summary>
+    private sealed class Buffered(RequestContext exchange, AddedOutputWriter write, bool isArray) : AddResponse(exchange, write)
     {
-        // The objects of a directory with a million files take about 200 MB. Larger responses must be streamed.
-        private const int MaxBytes = 256 * 1024 * 1024;
+        // The objects of a directory with a million files take about 200 MB.
+        private const int MaxBytes = 1 << 30;
+        private const int MaxMemoryBytes = 1 << 20;
 
-        private readonly PooledBufferWriter _array = new();
+        private readonly FileBufferingWriteStream _objects = new(MaxMemoryBytes, tempFileDirectoryAccessor: Path.GetTempPath);
 
-        public override ValueTask WriteAsync(AddedOutput added, CancellationToken cancellationToken)
+        public override async ValueTask WriteAsync(AddedOutput added, CancellationToken cancellationToken)
         {
-            if (_array.Length > MaxBytes) throw new AddException("too many files for a buffered response: use stream-channels=true");
-            _array.Append(_array.Length == 0 ? (byte)'[' : (byte)',');
-            Write(_array, added);
-            return ValueTask.CompletedTask;
+            if (_objects.Length > MaxBytes) throw new AddException("too many files for a buffered response: split the upload");
+            PooledBufferWriter item = Exchange.Scratch;
+            if (isArray) item.Append(_objects.Length == 0 ? (byte)'[' : (byte)',');
+            Write(item, added);
+            if (!isArray) item.Append((byte)'\n');
+            try
+            {
+                await _objects.WriteAsync(item.WrittenMemory, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                throw new AddException($"could not keep the response in the peer's TMPDIR: {error.Message}", error);
+            }
         }
 
         public override ValueTask EndAsync(string? error)
         {
-            if (error is not null)
-            {
-                // The IPFS proxy too has the REST API's error object here, as in v1.1.6.
-                _array.Truncate();
-                ApiJsonWriter.WriteError(_array, 500, error);
-                return Exchange.AnswerJsonAsync(500, _array);
-            }
-
-            _array.Append(_array.Length == 0 ? "null"u8 : "]"u8);
-            return Exchange.AnswerJsonAsync(200, _array);
+            if (error is null) return SendAsync();
+            if (!isArray) return Exchange.SendErrorAsync(500, error);
+            // The IPFS proxy too has the REST API's error object here, as in v1.1.6.
+            PooledBufferWriter document = Exchange.Scratch;
+            ApiJsonWriter.WriteError(document, 500, error);
+            return Exchange.AnswerJsonAsync(500, document);
         }
 
-        public override void Dispose() => _array.Dispose();
+        public override void Dispose() => _objects.Dispose();
+
+        private async ValueTask SendAsync()
+        {
+            byte[] end = !isArray ? [] : _objects.Length == 0 ? [.. "null\n"u8] : [.. "]\n"u8];
+            if (!isArray) Exchange.ResponseHeaders["X-Chunked-Output"] = "1";
+            Exchange.SetJsonHeaders();
+            Exchange.ResponseHeaders.ContentLength = _objects.Length + end.Length;
+            Exchange.Count(_objects.Length + end.Length);
+            await _objects.DrainBufferAsync(Exchange.Output, Exchange.Aborted).ConfigureAwait(false);
+            await Exchange.Output.WriteAsync(end, Exchange.Aborted).ConfigureAwait(false);
+        }
     }
 }

@@ -19,6 +19,7 @@ internal sealed class PinningServiceHostedService(ServiceContext context, Servic
         try
         {
             ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new PinningServiceErrors(), cancellationToken).ConfigureAwait(false);
+            options = options with { Hosts = context.Configuration.RestApi.Console.Hosts };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("pinsvcapilog"), timeProvider) : new AccessLog(context.Logger("pinsvcapilog"), timeProvider);
             var api = new PinningServiceApi(peer);
             server = new ApiServer(options, new Router([.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);

@@ -32,12 +32,16 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     // For request targets up to this length, the size of the head is not computed exactly.
     private const int ShortTarget = 256;
 
+    private const int MaxConnections = 10_000;
+
     private readonly ApiServerOptions options;
     private readonly Router router;
     private readonly AccessLog accessLog;
     private readonly ILogger logger;
     private readonly TimeProvider time;
-    private readonly CorsPolicy? cors;
+    private readonly WebPagePolicy? pages;
+    private readonly WebPagePolicy? publicApiPages;
+    private readonly KeyValuePair<string, string>[] publicApiHeaders;
     private readonly Authentication? authentication;
     private readonly int headLimit;
     private readonly bool countsRequests = HttpServerMetrics.IsEnabled;
@@ -64,9 +68,11 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         this.time = time;
         this.loggers = loggers;
         logger = loggers.CreateLogger(options.Name);
-        cors = options.Cors is null ? null : new CorsPolicy(options.Cors);
+        pages = options.Cors is null ? null : new WebPagePolicy(options.Cors, options.Hosts, isStrict: false);
+        publicApiPages = options.Cors is null ? null : new WebPagePolicy(options.Cors, options.Hosts, isStrict: true);
+        publicApiHeaders = [.. options.ExtraHeaders.Where(static header => !header.Key.StartsWith("Access-Control-", StringComparison.OrdinalIgnoreCase))];
         authentication = options.Credentials is null ? null : new Authentication(options.Credentials, time);
-        headLimit = options.MaxHeaderBytes + HeaderSlack;
+        headLimit = Math.Max(options.MaxHeaderBytes + HeaderSlack, options.MaxRequestLineBytes);
         diagnostics = new DiagnosticListener("Cluster.Gateway.Http");
         diagnostics.Subscribe(new BadRequestObserver(), name => name == BadRequestObserver.EventName);
         http2 = options.Extension is null ? null : new Http2Switch(time);
@@ -163,12 +169,10 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         return exchange;
     }
 
-    private RequestContext CreateRequestContext() => new(options.Errors) { ExtraHeaders = options.ExtraHeaders, Authentication = authentication };
+    private RequestContext CreateRequestContext() => new(options.Errors) { Budgets = options.Budgets, Time = time, Authentication = authentication };
 
     /// <inheritdoc/>
-    public void DisposeContext(RequestContext context, Exception? exception)
-    {
-    }
+    public void DisposeContext(RequestContext context, Exception? exception) => context?.End();
 
     /// <inheritdoc/>
     public async Task ProcessRequestAsync(RequestContext context)
@@ -185,6 +189,11 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             try
             {
                 await HandleRequestAsync(context).ConfigureAwait(false);
+            }
+            catch (LimitException error) when (!context.HasStarted)
+            {
+                if (error.Status == 503) context.ResponseHeaders.RetryAfter = "5";
+                await context.SendErrorAsync(error.Status, error.Message).ConfigureAwait(false);
             }
             catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } response)
             {
@@ -223,6 +232,8 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     {
         if (!exchange.TryReadTarget()) return RefuseAsync(exchange, 400, "400 Bad Request");
         if (IsHeadTooLarge(exchange)) return RefuseAsync(exchange, 431, "431 Request Header Fields Too Large");
+        bool isPublicApi = exchange.Path.StartsWith(Contracts.ApiJson.PathPrefix, StringComparison.Ordinal);
+        exchange.ExtraHeaders = isPublicApi ? publicApiHeaders : options.ExtraHeaders;
         IHeaderDictionary request = exchange.RequestHeaders;
         if (request.Expect.Count > 0 && !string.Equals(request.Expect, "100-continue", StringComparison.OrdinalIgnoreCase))
         {
@@ -251,6 +262,10 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             CurrentCaller.Value = new Contracts.V1.Caller { User = verdict.User };
         }
 
+        WebPagePolicy? policy = isPublicApi ? publicApiPages : pages;
+        bool isOpen = exchange.User is null && permission != Permission.Public;
+        if (policy?.Check(exchange.Method, request, isOpen) is { } reason) return exchange.SendErrorAsync(403, reason);
+        CorsPolicy? cors = policy?.Cors;
         if (cors is not null && CorsPolicy.IsPreflight(exchange.Method, request))
         {
             cors.AnswerPreflight(request, exchange.ResponseHeaders);
@@ -318,7 +333,8 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         // Kestrel doubles this for HTTP/2.
         limits.MaxRequestHeaderCount = int.MaxValue / 2;
         limits.MaxRequestLineSize = headLimit;
-        limits.MaxRequestHeadersTotalSize = headLimit - ShortTarget;
+        limits.MaxRequestHeadersTotalSize = options.MaxHeaderBytes + HeaderSlack - ShortTarget;
+        limits.MaxConcurrentConnections = MaxConnections;
         // As in Go, the read timeout stands in for these two.
         limits.KeepAliveTimeout = ToTimeout(options.IdleTimeout > TimeSpan.Zero ? options.IdleTimeout : options.ReadTimeout);
         limits.RequestHeadersTimeout = ToTimeout(options.ReadHeaderTimeout > TimeSpan.Zero ? options.ReadHeaderTimeout : options.ReadTimeout);
@@ -341,6 +357,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         listener.Protocols = HttpProtocols.Http1;
         if (options.Certificates is { Count: > 0 } certificates) UseTls(listener, certificates);
         if (http2 is not null) listener.Use(http2.Watch);
+        listener.Use(next => MissingLengthReader.Watch(next, headLimit));
         listener.Use(BadRequestObserver.Watch);
     }
 

@@ -33,6 +33,14 @@ public sealed record ApiServerOptions
     /// <summary>Maximum size of request line and headers, at least 4096 bytes. Another 4096 bytes are tolerated, as in v1.1.6.</summary>
     public int MaxHeaderBytes { get; init; } = 4096;
 
+    /// <summary>Maximum size of request line and headers together, if that exceeds the limit of <see cref="MaxHeaderBytes"/>.</summary>
+    public int MaxRequestLineBytes { get; init; }
+
+    /// <summary>Names under which web pages may reach an API without credentials.</summary>
+    public IReadOnlyList<string> Hosts { get; init; } = [];
+
+    internal RequestBudgets Budgets { get; init; } = RequestBudgets.Shared;
+
     /// <summary>Headers that are added to every response of a handler.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> ExtraHeaders { get; init; } = [];
 

@@ -47,6 +47,8 @@ public static class ApiServerOptionsFactory
         return new ApiServerOptions
         {
             Name = "ipfsproxy",
+            // All arguments of a command are in its URL.
+            MaxRequestLineBytes = 128 * 1024,
             Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
             Certificates = section.Tls is { } tls ? ReadCertificates(tls.Certificate, tls.Key) : null,
             ReadTimeout = section.ReadTimeout.ToTimeSpan(),

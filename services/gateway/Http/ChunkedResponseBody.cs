@@ -18,17 +18,17 @@ public sealed class ChunkedResponseBody : IDisposable
     private const int SizeLine = 8;
     private const int MaxChunkSize = 0xffffff;
 
+    private readonly RequestContext context;
     private readonly PipeWriter output;
     private readonly bool plain;
     private readonly PooledBufferWriter buffer = new(ChunkSize + 4096);
 
-    /// <summary>Creates a body.</summary>
-    /// <param name="output">The output of the connection.</param>
-    /// <param name="plain">True for HTTP/1.0.</param>
-    public ChunkedResponseBody(PipeWriter output, bool plain)
+    /// <summary>Creates the body of a request's response.</summary>
+    internal ChunkedResponseBody(RequestContext context)
     {
-        this.output = output;
-        this.plain = plain;
+        this.context = context;
+        output = context.Output;
+        plain = context.Protocol == "HTTP/1.0";
         buffer.Advance(SizeLine);
     }
 
@@ -57,6 +57,13 @@ public sealed class ChunkedResponseBody : IDisposable
     public async ValueTask EndAsync(IReadOnlyList<KeyValuePair<string, string>> trailers, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(trailers);
+        string error = string.Join("; ", trailers.Where(static t => t is { Key: "X-Stream-Error", Value.Length: > 0 }).Select(static t => t.Value));
+        if (error.Length > 0 && Relays.IsRelayed(context))
+        {
+            await Relays.FailAsync(context, this, error).ConfigureAwait(false);
+            return;
+        }
+
         if (HasPending) WriteChunk();
         if (!plain)
         {

@@ -36,7 +36,9 @@ public sealed class CorsPolicy
     private readonly string? maxAge;
 
     /// <summary>Prepares the rules.</summary>
-    public CorsPolicy(CorsOptions settings)
+    /// <param name="settings">The configured rules.</param>
+    /// <param name="namedOriginsOnly">Whether <c>*</c> and an empty list allow no origin.</param>
+    public CorsPolicy(CorsOptions settings, bool namedOriginsOnly = false)
     {
         ArgumentNullException.ThrowIfNull(settings);
         anyOrigin = settings.AllowedOrigins.Count == 0;
@@ -48,6 +50,7 @@ public sealed class CorsPolicy
             else origins.Add(origin);
         }
 
+        anyOrigin &= !namedOriginsOnly;
         methods = settings.AllowedMethods.Count == 0
             ? ["GET", "POST", "HEAD"]
             : settings.AllowedMethods.Select(method => method.ToUpperInvariant()).ToHashSet(StringComparer.Ordinal);
@@ -86,11 +89,14 @@ public sealed class CorsPolicy
         StringValues sent = request.Origin;
         if (sent.Count == 0) return;
         string origin = sent.ToString();
-        if (!IsAllowedOrigin(origin) || !IsAllowedMethod(method)) return;
+        if (!Allows(origin, method)) return;
         response.AccessControlAllowOrigin = anyOrigin ? "*" : origin;
         if (exposed.Length > 0) response.AccessControlExposeHeaders = exposed;
         if (credentials) response.AccessControlAllowCredentials = "true";
     }
+
+    /// <summary>Whether pages of an origin may use a method.</summary>
+    public bool Allows(string origin, string method) => IsAllowedOrigin(origin) && IsAllowedMethod(method);
 
     private bool IsAllowedOrigin(string origin)
     {

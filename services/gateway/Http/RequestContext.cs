@@ -9,7 +9,7 @@ namespace Cluster.Gateway.Http;
 
 /// <summary>A request and its response. The object is reused for further requests of the same connection.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "the buffer is memory alone; it goes with the connection")]
-public sealed class RequestContext(ApiErrors errors)
+public sealed partial class RequestContext(ApiErrors errors)
 {
     // Larger buffers are not kept for the next request of the connection.
     private const int MaxRetainedBufferSize = 64 * 1024;
@@ -97,7 +97,7 @@ public sealed class RequestContext(ApiErrors errors)
     internal IFeatureCollection Features => features;
 
     /// <summary>The output of the response body.</summary>
-    internal PipeWriter Output => responseBody.Writer;
+    internal PipeWriter Output => _output ??= new BudgetedOutput(responseBody.Writer, Lease);
 
     /// <summary>Buffer for one response.</summary>
     internal PooledBufferWriter Scratch
@@ -124,7 +124,6 @@ public sealed class RequestContext(ApiErrors errors)
         User = null;
         Error = null;
         BytesWritten = 0;
-        if (buffer.Capacity > MaxRetainedBufferSize) buffer = new PooledBufferWriter(1024);
     }
 
     internal bool TryReadTarget() => RequestTarget.TryParse(request.RawTarget, out target);
@@ -185,7 +184,7 @@ public sealed class RequestContext(ApiErrors errors)
     }
 
     /// <summary>Creates the body of a streamed response with trailers. Nothing is sent before <see cref="StartStream"/>.</summary>
-    public ChunkedResponseBody PrepareStream() => new(responseBody.Writer, Protocol == "HTTP/1.0");
+    public ChunkedResponseBody PrepareStream() => new(this);
 
     /// <summary>Sets the head of a streamed response. It is sent with the first flush.</summary>
     public void StartStream()
@@ -227,7 +226,7 @@ public sealed class RequestContext(ApiErrors errors)
 
     private PipeReader CreateBody()
     {
-        PipeReader reader = features.Get<IRequestBodyPipeFeature>()?.Reader ?? PipeReader.Create(request.Body);
+        PipeReader reader = new BudgetedBody(features.Get<IRequestBodyPipeFeature>()?.Reader ?? PipeReader.Create(request.Body), Lease);
         return ReadDeadline.CanBeCanceled ? new TimedRequestBody(reader, CloseAfterTimeout, ReadDeadline) : reader;
     }
 
@@ -239,11 +238,15 @@ public sealed class RequestContext(ApiErrors errors)
 
     private async ValueTask SendAsync(PooledBufferWriter bytes)
     {
+        bool isLarge = bytes.Length > BudgetLease.FreeBytes;
+        // A write has taken effect, and must not be reported as rejected.
+        if (isLarge && Method == "GET" && !Lease.HasSlot) Lease.ReserveResponse(bytes.Length);
         // The handler may have failed after preparing a streamed response.
         response.Headers.Remove("Transfer-Encoding");
         response.Headers.ContentLength = bytes.Length;
         if (Method == "HEAD") return;
         BytesWritten += bytes.Length;
-        await responseBody.Writer.WriteAsync(bytes.WrittenMemory, Aborted).ConfigureAwait(false);
+        if (isLarge) await SendPiecesAsync(bytes.WrittenMemory).ConfigureAwait(false);
+        else await responseBody.Writer.WriteAsync(bytes.WrittenMemory, Aborted).ConfigureAwait(false);
     }
 }

@@ -5,31 +5,25 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
 using Cluster.Model;
+using Ipld;
 
 namespace Cluster.Gateway.IpfsProxy;
 
 /// <summary><c>add</c>: the upload is added to the cluster.</summary>
-internal sealed class AddCommand(ServiceClients peer, AddEndpoint adder)
+internal sealed class AddCommand(ServiceClients peer, AddEndpoint adder, ImportSettingsReader settings)
 {
     public async ValueTask AddAsync(RequestContext exchange)
     {
         if (!MultipartReader.TryGetBoundary(exchange.RequestHeaders.ContentType, out string boundary, out string error))
             throw new ProxyException(500, $"error reading request: {error}");
-        if (!AddParameters.TryParse(exchange.Query, GoTime.Now(peer.Time), out AddParameters parameters, out error))
-            throw new ProxyException(500, $"error parsing options:{error}");
-        if (exchange.Query.Get("only-hash") == "true") throw new ProxyException(500, "only-hash is not supported when adding to cluster");
-        await adder.AddAsync(exchange, WithIpfsOptions(parameters, exchange.Query), boundary, Write).ConfigureAwait(false);
+        ImportSettings defaults = await settings.ReadAsync(exchange).ConfigureAwait(false);
+        AddParameters parameters = KuboAddOptions.Parse(exchange.Query, defaults, GoTime.Now(peer.Time));
+        MultibaseEncoding? encoding = exchange.Query.GetBase("cid-base");
+        bool upgrades = exchange.Query.GetFlag("upgrade-cidv0-in-output") ?? encoding is not null;
+        await adder.AddAsync(exchange, parameters, boundary, (output, added) => Write(output, added, encoding, upgrades)).ConfigureAwait(false);
     }
 
-    /// <summary>Applies the options that have another name in the IPFS command.</summary>
-    private static AddParameters WithIpfsOptions(AddParameters parameters, GoQuery query) => parameters with
-    {
-        Trickle = parameters.Trickle || query.Get("trickle") == "true",
-        NoPin = parameters.NoPin || query.Get("pin") == "false",
-        Options = parameters.Options.Name.Length == 0 ? parameters.Options with { Name = query.Get("pin-name") } : parameters.Options,
-    };
-
-    private static void Write(IBufferWriter<byte> output, AddedOutput added)
+    private static void Write(IBufferWriter<byte> output, AddedOutput added, MultibaseEncoding? encoding, bool upgrades)
     {
         var json = new GoJsonWriter(output);
         json.Raw("{\"Name\":"u8);
@@ -37,7 +31,7 @@ internal sealed class AddCommand(ServiceClients peer, AddEndpoint adder)
         if (added.Cid.IsDefined)
         {
             json.Raw(",\"Hash\":"u8);
-            json.Cid(added.Cid.Bytes);
+            json.String((upgrades ? added.Cid.ToV1() : added.Cid).ToString(encoding ?? MultibaseEncoding.Base32));
         }
 
         if (added.Bytes > 0)

@@ -6,7 +6,7 @@ using Ipld;
 
 namespace Cluster.Gateway.IpfsProxy;
 
-/// <summary>Arguments and options of an IPFS command.</summary>
+/// <summary>Arguments of an IPFS command.</summary>
 internal static class CommandArguments
 {
     // More fit neither into a URL nor into the response of a single command; `ipfs pin add` reads them from its standard input.
@@ -22,10 +22,11 @@ internal static class CommandArguments
             ? [segment]
             : [.. exchange.Query.Pairs.Where(static pair => pair.Key == "arg").Select(static pair => pair.Value)];
         if (!MultipartReader.TryGetBoundary(exchange.RequestHeaders.ContentType, out string boundary, out _)) return arguments;
+        await exchange.BeginUploadAsync().ConfigureAwait(false);
         try
         {
             using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary);
-            while (await reader.NextAsync(exchange.Aborted).ConfigureAwait(false) is { } part) await ReadLinesAsync(part.Body, arguments, exchange.Aborted).ConfigureAwait(false);
+            while (await reader.NextAsync(exchange.Aborted).ConfigureAwait(false) is { } part) await ReadLinesAsync(part.Body, arguments, exchange).ConfigureAwait(false);
         }
         catch (MultipartException error)
         {
@@ -35,21 +36,11 @@ internal static class CommandArguments
         return arguments;
     }
 
-    /// <summary>Reads a boolean option as the daemon does.</summary>
-    /// <exception cref="ProxyException">The value is not a boolean.</exception>
-    public static bool GetFlag(RequestContext exchange, string name, bool absent) => exchange.Query.Has(name)
-        ? exchange.Query.Get(name) switch
-        {
-            "1" or "t" or "T" or "TRUE" or "true" or "True" => true,
-            "0" or "f" or "F" or "FALSE" or "false" or "False" => false,
-            "" => true,
-            var other => throw new ProxyException(400, $"could not convert value \"{other}\" to type \"bool\" (for option \"-{name}\")"),
-        }
-        : absent;
-
-    /// <summary>Parses <c>/ipfs/…</c>, <c>/ipns/…</c>, <c>/ipld/…</c>, <c>&lt;cid&gt;</c> or <c>&lt;cid&gt;/path</c>.</summary>
+    /// <summary>Parses <c>/ipfs/…</c>, <c>/ipns/…</c>, <c>/ipld/…</c>, <c>ipfs://…</c>, <c>ipns://…</c>, <c>&lt;cid&gt;</c> or <c>&lt;cid&gt;/path</c>.</summary>
     public static bool TryParsePath(string text, out ContentPath path, out string error)
     {
+        if (text.StartsWith("ipfs://", StringComparison.OrdinalIgnoreCase)) return ContentPath.TryParse("ipfs", text[7..], out path, out error);
+        if (text.StartsWith("ipns://", StringComparison.OrdinalIgnoreCase)) return ContentPath.TryParse("ipns", text[7..], out path, out error);
         string[] parts = text.Split('/', 3);
         if (parts[0].Length > 0)
         {
@@ -68,13 +59,13 @@ internal static class CommandArguments
         return false;
     }
 
-    private static async ValueTask ReadLinesAsync(Stream body, List<string> arguments, CancellationToken cancellationToken)
+    private static async ValueTask ReadLinesAsync(Stream body, List<string> arguments, RequestContext exchange)
     {
         using var reader = new StreamReader(body, leaveOpen: true);
         var line = new System.Text.StringBuilder();
         char[] buffer = new char[4096];
         int read;
-        while ((read = await reader.ReadAsync(buffer, cancellationToken).ConfigureAwait(false)) > 0)
+        while ((read = await reader.ReadAsync(buffer, exchange.Aborted).ConfigureAwait(false)) > 0)
         {
             for (int i = 0; i < read; i++)
             {
@@ -92,6 +83,7 @@ internal static class CommandArguments
             line.Clear();
             if (argument.Length == 0) return;
             if (arguments.Count == MaxCount) throw new ProxyException(400, $"too many arguments: at most {MaxCount} are accepted in one request");
+            exchange.Reserve(argument.Length * sizeof(char));
             arguments.Add(argument);
         }
     }

@@ -39,6 +39,9 @@ internal sealed class IpfsHeaderExtractor(IpfsRpcClient daemon, IpfsProxySection
         await cors.ConfigureAwait(false);
         exchange.Aborted.ThrowIfCancellationRequested();
         foreach ((string name, StringValues values) in known?.Headers ?? []) exchange.ResponseHeaders[name] = values;
+        // Images and links send no origin for the IPFS daemon to judge, and the cluster's commands accept GET.
+        if (WebPagePolicy.IsCrossOrigin(exchange.RequestHeaders) && exchange.RequestHeaders.Origin.Count == 0)
+            throw new ProxyException(403, "a foreign web page must send an origin that the IPFS daemon allows");
         return !NeedsCheck(exchange, known) || await IsServedAsync(exchange, limit.Token).ConfigureAwait(false);
     }
 

@@ -28,9 +28,11 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
         headers = new IpfsHeaderExtractor(daemon, section, peer.Time, logger);
         var pins = new PinCommands(peer);
         var list = new PinListCommand(peer, pins);
-        var add = new AddCommand(peer, new AddEndpoint(peer, loggers.CreateLogger("adder")));
+        var add = new AddCommand(peer, new AddEndpoint(peer, loggers.CreateLogger("adder")), new ImportSettingsReader(peer, daemon, logger));
         var repo = new RepoCommands(peer, logger);
-        var put = new PutCommands(daemon, new StoredBlockAdder(peer, daemon, loggers.CreateLogger("adder")));
+        var stored = new StoredBlockAdder(peer, daemon, loggers.CreateLogger("adder"));
+        var put = new PutCommands(daemon, stored);
+        var import = new DagImportCommand(daemon, stored, pins);
         Routes =
         [
             // Open on all APIs; here the IPFS daemon responds.
@@ -47,6 +49,7 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
             .. Hijack("/repo/gc", Permission.Admin, repo.CollectAsync),
             .. Hijack("/block/put", Permission.Admin, put.PutBlockAsync, PutCommands.Pins),
             .. Hijack("/dag/put", Permission.Admin, put.PutDagAsync, PutCommands.Pins),
+            .. Hijack("/dag/import", Permission.Admin, import.ImportAsync, DagImportCommand.Pins),
         ];
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Cluster.Gateway.Http;
 using Cluster.Model.Configuration;
 using KuboRpc;
 
@@ -42,6 +43,16 @@ internal sealed class IpfsRpcClient : IDisposable
     /// <summary>The URL of a path with its query, which is sent without any normalisation.</summary>
     public Uri GetUri(string pathAndQuery) =>
         new(pathAndQuery.StartsWith('/') ? Prefix + pathAndQuery : $"{Prefix}/{pathAndQuery}", new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+
+    /// <summary>Creates the request for a further command on behalf of a client, with its credentials for the IPFS daemon.</summary>
+    public HttpRequestMessage CreateCommand(RequestContext exchange, string command)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Post, GetUri($"/api/v0/{command}"));
+        ForwardedHeaders.Copy(exchange, request);
+        request.Headers.Remove("Accept-Encoding");
+        request.Headers.Remove("Expect");
+        return request;
+    }
 
     /// <inheritdoc/>
     public void Dispose() => Http.Dispose();

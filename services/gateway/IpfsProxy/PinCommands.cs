@@ -22,16 +22,40 @@ internal sealed class PinCommands(ServiceClients peer)
     public async ValueTask AddAsync(RequestContext exchange)
     {
         List<ContentPath> paths = await ReadPathsAsync(exchange).ConfigureAwait(false);
-        string name = exchange.Query.Get("name");
+        string name = exchange.Query.GetOption("name", "n") ?? "";
         int length = Encoding.UTF8.GetByteCount(name);
         if (length > MaxNameBytes) throw new ProxyException(500, $"pin name is {length} bytes (max {MaxNameBytes} bytes)");
-        bool recursive = CommandArguments.GetFlag(exchange, exchange.Query.Has("recursive") ? "recursive" : "r", absent: true);
-        bool direct = !recursive || exchange.Query.Get("type") == "direct";
-        Model.PinOptions options = Model.PinOptions.Default with { Name = name, Mode = direct ? Model.PinMode.Direct : Model.PinMode.Recursive };
-        Func<ContentPath, Task<ByteString>> pin = recursive
-            ? path => PinAsync(path, options, exchange.Aborted)
-            : path => PinDirectlyAsync(path, options, exchange.Aborted);
-        await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, pin).ConfigureAwait(false)).ConfigureAwait(false);
+        bool recursive = exchange.Query.GetFlag("recursive", "r") ?? true;
+        Model.PinMode mode = !recursive || exchange.Query.Get("type") == "direct" ? Model.PinMode.Direct : Model.PinMode.Recursive;
+        await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, PinOneAsync).ConfigureAwait(false)).ConfigureAwait(false);
+
+        async Task<ByteString> PinOneAsync(ContentPath path)
+        {
+            Cid cid = await ResolveAsync(path, exchange.Aborted).ConfigureAwait(false);
+            Pin? existing = await FindAsync(cid, exchange.Aborted).ConfigureAwait(false);
+            // A recursive pin covers its node, and stays: clients of v1.1.6 send recursive=false for such pins and expect success.
+            if (!recursive && existing?.Options.Mode == PinMode.Recursive) return existing.Cid;
+            Model.PinOptions options = GetKeptOptions(existing);
+            options = options with { Mode = mode, Name = name.Length > 0 ? name : options.Name };
+            return await PinAsync(path with { Plain = cid }, options, exchange.Aborted).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the options for a recursive pin that replaces an existing one. IPFS commands cannot repeat them.</summary>
+    public Model.PinOptions GetKeptOptions(Pin? existing)
+    {
+        if (existing is null) return Model.PinOptions.Default;
+        PinOptions stored = existing.Options.Clone();
+        // With this mark the pin would end with the last request of the Pinning Service API.
+        stored.Metadata.Remove(Model.PinningService.RequestedContent.Key);
+        Model.PinOptions options = stored.ToModel();
+        return options with
+        {
+            Mode = Model.PinMode.Recursive,
+            PinUpdate = default,
+            ShardSize = Model.PinOptions.Default.ShardSize,
+            ExpireAt = options.ExpireAt < Model.GoTime.Now(peer.Time) ? Model.PinOptions.Default.ExpireAt : options.ExpireAt,
+        };
     }
 
     /// <summary>Unpins all arguments.</summary>
@@ -49,8 +73,7 @@ internal sealed class PinCommands(ServiceClients peer)
         if (arguments.Length == 1 || arguments[1].Length == 0) throw new ProxyException(400, "argument \"to-path\" is required");
         if (!CommandArguments.TryParsePath(arguments[0], out ContentPath fromPath, out string error)) throw new ProxyException(500, $"error parsing \"from-path\" argument: {error}");
         if (!CommandArguments.TryParsePath(arguments[1], out ContentPath toPath, out error)) throw new ProxyException(500, $"error parsing \"to-path\" argument: {error}");
-        // Only the value "false" keeps the old pin, as in v1.1.6.
-        bool unpins = exchange.Query.Get("unpin") != "false";
+        bool unpins = exchange.Query.GetFlag("unpin") ?? true;
 
         Cid from = await ResolveAsync(fromPath, exchange.Aborted).ConfigureAwait(false);
         ByteString to = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted).ConfigureAwait(false);
@@ -116,15 +139,6 @@ internal sealed class PinCommands(ServiceClients peer)
 
         var request = new PinPathRequest { Path = path.Text, Options = options.ToMessage() };
         return (await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false)).Cid;
-    }
-
-    /// <summary>Pins only the node itself. A recursive pin covers it already and stays: clients of v1.1.6 send <c>recursive=false</c> for such
-    /// pins and expect success.</summary>
-    private async Task<ByteString> PinDirectlyAsync(ContentPath path, Model.PinOptions options, CancellationToken cancellationToken)
-    {
-        Cid cid = await ResolveAsync(path, cancellationToken).ConfigureAwait(false);
-        Pin? existing = await FindAsync(cid, cancellationToken).ConfigureAwait(false);
-        return existing?.Options.Mode == PinMode.Recursive ? existing.Cid : await PinAsync(path with { Plain = cid }, options, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<ByteString> UnpinAsync(ContentPath path, CancellationToken cancellationToken)

@@ -31,8 +31,7 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
     public ValueTask ListAsync(RequestContext exchange)
     {
         Selection selection = ReadSelection(exchange);
-        // Only the value "true" streams, as in v1.1.6.
-        bool streams = exchange.Query.Get("stream") == "true" || exchange.Query.Get("s") == "true";
+        bool streams = exchange.Query.GetFlag("stream", "s") ?? false;
         string[] arguments = exchange.Parameters.GetOrDefault("arg") is { } segment
             ? [segment]
             : [.. exchange.Query.Pairs.Where(static pair => pair.Key == "arg" && pair.Value.Length > 0).Select(static pair => pair.Value)];
@@ -41,12 +40,12 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
 
     private static Selection ReadSelection(RequestContext exchange)
     {
-        string type = exchange.Query.Get("type");
+        string type = exchange.Query.GetOption("type", "t") ?? "";
         if (type is not ("" or "all" or "recursive" or "direct" or "indirect"))
             throw new ProxyException(500, $"invalid type '{type}', must be one of {{direct, indirect, recursive, all}}");
         PinMode? mode = type switch { "recursive" => PinMode.Recursive, "direct" => PinMode.Direct, _ => null };
-        string name = exchange.Query.Get("name");
-        return new Selection(mode, type == "indirect", name, name.Length > 0 || CommandArguments.GetFlag(exchange, "names", absent: false));
+        string name = exchange.Query.GetOption("name", "n") ?? "";
+        return new Selection(mode, type == "indirect", name, name.Length > 0 || exchange.Query.GetFlag("names") == true);
     }
 
     private async ValueTask ListSomeAsync(RequestContext exchange, string[] arguments, Selection selection, bool streams)
@@ -84,6 +83,7 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
     /// document: a client must not take half of it for the pinset.</summary>
     private async ValueTask ListAllAsync(RequestContext exchange, Selection selection, bool streams)
     {
+        await exchange.BeginListAsync().ConfigureAwait(false);
         (AsyncServerStreamingCall<PinBatch> call, bool more) = await peer.OpenAsync(
             "Allocations", options => peer.Cluster.Allocations(new AllocationsRequest(), options), ServiceClients.ListDeadline, exchange.Aborted).ConfigureAwait(false);
         using (call)

@@ -21,7 +21,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
     // A line holds one CID; identity CIDs contain their data.
     private const int MaxLineBytes = 4 * 1024 * 1024;
 
-    public static bool Pins(RequestContext exchange) => exchange.Query.Get("pin") == "true";
+    public static bool Pins(RequestContext exchange) => exchange.Query.GetFlag("pin") ?? false;
 
     public ValueTask PutBlockAsync(RequestContext exchange) => PutAsync(exchange, isDag: false);
 
@@ -29,6 +29,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
 
     private async ValueTask PutAsync(RequestContext exchange, bool isDag)
     {
+        await exchange.BeginUploadAsync().ConfigureAwait(false);
         string query = GoQuery.Parse(exchange.Target.Query).Set("pin", "false").ToString();
         using var request = new HttpRequestMessage(new HttpMethod(exchange.Method), daemon.GetUri($"{exchange.Target.RawPath}?{query}"));
         if (exchange.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != false) request.Content = new StreamContent(exchange.Body.AsStream(leaveOpen: true));
@@ -50,7 +51,8 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
         }
     }
 
-    private static async ValueTask RelayAsync(RequestContext exchange, HttpResponseMessage response)
+    /// <summary>Passes an error response of the IPFS daemon on.</summary>
+    public static async ValueTask RelayAsync(RequestContext exchange, HttpResponseMessage response)
     {
         using var body = new PooledBufferWriter();
         using (Stream source = await response.Content.ReadAsStreamAsync(exchange.Aborted).ConfigureAwait(false))
@@ -103,7 +105,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
         foreach ((Cid cid, long size) in stored)
         {
             Write(body.Buffer, cid, size, isDag);
-            await body.FlushAsync(exchange.Aborted).ConfigureAwait(false);
+            if (body.ShouldFlush) await body.FlushAsync(exchange.Aborted).ConfigureAwait(false);
         }
 
         await body.EndAsync(errors, exchange.Aborted).ConfigureAwait(false);

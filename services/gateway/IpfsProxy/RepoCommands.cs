@@ -44,11 +44,9 @@ internal sealed class RepoCommands(ServiceClients peer, ILogger logger)
     /// <summary>Collects garbage on all peers and streams the removed CIDs.</summary>
     public async ValueTask CollectAsync(RequestContext exchange)
     {
-        // Only the value "true" counts, as in v1.1.6.
-        bool streamsErrors = exchange.Query.Get("stream-errors") == "true";
+        bool streamsErrors = exchange.Query.GetFlag("stream-errors") ?? false;
         exchange.ResponseHeaders["Trailer"] = "X-Stream-Error";
-        ClusterRepoGcResponse collected = await peer.UnaryAsync(
-            "RepoGc", o => peer.Cluster.RepoGcAsync(new ClusterRepoGcRequest(), o), ServiceClients.CollectionDeadline, exchange.Aborted).ConfigureAwait(false);
+        ClusterRepoGcResponse collected = await GarbageCollection.RunAsync(peer, local: false, exchange.Aborted).ConfigureAwait(false);
         using ChunkedResponseBody body = exchange.PrepareStream();
         exchange.StartStream();
         var errors = new List<string>();

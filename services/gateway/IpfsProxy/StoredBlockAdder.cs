@@ -29,14 +29,39 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
         await session.FinishAsync(exchange.Aborted);
     }
 
+    /// <summary>Sends a whole DAG to the allocated peers, and pins its root.</summary>
+    /// <exception cref="AddException">The IPFS daemon lacks a block, or there are too few copies.</exception>
+    public async Task AddDagAsync(RequestContext exchange, Cid root, Model.PinOptions options)
+    {
+        using var timeout = new CancellationTokenSource(ServiceClients.CollectionDeadline, peer.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, exchange.Aborted);
+        await using var session = new SingleDagService(peer, new AddParameters { Options = options }, logger) { Roots = [root] };
+        using HttpRequestMessage request = daemon.CreateCommand(exchange, $"dag/export?arg={root}&offline=true");
+        try
+        {
+            using HttpResponseMessage response = await daemon.Http.SendAsync(request, either.Token);
+            if (!response.IsSuccessStatusCode)
+                throw new IOException((await response.Content.ReadAsStringAsync(either.Token)).Trim());
+            Stream content = await response.Content.ReadAsStreamAsync(either.Token);
+            using CarReader car = await CarReader.OpenAsync(content, acceptVersion2: false, either.Token);
+            while (await car.ReadBlockAsync(either.Token) is var (cid, data))
+                await session.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), either.Token);
+            if (response.TrailingHeaders.NonValidated.TryGetValues("X-Stream-Error", out var errors))
+                throw new IOException(errors.ToString());
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or CarException or CidFormatException)
+        {
+            throw new AddException($"could not read the whole DAG back by dag/export: {error.Message}", error);
+        }
+
+        await session.FinishAsync(either.Token);
+    }
+
     private async Task<ReadOnlyMemory<byte>> ReadAsync(RequestContext exchange, Cid cid)
     {
         using var timeout = new CancellationTokenSource(ServiceClients.CallDeadline, peer.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, exchange.Aborted);
-        using var request = new HttpRequestMessage(HttpMethod.Post, daemon.GetUri($"/api/v0/block/get?arg={cid}&offline=true"));
-        ForwardedHeaders.Copy(exchange, request);
-        request.Headers.Remove("Accept-Encoding");
-        request.Headers.Remove("Expect");
+        using HttpRequestMessage request = daemon.CreateCommand(exchange, $"block/get?arg={cid}&offline=true");
         try
         {
             using HttpResponseMessage response = await daemon.Http.SendAsync(request, either.Token);

@@ -38,6 +38,7 @@ internal sealed class PinningServiceApi(ServiceClients peer)
     private async ValueTask ListAsync(RequestContext context)
     {
         ListPinningRequests request = PinListQuery.Parse(context.Query);
+        if (request.Cids.Count == 0) await context.BeginListAsync().ConfigureAwait(false);
         PinningStatusList list = await CallAsync(context, "List", o => peer.PinningService.ListAsync(request, o)).ConfigureAwait(false);
         PooledBufferWriter buffer = context.Scratch;
         PinningServiceJson.Write(buffer, list);

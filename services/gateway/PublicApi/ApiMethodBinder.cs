@@ -1,3 +1,4 @@
+using Cluster.Gateway.Http;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
@@ -18,7 +19,13 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
         Add(method, async (requests, responses, context) =>
-            await responses.WriteAsync((IMessage)await handler!((TRequest)await ReadSingleAsync(requests, context), context)));
+        {
+            var response = (IMessage)await handler!((TRequest)await ReadSingleAsync(requests, context), context);
+            // Only a flush before the end of the call charges a slow reader to the budget.
+            if (response.CalculateSize() > BudgetLease.FreeBytes)
+                responses.WriteOptions = null;
+            await responses.WriteAsync(response);
+        });
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ClientStreamingServerMethod<TRequest, TResponse>? handler) =>
@@ -64,6 +71,10 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             catch (Exception) when (ended is { IsCancellationRequested: true })
             {
                 throw ApiStatus.Create(StatusCode.Unavailable, "SHUTTING_DOWN", "the peer is shutting down");
+            }
+            catch (LimitException error)
+            {
+                throw ApiStatus.FromHttp(error.Status, error.Message);
             }
             catch (RpcException error)
             {

@@ -90,9 +90,7 @@ internal sealed class GrpcRoutes : IServiceMethodProvider<GrpcRoutes>, IEndpoint
         return new Route("POST", method.Path, method.Permission, context =>
         {
             context.Features.Set(context);
-            var http = new DefaultHttpContext(context.Features) { RequestServices = _services };
-            if (context.ReadDeadline.CanBeCanceled)
-                http.Request.Body = context.Body.AsStream(leaveOpen: true);
+            var http = new DefaultHttpContext(BudgetedFeatures.Create(context)) { RequestServices = _services };
             return new ValueTask(endpoint.RequestDelegate!(http));
         });
     }

@@ -49,6 +49,7 @@ internal sealed class JsonRequestReader(RequestContext context, MethodDescriptor
             _isCompleted = lineEnd is null && read.IsCompleted;
             if (body.Length > ApiMethod.MaxMessageSize)
                 throw ApiStatus.InvalidArgument("body", "a request has at most 4 MiB; send it in parts");
+            context.ReserveMessage(body.Length);
         }
     }
 }

@@ -32,7 +32,7 @@ internal sealed class ListEndpoints(ServiceClients peer)
             }
 
             return message.Peers.Count;
-        });
+        }, isShort: true);
 
     private ValueTask AllocationsAsync(RequestContext exchange)
     {
@@ -79,7 +79,7 @@ internal sealed class ListEndpoints(ServiceClients peer)
             request.StatusMask = (int)filter;
         }
 
-        return NdjsonResponse.WriteAsync<GlobalPinInfoBatch>(exchange, peer, "StatusAll", options => peer.Cluster.StatusAll(request, options), WriteStatuses);
+        return NdjsonResponse.WriteAsync<GlobalPinInfoBatch>(exchange, peer, "StatusAll", options => peer.Cluster.StatusAll(request, options), WriteStatuses, isShort: cids.Length > 0);
     }
 
     private ValueTask RecoverAsync(RequestContext exchange)

@@ -17,8 +17,10 @@ internal static class NdjsonResponse
     public delegate int ItemWriter<in T>(PooledBufferWriter to, T message, List<string> failures);
 
     public static async ValueTask WriteAsync<T>(
-        RequestContext exchange, ServiceClients peer, string name, Func<CallOptions, AsyncServerStreamingCall<T>> open, ItemWriter<T> write)
+        RequestContext exchange, ServiceClients peer, string name, Func<CallOptions, AsyncServerStreamingCall<T>> open, ItemWriter<T> write, bool isShort = false)
     {
+        // A short list holds little memory, but may wait long for a peer.
+        if (!isShort) await exchange.BeginListAsync().ConfigureAwait(false);
         exchange.ResponseHeaders["Trailer"] = StreamError;
         AsyncServerStreamingCall<T>? call = null;
         ChunkedResponseBody? body = null;

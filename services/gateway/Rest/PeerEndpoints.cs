@@ -96,8 +96,7 @@ internal sealed class PeerEndpoints(ServiceClients peer)
     private async ValueTask CollectAsync(RequestContext exchange)
     {
         bool local = PinEndpoints.IsLocal(exchange);
-        var request = new ClusterRepoGcRequest { Local = local };
-        ClusterRepoGcResponse collected = await peer.UnaryAsync("RepoGc", o => peer.Cluster.RepoGcAsync(request, o), ServiceClients.CollectionDeadline, exchange.Aborted).ConfigureAwait(false);
+        ClusterRepoGcResponse collected = await GarbageCollection.RunAsync(peer, local, exchange.Aborted).ConfigureAwait(false);
         if (local && collected.Peers is [{ Error.Length: > 0 } failed])
         {
             await exchange.SendErrorAsync(500, failed.Error).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
@@ -61,16 +62,17 @@ public sealed class LocalStatusListing(PinTracker tracker, PinInfoFactory status
         using (reader)
         {
             var page = NewPage(request.WithoutPeer);
-            var limit = FirstPage;
+            var (limit, bytes) = (FirstPage, 0);
             foreach (var info in Matches(mask, reader, running, down, request.WithoutPeer))
             {
                 page.Items.Add(info);
-                if (page.Items.Count < limit)
+                bytes += info.CalculateSize();
+                if (page.Items.Count < limit && bytes < MessagePages.PageBytes)
                     continue;
                 cancellation.ThrowIfCancellationRequested();
                 await write(page);
                 page = new TrackerStatusAllResponse();
-                limit = Page;
+                (limit, bytes) = (Page, 0);
             }
 
             if (page.Items.Count > 0)

@@ -140,8 +140,8 @@ public sealed class TrackerService(
             page.Items.Add(statuses.Create(view.Pin!.Cid, view, null));
         }
 
-        if (page.Items.Count > 0)
-            await responseStream.WriteAsync(page, cancellation);
+        foreach (var items in MessagePages.Split(page.Items))
+            await responseStream.WriteAsync(new TrackerStatusAllResponse { Items = { items } }, cancellation);
     }
 
     private void NotifyWatchers(Cid cid, PinStatus view)

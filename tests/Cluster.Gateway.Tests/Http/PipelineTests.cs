@@ -114,8 +114,9 @@ public sealed class PipelineTests : IAsyncLifetime, IDisposable
         await StartAsync(api);
         var users = Enumerable.Range(0, 20).Select(i => i % 2 == 0 ? "ann" : "zoë");
         await Task.WhenAll(users.Select(user => SendAsync("POST", $"{path}{Cid}?name={user}", user)));
-        Assert.Equal(20, _peer.Cluster.Batched.Count);
-        Assert.All(_peer.Cluster.Batched, call => Assert.Equal(call.Pin.Options.Name, call.Caller.User));
+        var pins = _peer.Cluster.Batched.Where(call => call.Pin is not null).ToList();
+        Assert.Equal(20, pins.Count);
+        Assert.All(pins, call => Assert.Equal(call.Pin.Options.Name, call.Caller.User));
         Assert.Equal(("Cluster/Calls", null), Assert.Single(_peer.Callers));
     }
 

@@ -111,10 +111,6 @@ public sealed class ProtocolTests
             Assert.Equal(8 * 100_001, answer.Body.Length);
             Assert.Equal(["X-Stream-Error=", "X-Stream-Error=bad thing"], answer.Trailers.Select(t => $"{t.Key}={t.Value}"));
         }
-
-        RawAnswer old = RawHttp.Once(face.Endpoint, "GET /stream HTTP/1.0\r\n\r\n");
-        Assert.Null(old["Transfer-Encoding"]);
-        Assert.Equal(8 * 100_001, old.Body.Length);
     }
 
     [Fact]

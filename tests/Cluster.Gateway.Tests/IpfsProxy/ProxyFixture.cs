@@ -30,7 +30,7 @@ internal sealed class ProxyFixture : IAsyncDisposable
     public IPEndPoint Endpoint => server.Endpoint;
 
     /// <summary>Requests to the daemon that are not about headers.</summary>
-    public IEnumerable<ReceivedRequest> Forwarded => Ipfs.Received.Where(static request => request.Method != "OPTIONS" && request.Command != "version");
+    public IEnumerable<ReceivedRequest> Forwarded => Ipfs.Received.Where(static request => request.Method != "OPTIONS" && request.Command is not ("version" or "config?arg=Import"));
 
     /// <summary>Starts everything. What <paramref name="respond"/> leaves out is answered as by Kubo.</summary>
     public static async Task<ProxyFixture> StartAsync(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 
@@ -49,6 +50,8 @@ internal sealed class SettingsWriter(bool showHidden = false)
     /// <summary>Writes the JSON of an unknown component in its order.</summary>
     public void Json(JsonElement json)
     {
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+            throw new ConfigurationException("exceeded max depth");
         switch (json.ValueKind)
         {
             case JsonValueKind.Object:

@@ -1,0 +1,98 @@
+namespace Cluster.Gateway.Http;
+
+/// <summary>The part of the budgets that one request holds, and the time for which it has waited for its client. Thread-safe.</summary>
+internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvider, Action abort) : IDisposable
+{
+    /// <summary>Bytes that a request holds without the budget, so that large requests never keep ordinary ones out.</summary>
+    public const int FreeBytes = 64 * 1024;
+
+    /// <summary>Time without progress of the client, after which a request is ended if another one needs its part.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(10);
+
+    // An upload's slot covers a message with 1 MiB of content, also in base64.
+    private const int SlotMessageBytes = 3 << 19;
+
+    private readonly Lock _lock = new();
+    private long _bytes;
+    private long _messageBytes;
+    private long _progressTime;
+    private int _waits;
+    private bool _isDisposed;
+
+    /// <summary>Whether the request counts as a list or an upload, which covers its buffers.</summary>
+    public bool HasSlot { get; private set; }
+
+    public bool IsStalled => Volatile.Read(ref _waits) > 0 && timeProvider.GetElapsedTime(Volatile.Read(ref _progressTime)) >= StallTimeout;
+
+    /// <summary>Reserves memory until the request ends.</summary>
+    /// <exception cref="LimitException">The budget has no room.</exception>
+    public void Reserve(long bytes)
+    {
+        long charged = Interlocked.Add(ref _bytes, bytes) - FreeBytes;
+        if (charged > budgets.Bytes.Capacity)
+            throw new LimitException(413, $"the request needs more than {budgets.Bytes.Capacity} bytes of memory: split it");
+        if (charged > 0)
+            budgets.Bytes.Take(this, Math.Min(bytes, charged));
+    }
+
+    /// <summary>
+    /// Reserves memory for the received part of a message. Of a request's messages, which are read in turn, the largest counts.
+    /// </summary>
+    public void ReserveMessage(long length)
+    {
+        long growth = length - (HasSlot ? SlotMessageBytes : 0) - _messageBytes;
+        if (growth <= 0)
+            return;
+        Reserve(growth);
+        _messageBytes += growth;
+    }
+
+    /// <summary>Reserves memory for a response. No response is too large by itself: what was accepted can be read.</summary>
+    public void ReserveResponse(long bytes) => Reserve(Math.Min(bytes, budgets.Bytes.Capacity / 4));
+
+    /// <summary>Waits for a slot, and keeps it until the request ends.</summary>
+    public ValueTask EnterAsync(SharedBudget slots, CancellationToken cancellationToken)
+    {
+        HasSlot = true;
+        return slots.EnterAsync(this, timeProvider, cancellationToken);
+    }
+
+    /// <summary>Awaits a read from the client or a write to it.</summary>
+    public ValueTask<T> WaitForClientAsync<T>(ValueTask<T> transfer) => transfer.IsCompleted ? transfer : WaitAsync(transfer);
+
+    /// <summary>Aborts the request, unless it has ended and its connection may serve another one.</summary>
+    public void Evict()
+    {
+        lock (_lock)
+        {
+            if (!_isDisposed)
+                abort();
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+            _isDisposed = true;
+        if (_bytes > FreeBytes)
+            budgets.Bytes.Release(this);
+        if (!HasSlot)
+            return;
+        budgets.Lists.Release(this);
+        budgets.Uploads.Release(this);
+    }
+
+    private async ValueTask<T> WaitAsync<T>(ValueTask<T> transfer)
+    {
+        Volatile.Write(ref _progressTime, timeProvider.GetTimestamp());
+        Interlocked.Increment(ref _waits);
+        try
+        {
+            return await transfer;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waits);
+        }
+    }
+}

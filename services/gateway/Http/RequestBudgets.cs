@@ -1,0 +1,15 @@
+namespace Cluster.Gateway.Http;
+
+/// <summary>The budgets that bound the memory of concurrent requests (docs/limits.md).</summary>
+internal sealed class RequestBudgets(long maxBytes = 32 << 20, int maxLists = 16, int maxUploads = 128)
+{
+    /// <summary>The budgets of all APIs of this process.</summary>
+    public static RequestBudgets Shared { get; } = new();
+
+    public SharedBudget Bytes { get; } = new(maxBytes, "bytes of large requests and responses");
+
+    /// <summary>Lists, which fill some megabytes of buffers in each service on their way.</summary>
+    public SharedBudget Lists { get; } = new(maxLists, "concurrent lists");
+
+    public SharedBudget Uploads { get; } = new(maxUploads, "concurrent uploads");
+}

@@ -1,0 +1,43 @@
+namespace Cluster.Gateway.Http;
+
+public sealed partial class RequestContext
+{
+    private BudgetLease? _lease;
+    private BudgetedOutput? _output;
+
+    internal RequestBudgets Budgets { get; init; } = RequestBudgets.Shared;
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    private BudgetLease Lease => _lease ??= new BudgetLease(Budgets, Time, Abort);
+
+    /// <inheritdoc cref="BudgetLease.Reserve"/>
+    internal void Reserve(long bytes) => Lease.Reserve(bytes);
+
+    /// <inheritdoc cref="BudgetLease.ReserveMessage"/>
+    internal void ReserveMessage(long length) => Lease.ReserveMessage(length);
+
+    /// <summary>Waits until this request may run as one of the concurrent lists.</summary>
+    /// <exception cref="LimitException">The peer stays busy.</exception>
+    internal ValueTask BeginListAsync() => Lease.EnterAsync(Budgets.Lists, Aborted);
+
+    /// <summary>Waits until this request may run as one of the concurrent uploads.</summary>
+    /// <exception cref="LimitException">The peer stays busy.</exception>
+    internal ValueTask BeginUploadAsync() => Lease.EnterAsync(Budgets.Uploads, Aborted);
+
+    /// <summary>Releases the memory of a completed request, which an idle connection must not keep.</summary>
+    internal void End()
+    {
+        _lease?.Dispose();
+        (_lease, _output) = (null, null);
+        if (buffer.Capacity > MaxRetainedBufferSize)
+            buffer = new PooledBufferWriter(1024);
+    }
+
+    /// <summary>Sends a large document in pieces, so that the connection holds no second copy of it.</summary>
+    private async ValueTask SendPiecesAsync(ReadOnlyMemory<byte> document)
+    {
+        for (int start = 0; start < document.Length; start += BudgetLease.FreeBytes)
+            await Output.WriteAsync(document.Slice(start, Math.Min(BudgetLease.FreeBytes, document.Length - start)), Aborted);
+    }
+}

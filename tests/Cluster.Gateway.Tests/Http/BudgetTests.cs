@@ -1,0 +1,130 @@
+using System.Net;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi;
+using Cluster.Gateway.Tests.PublicApi;
+using Grpc.Core;
+
+namespace Cluster.Gateway.Tests.Http;
+
+public sealed class BudgetTests
+{
+    private const int Capacity = 4 << 20;
+
+    private readonly RecordingTimeProvider _timeProvider = new();
+    private readonly RequestBudgets _budgets = new(Capacity, maxLists: 1, maxUploads: 1);
+    private int _aborts;
+
+    [Fact]
+    public async Task Queued_requests_run_in_order_and_cancelled_ones_hold_nothing()
+    {
+        using BudgetLease first = CreateLease(), cancelled = CreateLease(), second = CreateLease(), third = CreateLease();
+        await first.EnterAsync(_budgets.Lists, default);
+        await Assert.ThrowsAsync<OperationCanceledException>(() => cancelled.EnterAsync(_budgets.Lists, new(canceled: true)).AsTask());
+        Task earlier = second.EnterAsync(_budgets.Lists, default).AsTask(), later = third.EnterAsync(_budgets.Lists, default).AsTask();
+
+        first.Dispose();
+        await earlier;
+        await _timeProvider.PassUntilAsync(later, SharedBudget.QueueTimeout);
+
+        var error = await Assert.ThrowsAsync<LimitException>(() => later);
+        Assert.Equal((503, "this peer is busy with its limit of 1 concurrent lists: try again later"), (error.Status, error.Message));
+        Assert.Equal(0, _aborts);
+    }
+
+    [Fact]
+    public async Task A_stalled_client_is_ended_only_when_another_needs_its_part()
+    {
+        using BudgetLease stalled = CreateLease(), early = CreateLease(), late = CreateLease();
+        stalled.Reserve(Capacity);
+        var client = new TaskCompletionSource<int>();
+        ValueTask<int> read = stalled.WaitForClientAsync(new ValueTask<int>(client.Task));
+        Assert.Equal(503, Assert.Throws<LimitException>(() => early.Reserve(Capacity)).Status);
+
+        _timeProvider.Advance(BudgetLease.StallTimeout);
+        Assert.Equal(0, _aborts);
+        late.Reserve(Capacity);
+
+        Assert.Equal(1, _aborts);
+        Assert.Equal(413, Assert.Throws<LimitException>(() => late.Reserve(Capacity)).Status);
+        client.SetResult(0);
+        await read;
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_client_that_stops_sending_or_reading_loses_its_slot(bool sends)
+    {
+        var stalled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var route = new Route("POST", "/stall", Permission.Admin, async context =>
+        {
+            await context.BeginUploadAsync();
+            context.Aborted.Register(ended.SetResult);
+            // More than the buffers of a socket hold.
+            Task transfer = sends ? context.Body.ReadAsync().AsTask() : context.Output.WriteAsync(new byte[64 << 20]).AsTask();
+            stalled.SetResult();
+            await Task.WhenAll(transfer, ended.Task);
+        });
+        await using var server = await TestApiServer.StartAsync(_timeProvider, o => o with { Budgets = _budgets }, null, route);
+        using var client = new RawHttp(server.Endpoint);
+        client.Send("POST /stall HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\n");
+        await stalled.Task.WaitAsync(TimeSpan.FromMinutes(1));
+
+        _timeProvider.Advance(BudgetLease.StallTimeout);
+        using BudgetLease next = CreateLease();
+        await next.EnterAsync(_budgets.Uploads, default).AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+
+        await ended.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.ThrowsAny<IOException>(() => client.Read());
+    }
+
+    [Fact]
+    public async Task Large_responses_are_rejected_while_the_budget_is_used_and_then_return_it()
+    {
+        const string Request = "GET /large HTTP/1.1\r\nHost: x\r\n\r\n";
+        var route = new Route("GET", "/large", Permission.Admin, context => TestApiServer.Json(context, new string('1', 1 << 20)));
+        await using var server = await TestApiServer.StartAsync(options => options with { Budgets = _budgets }, null, route);
+        using var client = new RawHttp(server.Endpoint);
+        using (BudgetLease other = CreateLease())
+        {
+            other.Reserve(Capacity + BudgetLease.FreeBytes);
+            RawAnswer rejected = client.Exchange(Request);
+            Assert.Equal((503, "5"), (rejected.Status, rejected["Retry-After"]));
+            Assert.Equal(200, server.Get("/version").Status);
+        }
+
+        Assert.All(Enumerable.Range(0, 6), _ => Assert.Equal((1 << 20) + 1, client.Exchange(Request).Body.Length));
+    }
+
+    [Fact]
+    public async Task Messages_of_the_public_API_share_the_budget()
+    {
+        var permissions = PinService.Descriptor.Methods.ToDictionary(method => method.Name, _ => Permission.ReadPins);
+        var service = new ApiService(PinService.Descriptor, binder => PinService.BindService(binder, new FakePins()), permissions);
+        await using var api = await PublicApiFixture.StartAsync([service], options => options with { Budgets = _budgets });
+        var client = new PinService.PinServiceClient(api.Channel);
+        var large = new GetPinRequest { Cid = new string('a', 2 << 20) };
+        using (BudgetLease other = CreateLease())
+        {
+            other.Reserve(Capacity + BudgetLease.FreeBytes);
+            var error = await Assert.ThrowsAsync<RpcException>(async () => await client.GetPinAsync(large));
+            Assert.Equal(StatusCode.Unavailable, error.StatusCode);
+            string path = Contracts.ApiJson.GetCallPath(PinService.Descriptor.FindMethodByName("GetPin"));
+            using var body = new StringContent(new string(' ', 70_000));
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.Http.PostAsync(path, body)).StatusCode);
+            Assert.Equal("a", (await client.GetPinAsync(new() { Cid = "a" })).Cid);
+        }
+
+        Assert.Equal(large.Cid, (await client.GetPinAsync(large)).Cid);
+    }
+
+    private BudgetLease CreateLease() => new(_budgets, _timeProvider, () => _aborts++);
+
+    private sealed class FakePins : PinService.PinServiceBase
+    {
+        public override Task<Pin> GetPin(GetPinRequest request, ServerCallContext context) =>
+            Task.FromResult(new Pin { Cid = request.Cid });
+    }
+}
