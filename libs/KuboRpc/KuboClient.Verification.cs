@@ -44,7 +44,7 @@ public sealed partial class KuboClient
         try
         {
             using var response = await _transport.PostAsync($"dag/export?arg={cid}&offline=true&progress=false", timeout);
-            await response.DiscardAsync(onRead);
+            await response.ReadPartsAsync(part => onRead(part.Length));
             return response.LateError is null;
         }
         catch (KuboResponseException error) when (IsContentError(error))

@@ -44,6 +44,7 @@ internal static class ConnectorRegistration
             new InformerTrigger(parts.GetRequiredService<ConnectorObserver>(), new MonitorClient(channels.For(ServiceName.Monitor)), logger),
             logger));
         service.AddHealing(logger);
+        service.MapGrpc<FileApiService>(Cluster.Contracts.V1.FileService.Descriptor);
         service.MapGrpc<ConnectorService>(Cluster.Contracts.V1.Connector.Descriptor);
         service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<KuboClient>().IsPinnedAsync, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new ConnectorService(

@@ -114,6 +114,7 @@ internal static class ConsensusRegistration
         parts.AddHostedService<JobWorker>();
         parts.AddHostedService<PeerRpcHostedService>();
         service.AddCensus();
+        service.MapGrpc<Search.SearchApiService>(Contracts.V1.SearchService.Descriptor);
         service.AddUndo();
         service.AddCopies();
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));

@@ -192,10 +192,17 @@ public sealed partial class PinTracker : IDisposable
     });
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void ReportProgress(ulong id, long bytes)
+    public void ReportProgress(ulong id, long bytes, long blocks)
     {
         lock (_lock)
-            _core.Progressed(id, _time.GetUtcNow(), bytes);
+            _core.Progressed(id, _time.GetUtcNow(), bytes, blocks);
+    }
+
+    /// <inheritdoc cref="OperationTracker.GetRunningPins"/>
+    public Dictionary<Cid, RunningPin> GetRunningPins()
+    {
+        lock (_lock)
+            return _core.GetRunningPins();
     }
 
     /// <inheritdoc cref="OperationTracker.GetFetchedBytes"/>

@@ -54,6 +54,7 @@ internal static class HelpTexts
         Examples:
           ipfs-cluster-ctl pin add --name report -r 2 --wait bafy...
           ipfs-cluster-ctl pin add --expire-in 72h /ipfs/bafy.../logs
+          ipfs pin ls --names -t recursive | ipfs-cluster-ctl pin add --from -
 
         """;
 
@@ -62,8 +63,9 @@ internal static class HelpTexts
         Removes the pin, and its holders unpin the content. The blocks stay until a
         garbage collection. "pin restore" brings a removed pin back.
 
-        Example:
+        Examples:
           ipfs-cluster-ctl pin rm bafy...
+          ipfs-cluster-ctl pin rm --from old.csv
 
         """;
 
@@ -85,6 +87,7 @@ internal static class HelpTexts
 
         Examples:
           ipfs-cluster-ctl pin ls
+          ipfs-cluster-ctl pin ls --name 'report*' --meta team=web --since 48h --limit 20
           ipfs-cluster-ctl pin ls --removed --since 1h
 
         """;

@@ -31,6 +31,7 @@ internal static class PinCommands
             Option.Texts("Attach KEY=VALUE to the pin; repeat for more", "metadata"),
             Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"),
             .. WaitOptions,
+            BulkPinCommands.From,
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
@@ -44,6 +45,12 @@ internal static class PinCommands
                 ExpireAt = ParseExpiry(invocation.Text("expire-in"), session),
                 Metadata = ParseMetadata(invocation.GetStrings("metadata")),
             };
+            if (invocation.IsGiven("from"))
+            {
+                await BulkPinCommands.AddAsync(invocation, session, options, cancel);
+                return;
+            }
+
             var pin = await session.Client.PinPathAsync(invocation.Argument(0), options, cancel);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Pinned, cancel);
         }),
@@ -53,9 +60,15 @@ internal static class PinCommands
     {
         Description = HelpTexts.PinRemove,
         Arguments = "<CID|Path>",
-        Options = [Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"), .. WaitOptions],
+        Options = [Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"), .. WaitOptions, BulkPinCommands.From],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
+            if (invocation.IsGiven("from"))
+            {
+                await BulkPinCommands.RemoveAsync(invocation, session, cancel);
+                return;
+            }
+
             var pin = await session.Client.UnpinPathAsync(invocation.Argument(0), cancel);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Unpinned, cancel);
         }),
@@ -89,10 +102,11 @@ internal static class PinCommands
     {
         Description = HelpTexts.PinList,
         Arguments = "[CID]",
-        Options = [Option.Text("Types of pins to show, with commas", "filter") with { Default = "all" }, .. UndoCommands.ListOptions],
+        Options = [Option.Text("Types of pins to show, with commas", "filter") with { Default = "all" }, .. UndoCommands.ListOptions, .. PinSearchCommand.Options],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
-            if (invocation.Boolean("removed") || invocation.IsGiven("since"))
+            var searches = PinSearchCommand.IsRequested(invocation);
+            if (invocation.Boolean("removed"))
             {
                 await UndoCommands.ListAsync(invocation, session, cancel);
                 return;
@@ -107,7 +121,8 @@ internal static class PinCommands
             // A list without any known name lists everything.
             if (!PinTypes.TryParseFilter(invocation.Text("filter"), out var filter))
                 filter = PinType.All;
-            await foreach (var pin in session.Client.AllocationsAsync(filter, cancel))
+            var pins = searches ? PinSearchCommand.SearchAsync(invocation, session, filter, cancel) : session.Client.AllocationsAsync(filter, cancel);
+            await foreach (var pin in pins)
                 await PrintPinAsync(invocation, session, pin);
         }),
     };

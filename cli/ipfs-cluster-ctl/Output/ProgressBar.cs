@@ -18,7 +18,7 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
         new(context.Json || Console.IsErrorRedirected ? TextWriter.Null : invocation.Error, context.Clock);
 
     /// <summary>Updates the line. Share and time left follow the bytes, or the pins while the total of bytes is unknown (0).</summary>
-    public void Report(long pins, long totalPins, long bytes, long totalBytes)
+    public void Report(long pins, long totalPins, long bytes = -1, long totalBytes = 0)
     {
         var now = timeProvider.GetTimestamp();
         var first = _first ??= (now, pins, bytes);
@@ -26,7 +26,9 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
             return;
         var (done, total, start) = totalBytes > 0 ? (bytes, totalBytes, first.Bytes) : (pins, totalPins, first.Pins);
         var share = total > 0 ? Math.Clamp((double)done / total, 0, 1) : 0;
-        var line = $" [{new string('=', (int)(share * Width)),-Width}] {pins}/{totalPins} pins, {FormatBytes(bytes)}";
+        var line = $" [{new string('=', (int)(share * Width)),-Width}] {pins}/{totalPins} pins";
+        if (bytes != -1)
+            line += ", " + FormatBytes(bytes);
         if (totalBytes > 0)
             line += " of " + FormatBytes(totalBytes);
 

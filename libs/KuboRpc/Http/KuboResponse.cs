@@ -51,8 +51,8 @@ internal sealed class KuboResponse(
         }
     }
 
-    /// <summary>Reads the body to its end and discards it. The timeout applies to each part. Check <see cref="LateError"/> afterwards.</summary>
-    public async Task DiscardAsync(Func<int, Task> onRead)
+    /// <summary>Passes on the parts of the body. The timeout applies to each part. Check <see cref="LateError"/> afterwards.</summary>
+    public async Task ReadPartsAsync(Func<ReadOnlyMemory<byte>, Task> onRead)
     {
         await using var stream = await GuardAsync(response.Content.ReadAsStreamAsync(limit.Token));
         using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
@@ -60,7 +60,7 @@ internal sealed class KuboResponse(
         {
             exchange.Received += read;
             limit.Pause();
-            await onRead(read);
+            await onRead(buffer.Memory[..read]);
             limit.Restart();
         }
     }

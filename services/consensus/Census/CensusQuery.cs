@@ -18,6 +18,9 @@ public sealed record CensusQuery
     /// <summary>Selects the pins to visit; null for all. The others are counted without being decoded.</summary>
     public Func<CopyCount, bool>? Filter { get; init; }
 
+    /// <summary>Visits only pins with a copy in one of these states; null for all.</summary>
+    public CopyState[]? States { get; init; }
+
     /// <summary>Whether the trackers compare their index with the IPFS daemon, as for a status listing. For requests of users.</summary>
     public bool Refresh { get; init; }
 }

@@ -8,7 +8,7 @@ namespace Cluster.Consensus.Census;
 
 /// <summary>Leads pins past a counter, reads the pages that it needs, and visits the selected pins.</summary>
 internal sealed class CensusWalk(
-    CopyCounter counter, ReportStreams streams, Func<CopyCount, bool>? filter, Func<PinCensus, ValueTask<bool>>? visit)
+    CopyCounter counter, ReportStreams streams, CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit)
 {
     /// <summary>Counts the pins of the second snapshot against reports of exceptions.</summary>
     public async Task<CensusSummary> CountAllAsync(
@@ -60,7 +60,7 @@ internal sealed class CensusWalk(
         if (counter.Seek(pin.Cid) is { } report)
             return report;
         var count = counter.Count(pin, isCovered);
-        if (visit is not null && filter?.Invoke(count) != false)
+        if (visit is not null && query.Filter?.Invoke(count) != false && (query.States is null || counter.HasCopy(query.States)))
             selected = new PinCensus(PinRecord.Read(record), count, counter.GetCopies());
         return null;
     }

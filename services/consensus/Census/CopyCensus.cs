@@ -41,7 +41,7 @@ public sealed class CopyCensus(
         var newcomers = CreateReports(after.GetAllocatedPeers().Except(reports.Select(report => report.Peer)), members, query);
         foreach (var report in newcomers)
             report.Fail(PeerPresence.Lagging, "it joined during the count");
-        var walk = new CensusWalk(new CopyCounter([.. reports, .. newcomers]), streams, query.Filter, visit);
+        var walk = new CensusWalk(new CopyCounter([.. reports, .. newcomers]), streams, query, visit);
         return cids is null
             ? await walk.CountAllAsync(before, after, query.After, cancellationToken)
             : await walk.CountAsync(cids.Select(after.Find).OfType<Pin>());

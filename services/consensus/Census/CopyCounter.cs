@@ -83,6 +83,18 @@ public sealed class CopyCounter
         return new CopyCount(health, good, needed, elsewhere, leaving != 0, hasFault) { LosesLastCopy = losesLastCopy };
     }
 
+    /// <summary>Returns whether the pin that was counted last has a copy in one of these states.</summary>
+    public bool HasCopy(ReadOnlySpan<CopyState> states)
+    {
+        foreach (var holder in _holders)
+        {
+            if (states.Contains(holder.State))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Returns the copies of the pin that was counted last.</summary>
     public IReadOnlyList<PeerCopy> GetCopies() =>
     [
@@ -94,6 +106,8 @@ public sealed class CopyCounter
             FetchedBytes = holder.Report.Current?.FetchedBytes ?? 0,
             CheckedAt = ToTime(holder.Report.Current?.CheckedAt),
             IsVerified = holder.Report.Current?.Verified ?? false,
+            Attempts = holder.Report.Current?.Attempts ?? 0,
+            Fetch = holder.Report.Current?.Fetch,
         }),
     ];
 

@@ -18,7 +18,7 @@ public sealed class LegacyCopyReporter(IRemotePeers peers, PinStore state, Metri
     private const int MaxConcurrentStatuses = 8;
 
     // A copy that is not listed counts as waiting.
-    private const TrackerStatus Listed =
+    private const TrackerStatus Listed = TrackerStatus.Pinning |
         TrackerStatus.Pinned | TrackerStatus.PinError | TrackerStatus.ClusterError | TrackerStatus.UnexpectedlyUnpinned;
 
     /// <inheritdoc cref="ICopyReportSource.ReadAsync"/>
@@ -62,6 +62,8 @@ public sealed class LegacyCopyReporter(IRemotePeers peers, PinStore state, Metri
         Cid = status.Cid,
         Error = status.Error,
         Since = status.Timestamp,
+        Attempts = status.AttemptCount,
+        Fetch = status.Status == V1.TrackerStatus.Pinning ? new() : null,
         State = status.Status switch
         {
             V1.TrackerStatus.Pinned => V1.CopyState.Good,

@@ -26,6 +26,12 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
 
     /// <summary>Whether the blocks were found whole within <c>scrub_interval</c>.</summary>
     public bool IsVerified { get; init; }
+
+    /// <summary>Attempts to fetch it, the running one included.</summary>
+    public int Attempts { get; init; }
+
+    /// <summary>The progress of the running attempt; null if there is none.</summary>
+    public Contracts.V1.FetchProgress? Fetch { get; init; }
 }
 
 /// <summary>States of a copy, numbered as in <c>census.proto</c>.</summary>

@@ -113,7 +113,7 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
         Copies = { peer.Copies.ToDictionary(copies => (int)copies.Key, copies => copies.Value) },
     };
 
-    private V1.CountedPin ToMessage(PinCensus pin) => new()
+    internal V1.CountedPin ToMessage(PinCensus pin) => new()
     {
         Cid = pin.Pin.Cid.ToByteString(),
         Name = pin.Pin.Options.Name,
@@ -134,6 +134,8 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
             Size = copy.Size,
             CheckedAt = copy.CheckedAt?.ToMessage(),
             Verified = copy.IsVerified,
+            Attempts = copy.Attempts,
+            Fetch = copy.Fetch,
         },
     };
 }

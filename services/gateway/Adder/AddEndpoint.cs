@@ -68,14 +68,14 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     }
 
     /// <summary>Returns the error text for an invalid upload or a cluster error; null for unexpected exceptions.</summary>
-    private static string? GetErrorMessage(Exception error) => error switch
+    internal static string? GetErrorMessage(Exception error) => error switch
     {
         RpcException rpc => RestErrors.MessageFor(rpc),
         AddException or MultipartException or ImportException or CidFormatException or MultihashException or CarException or IpldDecodeException => error.Message,
         _ => null,
     };
 
-    private static ImportOptions Options(AddParameters parameters) => new()
+    internal static ImportOptions Options(AddParameters parameters) => new()
     {
         Trickle = parameters.Trickle,
         Chunker = parameters.Chunker,

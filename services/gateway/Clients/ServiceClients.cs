@@ -38,6 +38,8 @@ public sealed class ServiceClients
     {
         Cluster = new(WithCaller(channels, ServiceName.Consensus));
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
+        Search = new(WithCaller(channels, ServiceName.Consensus));
+        Files = new(WithCaller(channels, ServiceName.Connector));
         Census = new(WithCaller(channels, ServiceName.Consensus));
         Scrubs = new(WithCaller(channels, ServiceName.Consensus));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
@@ -55,6 +57,12 @@ public sealed class ServiceClients
 
     /// <summary>Client for the requests of the Pinning Service API, which consensus keeps.</summary>
     public Contracts.V1.PinningService.PinningServiceClient PinningService { get; }
+
+    /// <summary>Client for pages of pins and their statuses.</summary>
+    public SearchService.SearchServiceClient Search { get; }
+
+    /// <summary>Client for reading content.</summary>
+    public FileService.FileServiceClient Files { get; }
 
     /// <summary>Client for the counted copies.</summary>
     public CensusService.CensusServiceClient Census { get; }

@@ -21,6 +21,7 @@ internal static class PublicApiRegistration
         var peer = provider.GetRequiredService<ServiceClients>();
         return
         [
+            new Content.ContentApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Pins.PinApi(peer).Service,
         ];
     }

@@ -130,7 +130,8 @@ internal sealed class ConnectorSession : IRequestSink
                 : new RequestResult(id, null, default, result.Status?.Pin is DaemonPin.Recursive or DaemonPin.Direct));
         }
 
-        protected override void Report(ConnectorCallResult interim) => session._tracker.ReportProgress(id, (long)(interim.Progress?.Bytes ?? 0));
+        protected override void Report(ConnectorCallResult interim) =>
+            session._tracker.ReportProgress(id, (long)(interim.Progress?.Bytes ?? 0), (long)(interim.Progress?.Nodes ?? 0));
 
         protected override void Fail(RpcException error)
         {

@@ -41,6 +41,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
     /// <summary>Bytes of the last progress.</summary>
     public long Bytes { get; set; }
 
+    /// <summary>Blocks of the last progress.</summary>
+    public long Blocks { get; set; }
+
     /// <summary>Whether it made no progress for some time and does not count as active.</summary>
     public bool Stalled { get; set; }
 
@@ -90,6 +93,9 @@ public sealed record CancelOperation(ulong Id) : TrackerCommand(Id);
 /// <param name="Since">When the state was entered.</param>
 /// <param name="Pin">The row of the index; null when the CID is unknown.</param>
 public readonly record struct PinStatus(TrackedPinState State, DateTimeOffset Since, int Attempts, bool Priority, string Error, TrackedPin? Pin);
+
+/// <summary>The progress of a running pin.</summary>
+public sealed record RunningPin(int Attempts, long Bytes, long Blocks, DateTimeOffset ProgressAt);
 
 /// <summary>Numbers of queued and active operations.</summary>
 public readonly record struct QueueCounts(int PriorityQueued, int NormalQueued, int UnpinQueued, int Pinning, int Unpinning, int Releasing);

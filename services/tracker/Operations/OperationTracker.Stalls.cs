@@ -11,13 +11,19 @@ public sealed partial class OperationTracker
     private readonly List<Operation> _stalled = [];
     private DateTimeOffset? _nextStallCheck;
 
+    /// <summary>Returns the progress of the running pins.</summary>
+    public Dictionary<Cid, RunningPin> GetRunningPins() => _running.Values
+        .Where(o => o is { Kind: OperationType.Pin, Cancelled: false })
+        .ToDictionary(o => o.Cid, o => new RunningPin(o.Attempts, o.Bytes, o.Blocks, o.ProgressAt));
+
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void Progressed(ulong id, DateTimeOffset now, long bytes = 0)
+    public void Progressed(ulong id, DateTimeOffset now, long bytes = 0, long blocks = 0)
     {
         if (!_running.TryGetValue(id, out var operation))
             return;
         operation.ProgressAt = now;
         operation.Bytes = bytes;
+        operation.Blocks = blocks;
         if (!operation.Stalled)
             return;
         // Counts again, although there may be one too many for a moment.

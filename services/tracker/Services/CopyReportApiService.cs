@@ -33,9 +33,10 @@ public sealed class CopyReportApiService(
         var page = new ReportCopiesResponse { Header = new() { Presence = presence, Error = error, IpfsPeerId = connector.DaemonId } };
         var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : ListExceptions(request.After.ToOptionalCid());
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
+        var running = tracker.GetRunningPins();
         foreach (var row in rows)
         {
-            if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now) is not { } copy)
+            if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now, running.GetValueOrDefault(row.Cid)) is not { } copy)
                 continue;
             if (cids.Length > 0 && copy.State == CopyState.Waiting)
                 copy.FetchedBytes = (ulong)tracker.GetFetchedBytes(row.Cid);

@@ -12,7 +12,7 @@ public static class CopyReportMapper
         [TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.Retained];
 
     /// <summary>Returns the copy of a row; null if the peer neither has nor fetches one.</summary>
-    public static ReportedCopy? ToMessage(TrackedPin pin, TimeSpan scrubInterval, DateTimeOffset now)
+    public static ReportedCopy? ToMessage(TrackedPin pin, TimeSpan scrubInterval, DateTimeOffset now, RunningPin? running = null)
     {
         var (state, error) = pin.State switch
         {
@@ -33,6 +33,10 @@ public static class CopyReportMapper
             State = state,
             Error = error,
             Since = pin.Since.ToMessage(),
+            Attempts = running?.Attempts ?? pin.Attempts,
+            Fetch = running is null
+                ? null
+                : new() { Bytes = running.Bytes, Blocks = running.Blocks, ProgressAt = running.ProgressAt.ToMessage() },
             Size = (ulong)pin.Size,
             CheckedAt = pin.Verification?.StartedAt.ToMessage(),
             Verified = state is CopyState.Good or CopyState.Retained && now - pin.Verification?.StartedAt < scrubInterval,

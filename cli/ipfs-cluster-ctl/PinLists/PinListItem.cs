@@ -1,0 +1,38 @@
+using Ipld;
+
+namespace Cluster.Ctl.PinLists;
+
+/// <summary>An entry of a list of pins.</summary>
+/// <param name="Line">The line on which it begins.</param>
+/// <param name="Target">A CID, or a path that begins with a slash.</param>
+/// <param name="Name">The name; empty if the list has none.</param>
+/// <param name="IsDirect">Whether the list calls the pin direct.</param>
+internal sealed record PinListItem(int Line, string Target, string Name, bool IsDirect)
+{
+    private const int MaxShownLength = 80;
+
+    /// <exception cref="FormatException">The text is no CID or path.</exception>
+    public static PinListItem Parse(int line, string text, string name = "", bool isDirect = false)
+    {
+        if (ParseTarget(text) is { } target)
+            return new(line, target, name, isDirect);
+        var shown = string.Concat(text.Take(MaxShownLength).Select(letter => char.IsControl(letter) ? '?' : letter));
+        throw CreateError(line, text.Length == 0 ? "the CID is missing" : $"\"{shown}\" is neither a CID nor a path such as /ipfs/CID");
+    }
+
+    /// <summary>Returns the usual spelling of a CID or path; null for other text.</summary>
+    public static string? ParseTarget(string text)
+    {
+        text = text.Trim().Trim('\uFEFF', '\u200B');
+        if (text.Split("://", 2) is [("ipfs" or "ipns") and var scheme, var rest])
+            text = $"/{scheme}/{rest}";
+        if (text.StartsWith("/ipns/", StringComparison.Ordinal))
+            return text;
+        var parts = text[(text.StartsWith("/ipfs/", StringComparison.Ordinal) ? "/ipfs/".Length : 0)..].TrimEnd('/').Split('/', 2);
+        if (!Cid.TryParse(parts[0], out var cid, out _))
+            return null;
+        return parts is [_, var path] ? $"/ipfs/{cid}/{path}" : cid.ToString();
+    }
+
+    public static FormatException CreateError(long line, string reason) => new(FormattableString.Invariant($"line {line}: {reason}"));
+}

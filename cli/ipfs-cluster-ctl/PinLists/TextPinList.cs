@@ -1,0 +1,161 @@
+using System.Text;
+
+namespace Cluster.Ctl.PinLists;
+
+/// <summary>Parses a table with a column "cid", or lines that begin with a CID, as those of <c>ipfs pin ls</c> do.</summary>
+internal sealed class TextPinList(string text)
+{
+    private const int MaxTitleLines = 20;
+
+    private static readonly char[] Separators = ['\t', ',', ';', '|', ' '];
+
+    private readonly List<PinListItem> _items = [];
+    private int _position;
+    private int _line = 1;
+
+    private ReadOnlySpan<char> CurrentLine =>
+        text.AsSpan(_position, (text.IndexOf('\n', _position) is >= 0 and var end ? end : text.Length) - _position);
+
+    public List<PinListItem> Parse()
+    {
+        var header = FindHeader();
+        if (header is null)
+            (_position, _line) = (0, 1);
+        while (_position < text.Length)
+        {
+            // In a table, a name in the first column may begin with #.
+            var isComment = CurrentLine.TrimStart() is ['#', ..]
+                && (header is null or { Columns: ["cid", ..] } || !HasTarget(CurrentLine.ToString()));
+            if (isComment || CurrentLine.Trim().Trim(Separators).IsEmpty)
+                ReadLine();
+            else if (header is null or { Separator: ' ' })
+                ReadPlainLine();
+            else
+                ReadRow(header);
+        }
+
+        return _items;
+    }
+
+    private static string ToColumn(string field) => field.Trim().Trim('"', '\'', '#', '\uFEFF', '\u200B').Trim().ToLowerInvariant();
+
+    private static bool HasTarget(string line) => line.Split([.. Separators, '"']).Any(word => PinListItem.ParseTarget(word) is not null);
+
+    /// <summary>Skips titles and reads the header, if one comes before the first CID.</summary>
+    private Header? FindHeader()
+    {
+        while (_position < text.Length && _line <= MaxTitleLines && CurrentLine.ToString() is var line && !HasTarget(line))
+        {
+            foreach (var separator in Separators[..^1])
+            {
+                if (!line.Split(separator).Select(ToColumn).Contains("cid"))
+                    continue;
+                var (number, columns) = (_line, ReadFields(separator).ConvertAll(ToColumn));
+                return columns.Count(column => column == "cid") == 1 && columns.Count(column => column == "name") <= 1
+                    ? new(separator, columns)
+                    : throw PinListItem.CreateError(number, "the header needs one column \"cid\", and at most one \"name\"");
+            }
+
+            if (ToColumn(ReadLine()).Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["cid", "name"])
+                return new(' ', ["cid", "name"]);
+        }
+
+        return null;
+    }
+
+    private void ReadRow(Header header)
+    {
+        var (line, fields) = (_line, ReadFields(header.Separator));
+        if (fields.All(field => field.Length == 0) || fields.Select(ToColumn).SequenceEqual(header.Columns))
+            return;
+        if (fields.Skip(header.Columns.Count).Any(field => field.Length > 0))
+            throw PinListItem.CreateError(line, "the row has more fields than the header; put a name with separators in double quotes");
+        _items.Add(PinListItem.Parse(line, Get("cid"), Get("name")));
+
+        string Get(string column) => fields.ElementAtOrDefault(header.Columns.IndexOf(column)) ?? "";
+    }
+
+    private void ReadPlainLine()
+    {
+        var line = _line;
+        var content = CurrentLine.Trim();
+        var end = content.IndexOfAny(Separators) is >= 0 and var index ? index : content.Length;
+        var separator = content[end..].TrimStart(' ') is [var next, ..] && Separators.Contains(next) ? next : ' ';
+        var (target, name) = (content[..end].Trim('"').ToString(), content[end..].Trim().ToString());
+        var item = PinListItem.Parse(line, target);
+        if (separator == ' ')
+        {
+            ReadLine();
+            var words = name.Split(' ', 2);
+            if (words[0] == "indirect")
+                return;
+            if (words[0] is "recursive" or "direct")
+            {
+                _items.Add(item with { Name = words.ElementAtOrDefault(1) ?? "", IsDirect = words[0] == "direct" });
+                return;
+            }
+
+            name = name.StartsWith('#') ? "" : name;
+        }
+        else
+        {
+            var fields = ReadFields(separator).SkipWhile(field => field.Length == 0).ToList();
+            name = fields.ElementAtOrDefault(1) ?? "";
+
+            // Our own "pin ls" prints CID | name | PIN | ...
+            if (fields.Skip(2).Any(field => field.Length > 0) && (separator, fields[2]) is not ('|', "PIN"))
+                throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\"");
+            item = item with { IsDirect = fields.Skip(3).Contains("Direct") };
+        }
+
+        if (name.Length > 0 && (item.Target[0] == '/' || HasTarget(name)))
+            throw PinListItem.CreateError(line, "it is unclear whether a name follows; write one item a line, or a header \"cid,name\"");
+        _items.Add(item with { Name = name });
+    }
+
+    private string ReadLine()
+    {
+        var line = CurrentLine.ToString();
+        _position += line.Length + 1;
+        _line++;
+        return line;
+    }
+
+    /// <summary>Reads a row of CSV, whose fields may span lines within quotes.</summary>
+    private List<string> ReadFields(char separator)
+    {
+        var fields = new List<string>();
+        do
+        {
+            while (_position < text.Length && text[_position] == ' ')
+                _position++;
+            var quoted = text.AsSpan(_position) is ['"', ..] ? ReadQuoted() : null;
+            var length = text.AsSpan(_position).IndexOfAny(separator, '\n') is >= 0 and var end ? end : text.Length - _position;
+            var plain = text.AsSpan(_position, length).Trim();
+            if (quoted is not null && !plain.IsEmpty)
+                throw PinListItem.CreateError(_line, "text follows a closing quote; write a quote within a field twice");
+            fields.Add(quoted ?? plain.ToString());
+            _position += length + 1;
+        }
+        while (_position <= text.Length && text[_position - 1] == separator);
+
+        _line++;
+        return fields;
+    }
+
+    private string ReadQuoted()
+    {
+        var (value, start) = (new StringBuilder(), _position);
+        while (text.AsSpan(_position) is ['"', .. var rest])
+        {
+            var length = rest.IndexOf('"') is >= 0 and var end ? end : throw PinListItem.CreateError(_line, "a quote is never closed");
+            value.Append(_position == start ? "" : "\"").Append(rest[..length]);
+            _position += length + 2;
+        }
+
+        _line += text.AsSpan(start.._position).Count('\n');
+        return value.ToString();
+    }
+
+    private sealed record Header(char Separator, List<string> Columns);
+}

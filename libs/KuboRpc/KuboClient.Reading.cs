@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Ipld;
+using KuboRpc.Json;
+
+namespace KuboRpc;
+
+public sealed partial class KuboClient
+{
+    /// <summary>Passes on the parts of a file below a root, each valid until its task completes. A length of 0 means all.</summary>
+    public Task ReadFileAsync(
+        Cid root, string path, long offset, long length, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
+    {
+        var target = string.Create(CultureInfo.InvariantCulture, $"cat?arg={EscapePath(root, path)}&offset={offset}");
+        var limit = length > 0 ? string.Create(CultureInfo.InvariantCulture, $"&length={length}") : "";
+        return ReadPartsAsync(target + limit, onRead, cancellationToken);
+    }
+
+    /// <summary>Passes on the parts of a DAG as a CAR, each valid until its task completes.</summary>
+    public Task ReadCarAsync(Cid root, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
+        ReadPartsAsync($"dag/export?arg={root}&progress=false", onRead, cancellationToken);
+
+    /// <summary>Lists a directory below a root, with the types as UnixFS numbers them. A file has no entries.</summary>
+    public async IAsyncEnumerable<(string Name, Cid Cid, uint Type, ulong Size)> ListFilesAsync(
+        Cid root, string path, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostAsync($"ls?arg={EscapePath(root, path)}&stream=true", timeout);
+        await foreach (var value in response.ReadValuesAsync())
+        {
+            timeout.Pause();
+            using var document = JsonFields.Parse(value);
+            var objects = document.RootElement.GetProperty("Objects").EnumerateArray();
+            foreach (var link in objects.SelectMany(item => item.GetProperty("Links").EnumerateArray()))
+            {
+                // The links of a file are its chunks.
+                if (JsonFields.Text(link.GetProperty("Name")) is not { Length: > 0 } name)
+                    yield break;
+                var cid = Cid.Parse(JsonFields.Text(link.GetProperty("Hash")));
+                yield return (name, cid, (uint)JsonFields.Size(link, "Type"), JsonFields.Size(link, "Size"));
+            }
+
+            timeout.Restart();
+        }
+    }
+
+    private static string EscapePath(Cid root, string path) => JsonFields.Escape($"/ipfs/{root}/{path}".TrimEnd('/'));
+
+    private async Task ReadPartsAsync(string target, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostAsync(target, timeout);
+        await response.ReadPartsAsync(onRead);
+        if (response.LateError is { } error)
+            throw new InvalidKuboResponseException(error);
+    }
+}

@@ -1,0 +1,108 @@
+using Cluster.Consensus.Census;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Pinset.Search;
+using Google.Protobuf;
+using Ipld;
+using Libp2p;
+using PinOrder = Cluster.Contracts.Api.V1.PinOrder;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Search;
+
+/// <summary>The filters, order and position of a search. A page token is the order, the direction and a position. Does no I/O.</summary>
+internal sealed class PinQuery
+{
+    private readonly V1.SearchPinsRequest _request;
+    private readonly PinOrder _order;
+    private readonly PeerId _peer;
+    private readonly string _text;
+    private readonly string[] _textEntry;
+    private readonly KeyValuePair<string, string>[] _metadata;
+    private readonly long _start;
+    private readonly long _end;
+
+    public PinQuery(V1.SearchPinsRequest request)
+    {
+        (_request, _peer, _metadata) = (request, request.Peer.ToOptionalPeerId(), [.. request.Metadata]);
+        (_start, _end) = (request.StartTime?.Seconds ?? long.MinValue, request.EndTime?.Seconds ?? long.MaxValue);
+        _text = request.Query.Trim();
+        Cid = request.Cid.ToOptionalCid();
+        if (!Cid.IsDefined && Cid.TryParse(_text, out var cid, out _))
+            (Cid, _text) = (cid, "");
+        _textEntry = _text.Split('=', 2, StringSplitOptions.TrimEntries);
+        Names = request.Name.Length > 0 ? PinIndex.GetNameRange(request.Name, isPrefix: false)
+            : request.NamePrefix.Length > 0 ? PinIndex.GetNameRange(request.NamePrefix, isPrefix: true)
+            : null;
+        _order = request.Order == 0 ? ChooseOrder() : (PinOrder)request.Order;
+        (Index, var range) = _order switch
+        {
+            PinOrder.Newest or PinOrder.Oldest => (PinIndex.ByCreation, PinIndex.GetTimeRange(_start, _end)),
+            PinOrder.Name => (PinIndex.ByName, Names ?? IndexRange.All),
+            PinOrder.Expiry => (PinIndex.ByExpiry, IndexRange.All),
+            PinOrder.Cid => (PinIndex.ByCid, IndexRange.All),
+            _ => throw new ClusterException(ClusterErrorKind.InvalidArgument, "order: unknown value"),
+        };
+        var token = request.PageToken.Span;
+        if (!token.IsEmpty && (token is not [_, 0 or 1, ..] || token[0] != (byte)_order))
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "page_token: it belongs to another search; begin without it");
+        IsBackward = token is [_, 1, ..];
+        range = range with { IsDescending = IsBackward != (_order == PinOrder.Newest) };
+        Range = token.IsEmpty ? range : range.From([.. token[2..]]);
+        States = [.. request.States.Select(state => (CopyState)state), .. request.Fetching ? [CopyState.Waiting] : (CopyState[])[]];
+    }
+
+    public PinIndex Index { get; }
+
+    /// <summary>The keys that remain to be searched.</summary>
+    public IndexRange Range { get; }
+
+    /// <summary>Whether the page before the token is wanted.</summary>
+    public bool IsBackward { get; }
+
+    /// <summary>The only CID that can match, if it is defined.</summary>
+    public Cid Cid { get; }
+
+    /// <summary>The keys of the name index that can match; null for all pins.</summary>
+    public IndexRange? Names { get; }
+
+    /// <summary>The states of which a match has one; empty if copies do not matter.</summary>
+    public CopyState[] States { get; }
+
+    public int PageSize => _request.PageSize <= 0 ? 100 : Math.Min(_request.PageSize, 1000);
+
+    public ByteString CreateToken(IndexRange range, bool isBackward) =>
+        ByteString.CopyFrom([(byte)_order, (byte)(isBackward ? 1 : 0), .. range.Position]);
+
+    public bool Matches(Pin pin)
+    {
+        var name = pin.Options.Name;
+        foreach (var (key, value) in _metadata)
+        {
+            if (!HasEntry(pin, key, value))
+                return false;
+        }
+
+        return (_request.Name.Length == 0 || name == _request.Name)
+            && name.StartsWith(_request.NamePrefix, StringComparison.Ordinal)
+            && (name.Contains(_text, StringComparison.OrdinalIgnoreCase) || (_textEntry is [var k, var v] && HasEntry(pin, k, v)))
+            && (_request.Author.Length == 0 || pin.Author == _request.Author)
+            && (_request.Types_.Count == 0 || _request.Types_.Contains(pin.Type.ToMessage()))
+            && (!_peer.IsDefined || States.Length > 0 || (pin.Type != PinType.Meta && !pin.IsRemoteFor(_peer)))
+            && pin.Timestamp.UnixSeconds >= _start
+            && pin.Timestamp.UnixSeconds < _end;
+    }
+
+    public bool Matches(PeerCopy copy) => (!_peer.IsDefined || copy.Peer == _peer)
+        && (copy is { State: CopyState.Waiting, Fetch: not null } ? _request.Fetching : _request.States.Contains((V1.CopyState)copy.State));
+
+    private static bool HasEntry(Pin pin, string key, string value) =>
+        pin.Options.Metadata is { } metadata && metadata.TryGetValue(key, out var found) && (value.Length == 0 || found == value);
+
+    // Rows are stored by CID, so a scan in any other order costs a lookup for each pin.
+    private PinOrder ChooseOrder() => _request.Owner.Length > 0 ? PinOrder.Cid
+        : Names is not null ? PinOrder.Name
+        : _request.StartTime is not null || _request.EndTime is not null ? PinOrder.Newest
+        : _text.Length + _metadata.Length + _request.Author.Length + _request.Types_.Count + _request.Peer.Length > 0 ? PinOrder.Cid
+        : PinOrder.Newest;
+}

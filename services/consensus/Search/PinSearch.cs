@@ -1,0 +1,167 @@
+using Cluster.Consensus.Census;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Pinset;
+using Cluster.Pinset.Search;
+using Google.Protobuf;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Search;
+
+/// <summary>Finds one page of pins, in the pinset or among those of one owner. For one use.</summary>
+public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest request, ICopyCensus census, TimeProvider timeProvider)
+{
+    private const int MaxPageBytes = 3 << 20;
+    private const int MaxOwners = 100;
+    private const int MaxSortedPins = 1024;
+
+    // Identifiers grow by this much at most when the gateway turns them into text.
+    private const int TextBytesPerIdentifier = 32;
+
+    private static readonly TimeSpan StepDuration = TimeSpan.FromMilliseconds(250);
+
+    private readonly PinQuery _query = new(request);
+    private readonly List<(Cid Cid, byte[] Key)> _found = [];
+    private long _searched;
+
+    private bool HasOwner => request.Owner.Length > 0;
+
+    public async Task<V1.SearchPinsResponse> RunAsync(CancellationToken cancellationToken)
+    {
+        var rest = await ScanAsync(cancellationToken);
+
+        // Peers list their exceptions much faster than they look up every pin.
+        var wantsExceptions = _query.States.Length > 0 && !_query.States.Contains(CopyState.Good);
+        if (rest is not null && _found.Count < _query.PageSize && wantsExceptions && !HasOwner)
+            rest = await SearchExceptionsAsync(rest, cancellationToken);
+        return CreatePage(rest);
+    }
+
+    private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
+
+    /// <returns>The range that remains; null at the end.</returns>
+    private async Task<IndexRange?> ScanAsync(CancellationToken cancellationToken)
+    {
+        long? started = null;
+        Pin? last = null;
+        var matches = _query.States.Length > 0 ? [] : _found;
+        IndexRange? rest = null;
+        foreach (var pin in ListCandidates())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            started ??= timeProvider.GetTimestamp();
+            if (last is not null && (_found.Count >= _query.PageSize || timeProvider.GetElapsedTime(started.Value) >= StepDuration))
+            {
+                rest = _query.Range.After(_query.Index.GetKey(last)!);
+                break;
+            }
+
+            last = pin;
+            _searched++;
+            if (_query.Matches(pin))
+                matches.Add((pin.Cid, _query.Index.GetKey(pin)!));
+            if (matches != _found && matches.Count == CopyLimits.MaxCids)
+                await MatchCopiesAsync(matches, cancellationToken);
+        }
+
+        if (matches != _found)
+            await MatchCopiesAsync(matches, cancellationToken);
+        return rest;
+    }
+
+    private IEnumerable<Pin> ListCandidates()
+    {
+        if (_query.Cid.IsDefined)
+            return Sort(Find(_query.Cid) is { } pin ? [pin] : []);
+        if (HasOwner && _query.Index == PinIndex.ByCid && !_query.Range.IsDescending)
+        {
+            var after = _query.Range.Start is [.. var key, 0] && Cid.TryFromBytes(key, out var cid, out _) ? cid : default;
+            return snapshot.Owned.List(request.Owner, after).Where(owned => _query.Range.Contains(owned.Cid.Bytes));
+        }
+
+        if (HasOwner)
+            return Sort(snapshot.Owned.List(request.Owner));
+        var named = _query.Names is { } names && _query.Index != PinIndex.ByName ? PinIndex.ByName.Scan(snapshot, names) : null;
+        return named is not null && !named.Skip(MaxSortedPins).Any() ? Sort(named) : _query.Index.Scan(snapshot, _query.Range);
+    }
+
+    /// <summary>Orders matching pins in bounded memory, with a pass over them for each portion.</summary>
+    private IEnumerable<Pin> Sort(IEnumerable<Pin> pins)
+    {
+        for (var range = _query.Range; range is not null;)
+        {
+            var first = new FirstPins(_query.Index, range, MaxSortedPins);
+            foreach (var pin in pins.Where(_query.Matches))
+                first.Add(pin);
+            var sorted = first.ToList();
+            foreach (var (cid, _) in sorted)
+                yield return Find(cid)!;
+            range = sorted.Count == MaxSortedPins ? range.After(sorted[^1].Key) : null;
+        }
+    }
+
+    private async Task MatchCopiesAsync(List<(Cid Cid, byte[] Key)> candidates, CancellationToken cancellationToken)
+    {
+        var matching = new HashSet<Cid>();
+        await VisitAsync(new() { Cids = [.. candidates.Select(pin => pin.Cid)] }, pin => matching.Add(pin.Cid), cancellationToken);
+        _found.AddRange(candidates.Where(pin => matching.Contains(pin.Cid)));
+        candidates.Clear();
+    }
+
+    private async Task<IndexRange?> SearchExceptionsAsync(IndexRange range, CancellationToken cancellationToken)
+    {
+        var first = new FirstPins(_query.Index, range, _query.PageSize);
+        await VisitAsync(new() { States = _query.States }, Add, cancellationToken);
+        var sorted = first.ToList();
+        _found.AddRange(sorted);
+        return sorted.Count == _query.PageSize ? range.After(sorted[^1].Key) : null;
+
+        void Add(Pin counted)
+        {
+            // The census has a later snapshot.
+            if (Find(counted.Cid) is { } pin && _query.Matches(pin))
+                first.Add(pin);
+        }
+    }
+
+    private Task<CensusSummary> VisitAsync(CensusQuery query, Action<Pin> onMatch, CancellationToken cancellationToken) =>
+        census.TakeAsync(query, pin =>
+        {
+            if (pin.Copies.Any(_query.Matches))
+                onMatch(pin.Pin);
+            return new(true);
+        }, cancellationToken);
+
+    private V1.SearchPinsResponse CreatePage(IndexRange? rest)
+    {
+        var (pins, bytes) = (new List<V1.FoundPin>(), 0);
+        foreach (var (cid, _) in _found)
+        {
+            var owners = HasOwner ? [request.Owner] : snapshot.Owned.GetOwners(cid).Order(StringComparer.Ordinal).Take(MaxOwners);
+            var found = new V1.FoundPin { Pin = Find(cid)!.ToMessage(), Owners = { owners } };
+            bytes += found.CalculateSize() + (TextBytesPerIdentifier * (found.Pin.Allocations.Count + found.Pin.Options.Origins.Count));
+            if (pins.Count == _query.PageSize || (pins.Count > 0 && bytes > MaxPageBytes))
+            {
+                rest = _query.Range.After(_found[pins.Count - 1].Key);
+                break;
+            }
+
+            pins.Add(found);
+        }
+
+        var isBackward = _query.IsBackward;
+        if (isBackward)
+            pins.Reverse();
+        var onward = rest is null ? ByteString.Empty : _query.CreateToken(rest, isBackward);
+        var back = request.PageToken.IsEmpty ? ByteString.Empty : _query.CreateToken(_query.Range, !isBackward);
+        return new V1.SearchPinsResponse
+        {
+            Pins = { pins },
+            NextPageToken = isBackward ? back : onward,
+            PreviousPageToken = isBackward ? onward : back,
+            SearchedCount = _searched,
+            TotalCount = HasOwner ? snapshot.Owned.GetUsage(request.Owner).Pins : (long)snapshot.Totals.Count,
+        };
+    }
+}

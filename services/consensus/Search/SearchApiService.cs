@@ -1,0 +1,120 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Clients;
+using Cluster.Consensus.Copies;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Model;
+using Grpc.Core;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Search;
+
+/// <summary>The contract <c>SearchService</c>.</summary>
+public sealed class SearchApiService(
+    IConsensus consensus,
+    ICopyReportSource reports,
+    CensusApiService mapper,
+    IClusterDagReader dags,
+    MetricCache metrics,
+    ClusterOptions options,
+    TimeProvider timeProvider,
+    ILoggerFactory loggers) : V1.SearchService.SearchServiceBase
+{
+    private readonly ILogger _logger = loggers.CreateLogger("cluster");
+    private readonly CopyCensus _census = new(consensus, new TimedReportSource(reports, timeProvider), metrics, options, timeProvider);
+
+    /// <inheritdoc/>
+    public override Task<V1.SearchPinsResponse> SearchPins(V1.SearchPinsRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            if (CallerContext.Owner is { } owner)
+            {
+                if (request.Owner.Length > 0 && request.Owner != owner)
+                    return new V1.SearchPinsResponse();
+                request.Owner = owner;
+            }
+
+            await consensus.SynchronizeAsync(context.CancellationToken);
+            using var snapshot = consensus.State.CreateSnapshot();
+            return await new PinSearch(snapshot, request, _census, timeProvider).RunAsync(context.CancellationToken);
+        });
+
+    /// <inheritdoc/>
+    public override Task<V1.CountPinsResponse> CountPins(V1.CountPinsRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            CopyLimits.ThrowIfTooMany(request.Cids.Count);
+            var cancellationToken = context.CancellationToken;
+            Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
+            await consensus.SynchronizeAsync(cancellationToken);
+            var counts = await CountAsync(cids, cancellationToken);
+            using var snapshot = consensus.State.CreateSnapshot();
+            return new V1.CountPinsResponse { Counts = { await Task.WhenAll(cids.Select(GetAsync)) } };
+
+            async Task<V1.PinCount> GetAsync(Cid cid)
+            {
+                var count = counts.GetValueOrDefault(cid);
+                if (CallerContext.Owner is not { } owner)
+                    return count ?? await CountShardedAsync(snapshot.Find(cid), cancellationToken);
+                if (snapshot.Owned.FindNewest(owner, cid) is not { } own)
+                    return new();
+                if (count is null || own.Failure.Length > 0)
+                    count = CreateEmpty(own.Failure);
+
+                // The shared pin may have the higher minimum of another user.
+                if (own.Replication.Minimum > 0)
+                    count.Pin.Needed = own.Replication.Minimum;
+                return count;
+            }
+        });
+
+    private static V1.PinCount CreateEmpty(string error) => new() { Pin = new() { Needed = 1 }, Error = error };
+
+    private async Task<Dictionary<Cid, V1.PinCount>> CountAsync(Cid[] cids, CancellationToken cancellationToken)
+    {
+        var counts = new Dictionary<Cid, V1.PinCount>();
+        await _census.TakeAsync(new CensusQuery { Cids = cids }, pin =>
+        {
+            var counted = mapper.ToMessage(pin);
+            counted.Name = "";
+            counts[pin.Pin.Cid] = new() { Pin = counted, Size = pin.Copies.Select(copy => copy.Size).DefaultIfEmpty().Max() };
+            return new(true);
+        }, cancellationToken);
+        return counts;
+    }
+
+    /// <summary>Counts a pin that the census has left out. Sharded content has as many copies as its worst shard.</summary>
+    private async Task<V1.PinCount> CountShardedAsync(Pin? pin, CancellationToken cancellationToken)
+    {
+        if (pin is not { Type: PinType.Meta })
+            return pin is null ? new() : CreateEmpty("");
+        using var timeout = new CancellationTokenSource(TimedReportSource.Timeout, timeProvider);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        IReadOnlyList<Cid> shards;
+        try
+        {
+            shards = await dags.ReadLinksAsync(pin.Reference, ended.Token);
+        }
+        catch (Exception error) when (error is ClusterException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            return CreateEmpty($"could not read the list of its shards: {error.Message}");
+        }
+
+        var whole = new V1.PinCount { Pin = new() { Good = shards.Count > 0 ? int.MaxValue : 0, Needed = 1 } };
+        foreach (var chunk in shards.Chunk(CopyLimits.MaxCids))
+        {
+            var counts = await CountAsync(chunk, cancellationToken);
+            foreach (var shard in chunk)
+            {
+                var count = counts.GetValueOrDefault(shard)?.Pin ?? new();
+                whole.Pin.Good = Math.Min(whole.Pin.Good, count.Good);
+                whole.Pin.Needed = Math.Max(whole.Pin.Needed, count.Needed);
+                whole.Size += consensus.State.Find(shard)?.Options.ShardSize ?? 0;
+            }
+        }
+
+        return whole;
+    }
+}

@@ -1,0 +1,83 @@
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Rest;
+using Grpc.Core;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Gateway.PublicApi.Pins;
+
+/// <summary>Reads the statuses of pins, and waits for their copies.</summary>
+internal sealed class PinStatusReader(ServiceClients peer)
+{
+    public const int MaxCids = 200;
+
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Rejects a wait that cannot succeed, before anything is written.</summary>
+    public static void Validate(PinWait? wait, V1.PinOptions? options = null)
+    {
+        if (wait?.Copies < 0)
+            throw ApiStatus.InvalidArgument("wait.copies", "it cannot be negative");
+        if (wait?.Timeout is { Seconds: < 0 or > TimeSpan.SecondsPerDay } or { Nanos: < 0 or > 999_999_999 })
+            throw ApiStatus.InvalidArgument("wait.timeout", "expected 0 to 24 hours");
+        if (options?.ReplicationFactorMax > 0 && wait?.Copies > options.ReplicationFactorMax)
+            throw ApiStatus.InvalidArgument("wait.copies", "it is more than max_copies");
+    }
+
+    /// <summary>Returns the error for the last status of a wait; null if it has its copies.</summary>
+    public static RpcException? GetError(PinStatus status, PinWait? wait)
+    {
+        if (wait is null || (status.Found && status.GoodCopies >= GetGoal(status, wait)))
+            return null;
+        if (!status.Found)
+            return ApiStatus.Create(StatusCode.NotFound, "NOT_FOUND", RestErrors.NotPinned);
+        if (status.Error.Length > 0)
+            return ApiStatus.Create(StatusCode.FailedPrecondition, "TOO_FEW_COPIES", $"{status.Cid}: {status.Error}");
+        var reasons = string.Concat(status.Copies.Where(copy => copy.State != PinCopyState.Pinned).Select(Describe));
+        var message = $"{status.Cid} has {status.GoodCopies} of {GetGoal(status, wait)} copies and stays in the pinset{reasons}";
+        return ApiStatus.Create(StatusCode.DeadlineExceeded, "TOO_FEW_COPIES", message);
+    }
+
+    /// <summary>Returns the status of one pin, after a wait if there is one.</summary>
+    public async Task<PinStatus> ReadAsync(string cid, PinWait? wait, CancellationToken cancellationToken)
+    {
+        var status = (await ReadAsync([cid], wait, cancellationToken))[cid];
+        return GetError(status, wait) is { } error ? throw error : status;
+    }
+
+    /// <summary>Returns the statuses when all pins have their copies or cannot get them, or at the timeout.</summary>
+    public async Task<Dictionary<string, PinStatus>> ReadAsync(IEnumerable<string> cids, PinWait? wait, CancellationToken cancellationToken)
+    {
+        var statuses = new Dictionary<string, PinStatus>();
+        var pending = cids.Distinct().ToList();
+        var started = peer.Time.GetTimestamp();
+        for (var interval = MinPollInterval; ; interval = interval * 1.5 < MaxPollInterval ? interval * 1.5 : MaxPollInterval)
+        {
+            foreach (var chunk in pending.Chunk(MaxCids))
+            {
+                var request = new V1.CountPinsRequest { Cids = { chunk.Select(cid => ApiFields.ParseCid(cid, "cids")) } };
+                var response = await peer.UnaryAsync(
+                    "CountPins", call => peer.Search.CountPinsAsync(request, call), ServiceClients.CallDeadline, cancellationToken);
+                foreach (var (cid, count) in chunk.Zip(response.Counts))
+                    statuses[cid] = ApiPinMapper.ToApi(cid, count);
+            }
+
+            pending.RemoveAll(cid => wait is null || !IsWaiting(statuses[cid], wait));
+            var left = (wait?.Timeout?.ToTimeSpan() ?? DefaultTimeout) - peer.Time.GetElapsedTime(started);
+            if (pending.Count == 0 || left <= TimeSpan.Zero)
+                return statuses;
+            await Task.Delay(interval < left ? interval : left, peer.Time, cancellationToken);
+        }
+    }
+
+    private static bool IsWaiting(PinStatus status, PinWait wait) =>
+        status is { Found: true, Error: "" } && status.GoodCopies < GetGoal(status, wait);
+
+    private static int GetGoal(PinStatus status, PinWait wait) => wait.Copies > 0 ? wait.Copies : status.NeededCopies;
+
+    private static string Describe(PinCopy copy) =>
+        $"; {(copy.PeerName.Length > 0 ? copy.PeerName : copy.Peer)}: "
+        + (copy.Error.Length > 0 ? copy.Error : copy.State.ToString().ToLowerInvariant());
+}

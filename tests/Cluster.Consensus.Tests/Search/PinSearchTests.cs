@@ -1,0 +1,152 @@
+using System.Runtime.CompilerServices;
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Search;
+using Cluster.Consensus.Tests.Census;
+using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Contracts;
+using Cluster.Model;
+using Google.Protobuf;
+using Libp2p;
+using PinOrder = Cluster.Contracts.Api.V1.PinOrder;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Search;
+
+public sealed class PinSearchTests : IAsyncLifetime
+{
+    private static readonly Pin[] Pins = [.. Enumerable.Range(1, 60).Select(CreatePin)];
+
+    private readonly TestPeer _peer = new(new ClusterOptions(), wrap: inner => new FakePeersetConsensus(inner, TestPeer.Self));
+    private readonly FakeReportSource _reports = new();
+
+    // A step of a scan ends after about ten pins.
+    private readonly FakeTimeProvider _timeProvider = new() { AutoAdvanceAmount = TimeSpan.FromMilliseconds(25) };
+
+    public async Task InitializeAsync()
+    {
+        ((FakePeersetConsensus)_peer.Consensus).Members.UnionWith([TestPeer.Id(0), TestPeer.Id(1)]);
+        _reports.Set(0, (2, CopyState.Failed), (58, CopyState.Failed));
+        _reports.Set(1, (31, CopyState.Failed), (33, CopyState.Waiting), (35, CopyState.Waiting))[3].Copies[0].Fetch = new();
+        await _peer.ForceAsync(Pins);
+    }
+
+    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+
+    [Theory]
+    [InlineData(PinOrder.Newest)]
+    [InlineData(PinOrder.Oldest)]
+    [InlineData(PinOrder.Name)]
+    [InlineData(PinOrder.Expiry)]
+    [InlineData(PinOrder.Cid)]
+    public async Task Each_filter_gives_its_pins_once_in_both_directions(PinOrder order)
+    {
+        (V1.SearchPinsRequest, Func<int, bool>)[] filters =
+        [
+            (new(), _ => true),
+            (new() { Name = "Report 1" }, i => i % 12 == 1),
+            (new() { NamePrefix = "Report 1" }, i => i % 12 is 1 or 10 or 11),
+            (new() { Query = "PORT 2" }, i => i % 12 == 2),
+            (new() { Query = "team=3" }, i => i % 5 == 3),
+            (new() { Query = TestPeer.Cid(7).ToString() }, i => i == 7),
+            (new() { Metadata = { ["team"] = "3" }, Peer = TestPeer.Id(1).ToByteString() }, i => i % 10 == 3),
+            (new() { Author = "anna" }, i => i > 50),
+            (new() { Types_ = { V1.PinType.Shard } }, _ => false),
+            (new() { StartTime = new() { Seconds = 1002 }, EndTime = new() { Seconds = 1004 } }, i => i % 7 is 2 or 3),
+            (new() { States = { V1.CopyState.Failed } }, i => i is 2 or 31 or 58),
+            (new() { States = { V1.CopyState.Failed }, Peer = TestPeer.Id(1).ToByteString() }, i => i == 31),
+            (new() { Fetching = true }, i => i == 35),
+        ];
+        foreach (var (request, matches) in filters)
+        {
+            (request.Order, request.PageSize) = ((int)order, 2);
+            var expected = Sort(Pins.Where((_, index) => matches(index + 1)), order).Select(pin => pin.Cid);
+            List<V1.SearchPinsResponse> pages = [await SearchAsync(request)];
+            while (!pages[^1].NextPageToken.IsEmpty)
+                pages.Add(await SearchAsync(request, pages[^1].NextPageToken));
+            Assert.Equal(expected, pages.SelectMany(page => page.Pins).Select(found => found.Pin.Cid.ToCid()));
+            Assert.All(pages, page => Assert.InRange(page.Pins.Count, 0, 2));
+
+            for (pages = [pages[^1]]; !pages[0].PreviousPageToken.IsEmpty;)
+                pages.Insert(0, await SearchAsync(request, pages[0].PreviousPageToken));
+            Assert.Equal(expected, pages.SelectMany(page => page.Pins).Select(found => found.Pin.Cid.ToCid()));
+        }
+    }
+
+    [Fact]
+    public async Task An_index_examines_only_matches_and_a_scan_reports_its_progress()
+    {
+        var indexed = await SearchAsync(new() { Name = "Report 1" });
+        var scanned = await SearchAsync(new() { Query = "nowhere" });
+
+        Assert.Equal((5, 5, true), (indexed.Pins.Count, indexed.SearchedCount, indexed.NextPageToken.IsEmpty));
+        Assert.Equal((0, 10, 60, false), (scanned.Pins.Count, scanned.SearchedCount, scanned.TotalCount, scanned.NextPageToken.IsEmpty));
+        await Assert.ThrowsAsync<ClusterException>(() => SearchAsync(new() { Order = (int)PinOrder.Name }, scanned.NextPageToken));
+    }
+
+    [Fact]
+    public async Task Pages_of_large_pins_fit_the_default_limit_of_clients()
+    {
+        var options = new PinOptions { Name = new string('x', 1_000_000) };
+        await _peer.ForceAsync([.. Pins[..5].Select(pin => pin with { Options = options })]);
+
+        var first = await SearchAsync(new() { NamePrefix = "x" });
+        var second = await SearchAsync(new() { NamePrefix = "x" }, first.NextPageToken);
+
+        Assert.Equal((3, 2), (first.Pins.Count, second.Pins.Count));
+    }
+
+    [Fact]
+    public async Task A_silent_peer_counts_as_unreachable_after_two_seconds()
+    {
+        var timeProvider = new FakeTimeProvider();
+        var request = new V1.ReportCopiesRequest { Cids = { Pins[0].Cid.ToByteString() } };
+        var reading = new TimedReportSource(new FakeSilentSource(), timeProvider).ReadAsync(TestPeer.Id(1), request, default).ToListAsync();
+
+        timeProvider.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(ClusterErrorKind.Unavailable, (await Assert.ThrowsAsync<ClusterException>(reading.AsTask)).Kind);
+    }
+
+    private static IEnumerable<Pin> Sort(IEnumerable<Pin> pins, PinOrder order) => order switch
+    {
+        PinOrder.Newest => Sort(pins, PinOrder.Oldest).Reverse(),
+        PinOrder.Oldest => pins.OrderBy(pin => pin.Timestamp.UnixSeconds),
+        PinOrder.Name => pins.Where(pin => pin.Options.Name != "").OrderBy(pin => pin.Options.Name, StringComparer.Ordinal),
+        PinOrder.Expiry => pins.Where(pin => !pin.Options.ExpireAt.IsZero).OrderBy(pin => pin.Options.ExpireAt.UnixSeconds),
+        _ => pins,
+    };
+
+    private static Pin CreatePin(int number) => new()
+    {
+        Cid = TestPeer.Cid(number),
+        Type = PinType.Data,
+        Allocations = [TestPeer.Id(number % 2)],
+        Timestamp = GoTime.FromUnix(1000 + (number % 7), 0),
+        Author = number > 50 ? "anna" : "",
+        Options = new()
+        {
+            Replication = new(1, 1),
+            Name = number % 12 == 0 ? "" : $"Report {number % 12}",
+            Metadata = Metadata.From([new("team", $"{number % 5}")]),
+            ExpireAt = number % 3 == 0 ? GoTime.Zero : GoTime.FromUnix(9_000_000_000 - number, 0),
+        },
+    };
+
+    private async Task<V1.SearchPinsResponse> SearchAsync(V1.SearchPinsRequest request, ByteString? token = null)
+    {
+        using var snapshot = _peer.Consensus.State.CreateSnapshot();
+        var census = new CopyCensus(_peer.Consensus, _reports, _peer.Metrics, _peer.Settings, _peer.Clock);
+        request.PageToken = token ?? ByteString.Empty;
+        return await new PinSearch(snapshot, request, census, _timeProvider).RunAsync(default);
+    }
+
+    private sealed class FakeSilentSource : ICopyReportSource
+    {
+        public async IAsyncEnumerable<V1.ReportCopiesResponse> ReadAsync(
+            PeerId peer, V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+            yield break;
+        }
+    }
+}
