@@ -29,6 +29,9 @@ public sealed class ServiceOptions
     /// <summary>Set to 1: a peer with data of v1.1.6 begins with an empty pinset instead of taking that over.</summary>
     public const string StartEmptyVariable = "CLUSTER_START_EMPTY";
 
+    /// <summary>Set by a supervisor that runs the IPFS daemon: the network of that.</summary>
+    public const string IpfsNetworkVariable = "CLUSTER_SUPERVISED_IPFS";
+
     /// <summary>Set to 1: no other peer, trusted or not, may have this peer's IPFS daemon collect garbage.</summary>
     public const string RepoGcClosedVariable = "CLUSTER_REPOGC_CLOSED";
 

@@ -27,9 +27,13 @@ internal sealed class ServiceProcess
     /// process.
     /// </summary>
     /// <exception cref="System.ComponentModel.Win32Exception">The executable is missing or cannot run.</exception>
-    public static ServiceProcess Start(ServiceName service, IReadOnlyDictionary<string, string> environment)
+    public static ServiceProcess Start(ServiceName service, IReadOnlyDictionary<string, string> environment) => Start(service.Executable, [], environment);
+
+    /// <summary>Starts any program that ends with its standard input.</summary>
+    /// <exception cref="System.ComponentModel.Win32Exception">The program is missing or cannot run.</exception>
+    public static ServiceProcess Start(string program, string[] arguments, IReadOnlyDictionary<string, string> environment)
     {
-        var start = new ProcessStartInfo(service.Executable) { RedirectStandardInput = true, UseShellExecute = false };
+        var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, UseShellExecute = false };
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         return new ServiceProcess(Process.Start(start)!);

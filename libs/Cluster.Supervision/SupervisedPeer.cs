@@ -21,6 +21,12 @@ public sealed record PeerStartInfo(ConfigurationFolder Folder, ClusterConfigurat
 
     /// <summary>Additional environment variables of the services. They override those of this process.</summary>
     public IReadOnlyDictionary<string, string> ServiceEnvironment { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The IPFS daemon to run beside the services; null for none.</summary>
+    public IpfsStartInfo? Ipfs { get; init; }
+
+    /// <summary>Called when the peer is ready.</summary>
+    public Action? OnReady { get; init; }
 }
 
 /// <summary>
@@ -30,6 +36,7 @@ public sealed class SupervisedPeer : IDisposable
 {
     private readonly ShutdownSignals _signals;
     private Supervisor? _supervisor;
+    private IpfsSupervisor? _ipfs;
 
     /// <summary>Starts to handle signals.</summary>
     public SupervisedPeer() => _signals = new ShutdownSignals(
@@ -37,6 +44,7 @@ public sealed class SupervisedPeer : IDisposable
         () =>
         {
             _supervisor?.KillAll();
+            _ipfs?.Kill();
             Environment.Exit(1);
         });
 
@@ -53,6 +61,14 @@ public sealed class SupervisedPeer : IDisposable
         ArgumentNullException.ThrowIfNull(start);
         ArgumentNullException.ThrowIfNull(environment);
         ArgumentNullException.ThrowIfNull(loggers);
+        if (start.Ipfs is null)
+            return await RunServicesAsync(start, environment, loggers);
+        _ipfs = new IpfsSupervisor(start.Ipfs, TimeProvider.System, loggers.CreateLogger("service"));
+        return await _ipfs.RunAsync(() => RunServicesAsync(start, environment, loggers), _signals.Stop);
+    }
+
+    private async Task<int> RunServicesAsync(PeerStartInfo start, IReadOnlyDictionary<string, string> environment, ILoggerFactory loggers)
+    {
         var endpoints = new ServiceEndpoints(start.Folder.Root, environment.GetValueOrDefault);
         endpoints.CreateSocketFolder();
         var variables = ServiceVariables(start, environment);
@@ -70,6 +86,7 @@ public sealed class SupervisedPeer : IDisposable
         _supervisor = new Supervisor(variables, new ReadinessCheck(channels), new LivenessCheck(channels, TimeProvider.System), systemd, loggers, TimeProvider.System)
         {
             LeavesOnShutdown = start.Configuration.Cluster.LeaveOnShutdown,
+            OnReady = start.OnReady,
         };
         var code = await _supervisor.RunAsync(_signals.Stop);
         Directory.Delete(endpoints.SocketFolder, recursive: true);

@@ -57,6 +57,9 @@ internal sealed class Supervisor
     /// <summary>Whether consensus needs time to move copies away before it stops.</summary>
     public bool LeavesOnShutdown { get; init; }
 
+    /// <summary>Called when the peer is ready.</summary>
+    public Action? OnReady { get; init; }
+
     /// <summary>Runs until <paramref name="stop"/>, or until a service ends the peer.</summary>
     /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start, 65 when its data is damaged.</returns>
     public async Task<int> RunAsync(CancellationToken stop)
@@ -99,6 +102,7 @@ internal sealed class Supervisor
             if (systemd.WatchdogTimeout is { } timeout)
                 watchdog = FeedWatchdogAsync(timeout, stopping);
             await readiness.ReadyAsync(stopping);
+            OnReady?.Invoke();
             ready = true;
             SupervisorLog.Ready(cluster);
             systemd.Ready();

@@ -32,4 +32,19 @@ internal static partial class SupervisorLog
 
     [LoggerMessage(EventId = 8011, Level = LogLevel.Error, Message = "no response for {Seconds} seconds from: {Names}. systemd restarts the peer unless this ends")]
     public static partial void Unresponsive(ILogger service, string names, double seconds);
+
+    [LoggerMessage(EventId = 8030, Level = LogLevel.Information, Message = "started the IPFS daemon: pid {Pid}")]
+    public static partial void IpfsStarted(ILogger service, int pid);
+
+    [LoggerMessage(EventId = 8031, Level = LogLevel.Error, Message = "could not start the IPFS daemon: {Reason}")]
+    public static partial void IpfsNotStarted(ILogger service, string reason);
+
+    [LoggerMessage(EventId = 8032, Level = LogLevel.Error, Message = "the IPFS daemon (pid {Pid}) exited with code {ExitCode}, restarting in {Milliseconds} ms")]
+    public static partial void IpfsEnded(ILogger service, int pid, int exitCode, double milliseconds);
+
+    [LoggerMessage(EventId = 8033, Level = LogLevel.Information, Message = "stopping the IPFS daemon")]
+    public static partial void IpfsStopping(ILogger service);
+
+    [LoggerMessage(EventId = 8034, Level = LogLevel.Warning, Message = "the IPFS daemon (pid {Pid}) did not stop in time: killing it")]
+    public static partial void IpfsKilling(ILogger service, int pid);
 }

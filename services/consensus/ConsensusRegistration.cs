@@ -57,7 +57,10 @@ internal static class ConsensusRegistration
             token => p.GetRequiredService<IpfsSwarmConnector>().ConnectAsync(token), p.GetRequiredService<TimeProvider>(), service.Context.Loggers));
         parts.AddSingleton(p => new IpfsSwarmConnector(
             identity.Id, service.Context.Channels.For(ServiceName.Connector), p.GetRequiredService<PeersetService>().DescribeAllAsync,
-            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), p.GetRequiredService<TimeProvider>(), logger));
+            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), p.GetRequiredService<TimeProvider>(), logger)
+        {
+            Repeats = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) == IpfsNetworks.Private,
+        });
         parts.AddSingleton(network.Host);
         if (configuration.Metrics.EnableStats)
             parts.AddSingleton(new Libp2pMetrics(network.Host, network.Relay));
@@ -143,6 +146,7 @@ internal static class ConsensusRegistration
             p.GetRequiredService<TimeProvider>(), logger, service.Context.Options.Supervised));
 
         service.MapGrpc<ClusterService>(Cluster.Contracts.V1.Cluster.Descriptor);
+        service.MapGrpc<SetupApiService>(Cluster.Contracts.V1.SetupService.Descriptor);
         service.MapGrpc<StateService>(Cluster.Contracts.V1.State.Descriptor);
         service.MapGrpc<PeerNetworkService>(Cluster.Contracts.V1.PeerNetwork.Descriptor);
         service.MapGrpc<PinningApiService>(Cluster.Contracts.V1.PinningService.Descriptor);

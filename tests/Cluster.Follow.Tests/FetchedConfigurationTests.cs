@@ -27,6 +27,8 @@ public sealed class FetchedConfigurationTests : IDisposable
     [InlineData("observations.metrics.prometheus_endpoint", "/unixFOLDER/../socket")]
     [InlineData("consensus.raft.data_folder", "data")]
     [InlineData("datastore.pebble.folder", "..")]
+    [InlineData("kubo.binary", "x")]
+    [InlineData("kubo.folder", "..")]
     [InlineData("datastore.badger3.folder", "../data")]
     public void A_fetched_path_outside_the_folder_or_onto_own_data_is_rejected(string key, string value)
     {

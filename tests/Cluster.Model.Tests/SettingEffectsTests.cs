@@ -142,6 +142,11 @@ public sealed class SettingEffectsTests
         ipfs_connector.ipfshttp.unpin_disable                effect
         ipfs_connector.ipfshttp.api_auth                     effect
         ipfs_connector.ipfshttp.unpin_timeout                effect
+        kubo.binary                                          effect
+        kubo.folder                                          effect
+        kubo.gateway_multiaddress                            effect
+        kubo.network                                         effect
+        kubo.swarm_port                                      effect
         monitor.pubsubmon.check_interval                     effect
         observations.metrics.enable_stats                    effect
         observations.metrics.prometheus_endpoint             effect

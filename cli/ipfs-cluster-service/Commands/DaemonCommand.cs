@@ -4,6 +4,7 @@ using Cluster.Hosting.Configuration;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Pinset;
+using Cluster.Service.Setup;
 using Cluster.Supervision;
 using Microsoft.Extensions.Logging;
 
@@ -14,16 +15,23 @@ internal static class DaemonCommand
 {
     public static Command Create() => new("daemon", "run the peer until Ctrl-C or SIGTERM")
     {
+        Description = """
+            Runs a peer beside an IPFS daemon. With --init and --with-ipfs it needs
+            nothing but Kubo's program "ipfs" in the PATH:
+
+              ipfs-cluster-service daemon --init --with-ipfs --ipfs-network private
+            """,
         Options =
         [
             Option.Boolean("has no effect: data is migrated whenever it is needed", "upgrade", "u"),
             Option.Text("join the cluster of these peers: addresses with /p2p/ID, with commas", "bootstrap", "j"),
             Option.Boolean("leave the cluster at the stop, as with leave_on_shutdown", "leave", "x") with { Hidden = true },
-            Option.Text("choose the consensus component: 'crdt' or 'raft'", "consensus") with { Hidden = true },
+            Option.Text("crdt or raft: the mode of a new configuration, or of one that has both", "consensus"),
             Option.Boolean("serve metrics for Prometheus", "stats"),
             Option.Boolean("send traces by OpenTelemetry", "tracing"),
             Option.Boolean("in CRDT mode, keep the peers of --bootstrap out of the trusted ones", "no-trust"),
             Option.Boolean("begin with an empty pinset although there is data of v1.1.6", "start-empty") with { Hidden = true },
+            .. SetupOptions.Flags,
         ],
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
@@ -34,9 +42,13 @@ internal static class DaemonCommand
         var logger = run.Loggers.CreateLogger("service");
         DaemonLog.Initializing(logger);
         var bootstrap = CheckBootstrap(invocation.Text("bootstrap"));
+        var options = await SetupOptions.ParseAsync(invocation, cancellationToken);
         using var held = ExecutionLock.Acquire(run.Folder.Root);
 
         var environment = ServiceEnvironment(invocation, run, bootstrap);
+        var setup = new PeerSetup(run.Folder, options, invocation.Channels.Environment, invocation.Error.WriteLine);
+        if (options.Init)
+            setup.CreateConfiguration();
         LoadedConfiguration loaded;
         using var loading = CancellationTokenSource.CreateLinkedTokenSource(peer.Stop, cancellationToken);
         try
@@ -61,6 +73,8 @@ internal static class DaemonCommand
         ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("DEBUG", "service", $"Configuration:\n{configuration.ToDisplayJson()}\n"), alreadySaid: false);
         foreach (var text in IneffectiveSettings.Describe(configuration).Concat(DatabaseFolder.DescribeUnused(run.Folder.Root, configuration, PinStore.FolderName)))
             ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("WARN", "config", text), alreadySaid: false);
+        if (options.Init)
+            setup.Complete(configuration);
         _ = IdentityLoader.Load(run.Folder.Root, invocation.Channels.Environment, invocation.Error.WriteLine);
         if (configuration.Consensus.Length == 0)
             throw new StartupException("creating state manager", "could not determine the consensus component");
@@ -74,6 +88,20 @@ internal static class DaemonCommand
         if (!configuration.RunsDiskInformer && !configuration.RunsPinQueueInformer && !configuration.RunsTagsInformer)
             throw new StartupException("starting cluster", "no informers are passed");
 
+        var joining = setup.FindPendingJoin();
+        if (joining is not null)
+            environment.TryAdd(ServiceOptions.BootstrapVariable, joining);
+        IpfsStartInfo? ipfs = null;
+        try
+        {
+            if (options.WithIpfs)
+                ipfs = await new KuboSetup(configuration, options, invocation.Channels.Environment, invocation.Error.WriteLine).PrepareAsync(environment, loading.Token);
+        }
+        catch (OperationCanceledException) when (peer.Stop.IsCancellationRequested)
+        {
+            return 0;
+        }
+
         return await peer.RunAsync(
             new PeerStartInfo(run.Folder, configuration)
             {
@@ -81,6 +109,8 @@ internal static class DaemonCommand
                 LogLevels = run.LogLevels,
                 Debug = run.Debug,
                 ServiceEnvironment = environment,
+                Ipfs = ipfs,
+                OnReady = joining is null ? null : setup.CompleteJoin,
             },
             invocation.Channels.Environment,
             run.Loggers);

@@ -68,6 +68,11 @@ internal static class InitCommand
         var configuration = DefaultConfiguration.Defaults(consensus, datastore, RandomNumberGenerator.GetBytes(32), surroundings);
         if (randomPorts)
             configuration = RandomPorts.Assign(configuration);
+        return ApplyEnvironment(configuration, surroundings);
+    }
+
+    internal static ClusterConfiguration ApplyEnvironment(ClusterConfiguration configuration, ConfigurationContext surroundings)
+    {
         try
         {
             return ConfigurationLoader.ApplyEnvironment(configuration, surroundings);
@@ -153,7 +158,7 @@ internal static class InitCommand
             peers.Count > 0 ? $"peerstore written to {peerstore} with {peers.Count} entries.\n" : $"new empty peerstore written to {peerstore}.\n");
     }
 
-    private static Identity NewIdentity(IReadOnlyDictionary<string, string> environment)
+    internal static Identity NewIdentity(IReadOnlyDictionary<string, string> environment)
     {
         try
         {
@@ -169,7 +174,7 @@ internal static class InitCommand
         }
     }
 
-    private static void Try(string doing, string path, Action write)
+    internal static void Try(string doing, string path, Action write)
     {
         try
         {

@@ -23,6 +23,8 @@ internal static class ServiceProgram
         [
             InitCommand.Create(),
             DaemonCommand.Create(),
+            InviteCommand.Create(),
+            DoctorCommand.Create(),
             StateCommands.Create(),
             LogLevelCommand.Create(),
             SecureServicesCommand.Create(),

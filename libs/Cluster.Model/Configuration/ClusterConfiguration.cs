@@ -51,6 +51,8 @@ public sealed record ClusterConfiguration
 
     public ReplicasSection Replicas { get; init; } = new();
 
+    public KuboSection Kubo { get; init; } = new();
+
     /// <summary>Known components in the file, as <c>section.component</c>.</summary>
     public IReadOnlySet<string> Present { get; init; } = new HashSet<string>();
 

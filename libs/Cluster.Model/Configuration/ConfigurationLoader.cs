@@ -82,6 +82,7 @@ public static class ConfigurationLoader
             Badger3 = SectionLoading.ApplyEnvironment(configuration.Badger3, context),
             LevelDb = SectionLoading.ApplyEnvironment(configuration.LevelDb, context),
             Replicas = SectionLoading.ApplyEnvironment(configuration.Replicas, context),
+            Kubo = SectionLoading.ApplyEnvironment(configuration.Kubo, context),
             Log = [.. configuration.Log, .. context.Log],
         };
     }
@@ -211,6 +212,7 @@ public static class ConfigurationLoader
             Badger3 = Load<Badger3Section>(),
             LevelDb = Load<LevelDbSection>(),
             Replicas = Load<ReplicasSection>(),
+            Kubo = Load<KuboSection>(),
             Unknown = unknown,
             Log = context.Log,
         };

@@ -52,6 +52,12 @@ internal static class ConfigurationWriter
             known.First(static c => c.Section == "replicas").Write(writer);
         }
 
+        if (configuration.Kubo != defaults.Kubo)
+        {
+            writer.Name("kubo");
+            known.First(static c => c.Section == "kubo").Write(writer);
+        }
+
         writer.Close('}');
         return writer.ToString();
     }

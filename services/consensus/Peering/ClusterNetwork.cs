@@ -43,9 +43,9 @@ public sealed class ClusterNetwork : IAsyncDisposable
         Host.FindPeer = FindPeerAsync;
         _autoNat = new AutoNatService(Host);
         Relay = settings.Cluster.EnableRelayHop ? new RelayService(Host) : null;
-        var misconfigurations = new MisconfigurationLogger(Host.Id, time, _logger);
-        _watching = Host.Observe(misconfigurations);
-        _sharedIdentities = new SharedIdentityProtocol(Host, other => misconfigurations.OnIdentityShared(Host.Id, [other]), _logger);
+        Misconfigurations = new MisconfigurationLogger(Host.Id, time, _logger);
+        _watching = Host.Observe(Misconfigurations);
+        _sharedIdentities = new SharedIdentityProtocol(Host, other => Misconfigurations.OnIdentityShared(Host.Id, [other]), _logger);
     }
 
     /// <summary>The host: connections, streams, addresses.</summary>
@@ -65,6 +65,8 @@ public sealed class ClusterNetwork : IAsyncDisposable
 
     /// <summary>The addresses at which this peer is to be reached, each with <c>/p2p/</c>.</summary>
     public IReadOnlyList<Multiaddr> Addresses => [.. Host.AnnouncedAddresses().Select(a => a.WithPeer(Host.Id))];
+
+    internal MisconfigurationLogger Misconfigurations { get; }
 
     /// <summary>Takes over the protocols of a mode, to end them before gossipsub and the host. Before the start.</summary>
     public void Attach(IAsyncDisposable protocols) => _attached = protocols;

@@ -31,8 +31,13 @@ public sealed class IpfsSwarmConnector(
     /// <summary>Maximum delay after the IPFS daemon returned: without connections it cannot find the content of the pins that wait for it.</summary>
     private static readonly TimeSpan MaxReturnDelay = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(30);
+
     private readonly V1.Connector.ConnectorClient _connector = new(connector);
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    /// <summary>Whether the rounds repeat. A private network has no bootstrap nodes through which IPFS daemons meet again after an outage.</summary>
+    public bool Repeats { get; init; }
 
     /// <summary>Connects the IPFS daemon to every address that other members publish for theirs. Errors are logged.</summary>
     public async Task ConnectAsync(CancellationToken cancellationToken)
@@ -60,6 +65,7 @@ public sealed class IpfsSwarmConnector(
     {
         if (delay <= TimeSpan.Zero)
             return;
+        await using var repeating = Repeats ? clock.CreateTimer(_ => _due.Writer.TryWrite(true), null, RepeatInterval, RepeatInterval) : null;
         await Task.WhenAll(
             StreamReconnector.RunAsync(WatchHealthAsync, error => ClusterLog.ServiceAway(logger, "connector", error), clock, stoppingToken),
             ConnectWhenDueAsync(stoppingToken));

@@ -65,6 +65,9 @@ public sealed class MetricGossip : IAsyncDisposable
 
     private GoTime Now => GoTime.Now(_time);
 
+    /// <summary>Returns the peers whose clocks differ from this machine's.</summary>
+    public IReadOnlyList<(PeerId Peer, TimeSpan Behind)> GetWrongClocks() => _clocks.GetWrong();
+
     /// <summary>Joins the topic.</summary>
     public void Start()
     {

@@ -10,6 +10,9 @@ internal sealed class MisconfigurationLogger(PeerId self, TimeProvider time, ILo
     private readonly WarningThrottle<IPAddress> _strangers = new(time);
     private readonly WarningThrottle<PeerId> _copies = new(time);
 
+    /// <summary>Returns the machines that were logged lately for another secret.</summary>
+    public IReadOnlyList<IPAddress> GetStrangers() => _strangers.GetRecent();
+
     public void OnInboundFailed(Multiaddr remote, DialFailure failure, string reason)
     {
         if (failure == DialFailure.OtherNetwork && remote.Ip is { } machine && _strangers.TryPass(machine))

@@ -48,6 +48,14 @@ internal sealed class PeerClocks(TimeSpan pingLife, TimeProvider time, ILogger l
         }
     }
 
+    /// <summary>Returns the peers that send pings and whose clocks differ by more than the tolerance.</summary>
+    public IReadOnlyList<(PeerId Peer, TimeSpan Behind)> GetWrong()
+    {
+        var silent = GoTime.Now(time).UnixNanoseconds - (2 * Nanoseconds(pingLife));
+        lock (_lock)
+            return [.. _peers.Where(peer => peer.Value.Arrived > silent && peer.Value.Behind != TimeSpan.Zero).Select(peer => (peer.Key, peer.Value.Behind))];
+    }
+
     private Metric CorrectLocked(Metric metric)
     {
         if (!_peers.TryGetValue(metric.Peer, out var clock))

@@ -13,6 +13,13 @@ internal sealed class WarningThrottle<TSubject>(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<TSubject, DateTimeOffset> _named = [];
 
+    /// <summary>Returns the subjects of the last ten minutes.</summary>
+    public IReadOnlyList<TSubject> GetRecent()
+    {
+        lock (_lock)
+            return [.. _named.Where(named => time.GetUtcNow() - named.Value < Interval).Select(static named => named.Key)];
+    }
+
     public bool TryPass(TSubject subject)
     {
         lock (_lock)

@@ -67,6 +67,17 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
         Assert.Equal([Address], await ConnectedAsync());
     }
 
+    [Fact]
+    public async Task In_a_private_network_the_IPFS_daemons_are_connected_again_and_again()
+    {
+        using var repeating = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, _clock, NullLogger.Instance) { Repeats = true };
+        await repeating.StartAsync(_limit.Token);
+
+        Assert.Equal([Address], await ConnectedAsync());
+        Assert.Equal([Address], await ConnectedAsync());
+        await repeating.StopAsync(_limit.Token);
+    }
+
     private static V1.DaemonHealth Up(string id) => new() { Up = true, Id = new V1.IpfsId { Id = id } };
 
     private static async IAsyncEnumerable<V1.PeerInfo> Members([System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)

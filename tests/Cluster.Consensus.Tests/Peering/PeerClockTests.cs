@@ -32,6 +32,8 @@ public sealed class PeerClockTests
         await atWrong.Batches.ReadAsync(_limit);
         Assert.Equal(wrong.Id, Assert.Single(right.Latest.Latest("ping")).Peer);
         Assert.Equal(right.Id, Assert.Single(wrong.Latest.Latest("ping")).Peer);
+        var finding = Assert.Single(await new ConnectionDiagnosis(wrong.Peering).RunAsync([right.Id], _limit));
+        Assert.Matches($"^the clock of {right.Id} is 2[0-9.]+ minutes behind", finding.Description);
     }
 
     [Theory]

@@ -8,7 +8,7 @@ internal static class ComponentList
         Of<ClusterSection>(), Of<CrdtSection>(), Of<RaftSection>(), Of<RestApiSection>(), Of<PinSvcApiSection>(), Of<IpfsProxySection>(),
         Of<IpfsHttpSection>(), Of<StatelessSection>(), Of<PubsubMonSection>(), Of<BalancedSection>(), Of<DiskSection>(), Of<PinQueueSection>(),
         Of<TagsSection>(), Of<MetricsSection>(), Of<TracingSection>(), Of<PebbleSection>(), Of<BadgerSection>(), Of<Badger3Section>(),
-        Of<LevelDbSection>(), Of<ReplicasSection>(),
+        Of<LevelDbSection>(), Of<ReplicasSection>(), Of<KuboSection>(),
     ];
 
     /// <summary>Returns the values of all components, in the order of <see cref="Schemas"/>.</summary>
@@ -34,6 +34,7 @@ internal static class ComponentList
         yield return Of(configuration.Badger3);
         yield return Of(configuration.LevelDb);
         yield return Of(configuration.Replicas);
+        yield return Of(configuration.Kubo);
     }
 
     private static Schema Of<T>()

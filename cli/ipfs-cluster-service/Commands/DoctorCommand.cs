@@ -1,0 +1,74 @@
+using Cluster.CommandLine;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Cluster.Model.Configuration;
+using Cluster.Service.Doctor;
+using Cluster.Service.Setup;
+using Grpc.Core;
+
+namespace Cluster.Service.Commands;
+
+/// <summary><c>doctor</c>: prints what is wrong with the set-up of a peer, and the cures.</summary>
+internal static class DoctorCommand
+{
+    public static Command Create() => new("doctor", "name what is wrong with this peer's set-up, and the cure")
+    {
+        Description = """
+            Checks ports, the secret, clocks, the connections between the IPFS daemons,
+            their storage, automatic repair and access to the APIs, as this machine sees
+            them. It changes no setting. The exit code is 1 if there is a problem.
+
+              ipfs-cluster-service --config /var/lib/ipfs-cluster doctor
+            """,
+        Action = CommandContext.WithErrorHandling(RunAsync),
+    };
+
+    private static async Task<int> RunAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
+    {
+        var (configuration, _) = await ConfigurationFile.LoadAsync(
+            context.Folder.Root, invocation.Channels.Environment, checkTlsFiles: false, static _ => { }, cancellationToken);
+        var repository = new KuboRepository(configuration);
+        var kubo = repository.Exists ? repository.ReadConfiguration() : null;
+        List<Finding> findings;
+        try
+        {
+            using var peer = await RunningPeer.FindAsync(invocation, context, "checking the peer", cancellationToken);
+            var diagnosis = new PeerDiagnosis(peer.Channels.For(ServiceName.Consensus), peer.Channels.For(ServiceName.Connector));
+            findings = await diagnosis.RunAsync(id => id == kubo?.PeerId ? repository.FreeBytes : null, cancellationToken);
+        }
+        catch (StartupException error)
+        {
+            findings = CheckStopped(configuration, kubo, error.Reason);
+        }
+        catch (RpcException error)
+        {
+            findings = CheckStopped(configuration, kubo, $"the peer does not respond ({PeerDiagnosis.GetReason(error)})");
+        }
+
+        foreach (var finding in findings)
+        {
+            // Names and errors of other peers must not control the terminal.
+            var description = string.Concat(finding.Description.Select(static c => char.IsControl(c) ? ' ' : c));
+            await invocation.Output.WriteAsync(
+                $"{(finding.IsNote ? "note" : "problem")} [{finding.Topic}] {description}\n  cure: {finding.Cure}\n");
+        }
+
+        var problems = findings.Count(static finding => !finding.IsNote);
+        await invocation.Output.WriteAsync(problems switch { 0 => "no problems\n", 1 => "1 problem\n", _ => $"{problems} problems\n" });
+        return problems == 0 ? 0 : 1;
+    }
+
+    private static List<Finding> CheckStopped(ClusterConfiguration configuration, KuboConfiguration? kubo, string reason)
+    {
+        kubo?.Apply(configuration);
+        return
+        [
+            Findings.Create("peer", reason, "start it and run doctor again, which then checks other peers and the IPFS daemon too"),
+            .. PortProbe.Check(configuration.Cluster.ListenAddresses, "cluster.listen_multiaddress"),
+            .. Findings.GetApis(configuration).SelectMany(static api => PortProbe.Check(api.Addresses, "the address of " + api.Name)),
+            .. kubo is null ? [] : PortProbe.Check(kubo),
+            .. Findings.FromConfiguration(configuration, hasKeys: null),
+        ];
+    }
+}

@@ -1,0 +1,80 @@
+using System.Security.Cryptography;
+using Cluster.CommandLine;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Cluster.Service.Setup;
+using Google.Protobuf;
+using Grpc.Core;
+using Libp2p;
+
+namespace Cluster.Service.Commands;
+
+/// <summary><c>invite</c>: prints the command that joins another machine.</summary>
+internal static class InviteCommand
+{
+    private const string Operation = "creating an invite";
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
+
+    public static Command Create() => new("invite", "print the secret command that joins another machine")
+    {
+        Description = """
+            Prints one command with the addresses, mode, IPFS network and secret of the
+            running peer's cluster. Run it on each new machine, or pass it as a file:
+
+              ipfs-cluster-service invite > invite.txt
+              ipfs-cluster-service daemon --init --with-ipfs --invite-file invite.txt
+            """,
+        Action = CommandContext.WithErrorHandling(RunAsync),
+    };
+
+    private static async Task<int> RunAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
+    {
+        using var peer = await RunningPeer.FindAsync(invocation, context, Operation, cancellationToken);
+        var (configuration, _) = await ConfigurationFile.LoadAsync(
+            context.Folder.Root, invocation.Channels.Environment, checkTlsFiles: false, static _ => { }, cancellationToken);
+        var invite = await RequestAsync(peer, configuration.Cluster.Secret, cancellationToken);
+        if (new KuboRepository(configuration) is { Exists: true } repository)
+            (invite.IpfsNetwork, invite.SwarmKey) = (repository.ReadNetwork(), ByteString.CopyFrom(repository.ReadSwarmKey()));
+        foreach (var line in Describe(invite))
+            await invocation.Error.WriteAsync(line + "\n");
+
+        // Unlike an argument, a variable does not show in the list of processes.
+        var flags = invite.IpfsNetwork.Length > 0 ? "--init --with-ipfs" : "--init";
+        await invocation.Output.WriteAsync(
+            $"{SetupOptions.InviteVariable}={InviteCodec.Encode(invite)} ipfs-cluster-service daemon {flags}\n");
+        return 0;
+    }
+
+    private static async Task<Invite> RequestAsync(RunningPeer peer, ReadOnlyMemory<byte> secret, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new DraftInviteRequest { SecretDigest = ByteString.CopyFrom(SHA256.HashData(secret.Span)) };
+            var invite = await new SetupService.SetupServiceClient(peer.Channels.For(ServiceName.Consensus))
+                .DraftInviteAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
+            invite.Secret = ByteString.CopyFrom(secret.Span);
+            return invite.Addresses.Count > 0
+                ? invite
+                : throw new StartupException(Operation, "the peer announces no address: set cluster.announce_multiaddress");
+        }
+        catch (RpcException error)
+        {
+            throw new StartupException(Operation, error.Status.Detail is { Length: > 0 } text ? text : "the peer does not respond", error);
+        }
+    }
+
+    private static IEnumerable<string> Describe(Invite invite)
+    {
+        var addresses = invite.Addresses.Select(static bytes => Multiaddr.FromBytes(bytes.Span).WithoutPeer()).ToList();
+        yield return "addresses:    " + string.Join(", ", addresses);
+        yield return "mode:         " + invite.Consensus;
+        yield return "IPFS network: " + (invite.IpfsNetwork.Length > 0 ? invite.IpfsNetwork : "start an IPFS daemon on the new machine");
+        if (addresses.TrueForAll(static address => address.IsLoopback))
+            yield return "The cluster listens on loopback, so only peers on this machine can join.";
+        if (invite.TrustedPeers.Count > 0)
+            yield return "The new peer can change pins only after its ID is in crdt.trusted_peers of the others.";
+        yield return "\nKeep this command secret: it gives full access to the cluster and does not expire. Run it on each new machine:\n";
+    }
+}

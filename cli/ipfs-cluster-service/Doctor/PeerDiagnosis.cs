@@ -1,0 +1,128 @@
+using System.Text.Json.Nodes;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Configuration;
+using Cluster.Service.Setup;
+using Grpc.Core;
+using Libp2p;
+
+namespace Cluster.Service.Doctor;
+
+/// <summary>Collects the findings of a running peer and of its IPFS daemon.</summary>
+internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector)
+{
+    private const int MaxAddresses = 16;
+    private const int MaxConcurrentPeers = 8;
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly Connector.ConnectorClient _connector = new(connector);
+
+    public static string GetReason(RpcException error) => error.Status.Detail is { Length: > 0 } text ? text : "no response in time";
+
+    /// <summary>Runs all checks. One that fails is a finding, and the others still run.</summary>
+    /// <param name="findFreeBytes">Returns the free bytes on the disk of the IPFS daemon with an ID; null if they are unknown.</param>
+    /// <param name="cancellationToken">Cancels the checks.</param>
+    /// <exception cref="RpcException">The consensus service does not respond.</exception>
+    public async Task<List<Finding>> RunAsync(Func<string, long?> findFreeBytes, CancellationToken cancellationToken)
+    {
+        var response = await new SetupService.SetupServiceClient(consensus).DiagnoseAsync(new(), Limit(cancellationToken));
+        List<Finding> findings = [.. response.Findings];
+        var ipfs = await IdentifyAsync(cancellationToken);
+        if (ipfs.Error.Length > 0)
+        {
+            const string Cure = "start it, correct ipfs_connector.ipfshttp.node_multiaddress, or run \"daemon --init --with-ipfs\"";
+            return [.. findings, Findings.Create("ipfs", "the IPFS daemon does not respond: " + ipfs.Error, Cure)];
+        }
+
+        (string Topic, Task<Finding?[]> Check)[] checks =
+        [
+            ("swarm", CheckSwarmAsync(ipfs.Id, cancellationToken)),
+            ("storage", CheckStorageAsync(findFreeBytes(ipfs.Id), cancellationToken)),
+            ("sync", CheckSyncAsync(cancellationToken)),
+        ];
+        foreach (var (topic, check) in checks)
+        {
+            try
+            {
+                findings.AddRange((await check).OfType<Finding>());
+            }
+            catch (RpcException error)
+            {
+                findings.Add(Findings.Create(topic, "could not check: " + GetReason(error), "see the logs of peer and IPFS daemon"));
+            }
+        }
+
+        return findings;
+    }
+
+    private static CallOptions Limit(CancellationToken cancellationToken) => new(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+
+    private async Task<IpfsId> IdentifyAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _connector.IdAsync(new(), Limit(cancellationToken));
+        }
+        catch (RpcException error)
+        {
+            return new IpfsId { Error = GetReason(error) };
+        }
+    }
+
+    private async Task<Finding?[]> CheckStorageAsync(long? freeBytes, CancellationToken cancellationToken)
+    {
+        var stat = await _connector.RepoStatAsync(new(), Limit(cancellationToken));
+        return [StorageDiagnosis.Check(stat.RepoSize, stat.StorageMax, freeBytes)];
+    }
+
+    private async Task<Finding?[]> CheckSyncAsync(CancellationToken cancellationToken)
+    {
+        var datastore = await _connector.ConfigKeyAsync(new() { Path = "Datastore" }, Limit(cancellationToken));
+        const string Cure = "set \"sync\": true for flatfs in Datastore.Spec (\"ipfs config edit\"), then restart the IPFS daemon";
+        return new KuboConfiguration(new JsonObject { ["Datastore"] = JsonNode.Parse(datastore.Json) }).HasUnsyncedBlocks
+            ? [Findings.Create("sync", "the IPFS daemon does not sync its blocks: a power cut can empty the newest ones", Cure)]
+            : [];
+    }
+
+    private async Task<Finding?[]> CheckSwarmAsync(string localId, CancellationToken cancellationToken)
+    {
+        HashSet<string> connected = [localId, .. (await _connector.SwarmPeersAsync(new(), Limit(cancellationToken))).Peers];
+        using var call = new Contracts.V1.Cluster.ClusterClient(consensus).Peers(new(), Limit(cancellationToken));
+        List<PeerInfo> peers = [];
+        await foreach (var batch in call.ResponseStream.ReadAllAsync(cancellationToken))
+            peers.AddRange(batch.Peers.Where(peer => peer is { Error: "", Ipfs: not null } && !connected.Contains(peer.Ipfs.Id)));
+        List<Finding?> findings = [];
+        foreach (var group in peers.Chunk(MaxConcurrentPeers))
+            findings.AddRange(await Task.WhenAll(group.Select(peer => CheckLinkAsync(peer, cancellationToken))));
+        return [.. findings];
+    }
+
+    private async Task<Finding?> CheckLinkAsync(PeerInfo peer, CancellationToken cancellationToken)
+    {
+        var name = peer.PeerName.Length > 0 ? peer.PeerName : PeerId.FromBytes(peer.Id.Span).ToString();
+        if (peer.Ipfs.Error.Length > 0)
+            return Findings.Create("ipfs", $"the IPFS daemon of {name} does not respond: {peer.Ipfs.Error}", "run doctor on that machine");
+
+        // IPFS daemons close idle connections, so only a failed dial counts.
+        var errors = await Task.WhenAll(peer.Ipfs.Addresses.Take(MaxAddresses).Select(address => DialAsync(address, cancellationToken)));
+        return errors.Any(static error => error is null) ? null : Findings.Create(
+            "swarm",
+            $"the IPFS daemon cannot reach that of {name}, so it cannot fetch content there: {errors.FirstOrDefault("it has no address")}",
+            "open its swarm port (4001 by default) in the firewalls between the machines; both need the same swarm.key, or none");
+    }
+
+    /// <summary>Returns the reason why the IPFS daemon cannot connect, or null.</summary>
+    private async Task<string?> DialAsync(string address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _connector.SwarmConnectAsync(new() { Addresses = { address } }, Limit(cancellationToken));
+            return null;
+        }
+        catch (RpcException error)
+        {
+            // Kubo lists the result of each address after repeating the request.
+            return GetReason(error).Split("all dials failed")[^1].Trim();
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Configuration;
+using static System.FormattableString;
+
+namespace Cluster.Service.Doctor;
+
+/// <summary>Judges <c>StorageMax</c>, from which the cluster computes the room of a peer.</summary>
+internal static class StorageDiagnosis
+{
+    private const ulong KuboDefault = 10_000_000_000;
+
+    /// <summary>Returns a finding, or null. The free bytes of the disk are known only for a repository of the peer itself.</summary>
+    public static Finding? Check(ulong used, ulong max, long? freeBytes)
+    {
+        var capacity = used + (ulong?)freeBytes;
+        var size = capacity is { } known ? Format(known - ((known - used) / 5)) : "SIZE";
+        var cure = $"run \"ipfs config Datastore.StorageMax {size}\" on its repository, then restart the IPFS daemon";
+        if (max > capacity)
+            return Findings.Create("storage", $"StorageMax is {Format(max)}, but the disk holds only {Format(capacity.Value)}", cure);
+        if (used >= max / 10 * 9)
+        {
+            return Findings.Create(
+                "storage",
+                $"the IPFS daemon uses {Format(used)} of its StorageMax of {Format(max)}; a full one gets no new pins",
+                "free space with \"ipfs-cluster-ctl ipfs gc\", add a peer, or " + cure);
+        }
+
+        return max == KuboDefault && capacity is null or > 2 * KuboDefault
+            ? Findings.Create("storage", "StorageMax is Kubo's default: the peer takes 10GB, whatever its disk holds", cure)
+            : null;
+    }
+
+    private static string Format(ulong bytes) =>
+        bytes >= KuboDefault ? Invariant($"{bytes / 1_000_000_000}GB") : Invariant($"{bytes / 1_000_000}MB");
+}

@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Cluster.Model;
+using Cluster.Model.Configuration;
+
+namespace Cluster.Service.Setup;
+
+/// <summary>The files of the Kubo that a peer runs.</summary>
+internal sealed class KuboRepository(ClusterConfiguration peer)
+{
+    private const string Reading = "reading the IPFS repository";
+    private const string KeyFormat = "/key/swarm/psk/1.0.0/";
+    private const string KeyEncoding = "/base16/";
+
+    public string Root { get; } = Path.GetFullPath(peer.Kubo.Folder, peer.Folder);
+
+    public bool Exists => File.Exists(ConfigurationPath) && !File.Exists(UnfinishedPath);
+
+    public long FreeBytes => new DriveInfo(Root).AvailableFreeSpace;
+
+    private string ConfigurationPath => Path.Combine(Root, "config");
+
+    private string KeyPath => Path.Combine(Root, "swarm.key");
+
+    // An interrupted creation must not pass for a repository, which would lack its network and its key.
+    private string UnfinishedPath => Path.Combine(Root, "unfinished");
+
+    public async Task CreateAsync(string binary, string network, byte[] swarmKey, CancellationToken cancellationToken)
+    {
+        ConfigurationFolder.Create(Root);
+        ConfigurationFolder.WriteSecret(UnfinishedPath, "");
+        File.Delete(ConfigurationPath);
+
+        // The profile turns off everything that looks for other machines.
+        await RunAsync(binary, network == IpfsNetworks.Public ? ["init"] : ["init", "--profile=test"], cancellationToken);
+        var configuration = ReadConfiguration();
+        configuration.Initialize(network, FreeBytes);
+        Write(configuration);
+        if (network == IpfsNetworks.Private && !File.Exists(KeyPath))
+            ConfigurationFolder.WriteSecret(KeyPath, $"{KeyFormat}\n{KeyEncoding}\n{Convert.ToHexStringLower(swarmKey)}\n");
+        File.Delete(UnfinishedPath);
+    }
+
+    public KuboConfiguration ReadConfiguration() => Read(ConfigurationPath, static text =>
+        new KuboConfiguration(JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false })));
+
+    public void Write(KuboConfiguration configuration)
+    {
+        // An unchanged start must also work on a full disk.
+        var text = configuration.ToString();
+        if (text != ReadConfiguration().ToString())
+            ConfigurationFolder.WriteSecret(ConfigurationPath, text);
+    }
+
+    public string ReadNetwork() =>
+        File.Exists(KeyPath) ? IpfsNetworks.Private
+        : ReadConfiguration().IsLocal ? IpfsNetworks.Local
+        : IpfsNetworks.Public;
+
+    /// <summary>Returns the key of a private network; empty for the others.</summary>
+    public byte[] ReadSwarmKey() => !File.Exists(KeyPath) ? [] : Read(KeyPath, static text =>
+        text.Split(['\r', '\n', ' '], StringSplitOptions.RemoveEmptyEntries) is [KeyFormat, KeyEncoding, { Length: 64 } key]
+            ? Convert.FromHexString(key)
+            : throw new FormatException($"expected the lines {KeyFormat}, {KeyEncoding} and 64 hexadecimal digits"));
+
+    private static T Read<T>(string path, Func<string, T> parse)
+    {
+        try
+        {
+            return parse(TextFileDecoder.Decode(File.ReadAllBytes(path)));
+        }
+        catch (Exception error) when (error is JsonException or FormatException)
+        {
+            throw new StartupException(Reading, $"{path}: {error.Message}", error);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException(Reading, ConfigurationFile.Reason(path, error), error);
+        }
+    }
+
+    private async Task RunAsync(string binary, string[] arguments, CancellationToken cancellationToken)
+    {
+        var start = new ProcessStartInfo(binary, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment["IPFS_PATH"] = Root;
+        using var process = Process.Start(start)!;
+        await using var killing = cancellationToken.Register(process.Kill);
+        var output = await Task.WhenAll(
+            process.StandardError.ReadToEndAsync(cancellationToken), process.StandardOutput.ReadToEndAsync(cancellationToken));
+        await process.WaitForExitAsync(cancellationToken);
+        if (process.ExitCode != 0)
+            throw new StartupException("creating the IPFS repository", $"{binary} exited with code {process.ExitCode}: {output[0].Trim()}");
+    }
+}

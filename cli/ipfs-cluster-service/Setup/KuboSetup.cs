@@ -1,0 +1,118 @@
+using System.ComponentModel;
+using System.Net;
+using System.Security.Cryptography;
+using Cluster.Hosting;
+using Cluster.Model.Configuration;
+using Cluster.Supervision;
+using static System.FormattableString;
+
+namespace Cluster.Service.Setup;
+
+/// <summary>Prepares the Kubo of <c>daemon --with-ipfs</c>.</summary>
+internal sealed class KuboSetup(
+    ClusterConfiguration configuration, SetupOptions options, IReadOnlyDictionary<string, string> environment, Action<string> notify)
+{
+    private const string Operation = "starting the IPFS daemon";
+
+    private readonly KuboRepository _repository = new(configuration);
+
+    /// <summary>Returns the path of Kubo's program.</summary>
+    /// <exception cref="StartupException">It is missing.</exception>
+    public static string FindBinary(ClusterConfiguration configuration, IReadOnlyDictionary<string, string> environment)
+    {
+        var name = configuration.Kubo.Binary;
+        var folders = name.Contains('/', StringComparison.Ordinal)
+            ? [configuration.Folder]
+            : environment.GetValueOrDefault("PATH", "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+        return folders.Select(folder => Path.GetFullPath(Path.Combine(folder, name))).FirstOrDefault(File.Exists)
+            ?? throw new StartupException(
+                Operation,
+                $"Kubo ({name}) was not found: install it from https://docs.ipfs.tech/install/command-line/ or with "
+                + "\"npm install -g kubo\", or set CLUSTER_KUBO_BINARY to its path");
+    }
+
+    /// <summary>Creates or checks the repository, and adds the variables that tell the services about Kubo.</summary>
+    /// <exception cref="StartupException">Kubo cannot run as the settings say.</exception>
+    public async Task<IpfsStartInfo> PrepareAsync(Dictionary<string, string> serviceEnvironment, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (binary, api) = (FindBinary(configuration, environment), GetApiEndPoint());
+            var network = await OpenAsync(binary, cancellationToken);
+            var kubo = _repository.ReadConfiguration();
+            kubo.Apply(configuration);
+
+            // The services would take another IPFS daemon on the port for theirs, and give it the content.
+            if (PortProbe.Check(kubo).FirstOrDefault() is { } port)
+                throw new StartupException(Operation, $"{port.Description}; {port.Cure}. Beside a running IPFS daemon, omit --with-ipfs");
+            _repository.Write(kubo);
+            notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
+            serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
+            serviceEnvironment["CLUSTER_IPFSPROXY_NODEMULTIADDRESS"] = configuration.IpfsHttp.NodeAddress.ToString();
+            if (configuration.RestApi.Console.Gateways.Count == 0 && FindGatewayUrl(kubo) is { } gateway)
+                serviceEnvironment["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"] = gateway;
+            return new(binary, CreateEnvironment(network), api);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
+        {
+            throw new StartupException(Operation, error.Message, error);
+        }
+    }
+
+    private static string? FindGatewayUrl(KuboConfiguration kubo)
+    {
+        foreach (var address in kubo.GetAddresses("Gateway"))
+        {
+            if (address.TryGetTcpEndPoint(out var endPoint) && endPoint.Port > 0)
+                return address.IsUnspecified ? Invariant($"http://{Dns.GetHostName()}:{endPoint.Port}") : $"http://{endPoint}";
+        }
+
+        return null;
+    }
+
+    private IPEndPoint GetApiEndPoint() =>
+        configuration.IpfsHttp.NodeAddress is { IsLoopback: true } address && address.TryGetTcpEndPoint(out var api) && api.Port > 0
+            ? api
+            : throw new StartupException(
+                Operation, "with --with-ipfs, ipfshttp.node_multiaddress must be a port on loopback, such as /ip4/127.0.0.1/tcp/5001");
+
+    /// <summary>Returns the network of the repository, which is created first if it is missing.</summary>
+    private async Task<string> OpenAsync(string binary, CancellationToken cancellationToken)
+    {
+        var wanted = options.Network.Length > 0 ? options.Network : configuration.Kubo.Network;
+        var key = options.Invite is { SwarmKey.IsEmpty: false } invite ? invite.SwarmKey.ToByteArray() : null;
+        if (!_repository.Exists)
+        {
+            if (!options.Init)
+                throw new StartupException(Operation, $"{_repository.Root} has no repository: add --init to create one");
+            await _repository.CreateAsync(
+                binary, wanted.Length > 0 ? wanted : IpfsNetworks.Public, key ?? RandomNumberGenerator.GetBytes(32), cancellationToken);
+        }
+
+        // A change of the network could publish private content.
+        var network = _repository.ReadNetwork();
+        if (wanted.Length > 0 && wanted != network)
+        {
+            throw new StartupException(
+                Operation, $"the repository in {_repository.Root} is {network}, not {wanted}. For a new peer, use --config DIR");
+        }
+
+        return key is null || key.AsSpan().SequenceEqual(_repository.ReadSwarmKey())
+            ? network
+            : throw new StartupException(Operation, $"{_repository.Root}/swarm.key is not the key of the invite: copy that of a member");
+    }
+
+    private Dictionary<string, string> CreateEnvironment(string network)
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["IPFS_PATH"] = _repository.Root,
+            ["IPFS_TELEMETRY"] = environment.GetValueOrDefault("IPFS_TELEMETRY", "off"),
+        };
+
+        // If the key is lost, a restart of Kubo fails instead of opening the network.
+        if (network == IpfsNetworks.Private)
+            variables["LIBP2P_FORCE_PNET"] = "1";
+        return variables;
+    }
+}

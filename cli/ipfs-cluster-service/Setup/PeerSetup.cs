@@ -1,0 +1,132 @@
+using System.Security.Cryptography;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Cluster.Model;
+using Cluster.Model.Configuration;
+using Cluster.Service.Commands;
+using Libp2p;
+
+namespace Cluster.Service.Setup;
+
+/// <summary>Creates the missing files of a configuration directory for <c>daemon --init</c>. The caller holds its lock.</summary>
+internal sealed class PeerSetup(
+    ConfigurationFolder folder, SetupOptions options, IReadOnlyDictionary<string, string> environment, Action<string> notify)
+{
+    // The addresses of an invite stay here until the peer was ready once. Before that, a Raft peer without them would found a
+    // cluster. Later, a Raft peer with them would put its data aside once those members have left.
+    private string JoiningPath => Path.Combine(folder.Root, "joining");
+
+    /// <summary>Writes <c>service.json</c> unless it exists.</summary>
+    public void CreateConfiguration()
+    {
+        if (ConfigurationFolder.MayExist(folder.Configuration))
+            return;
+        var configuration = Configure();
+        CheckInvite(configuration);
+        if (options.WithIpfs)
+            _ = KuboSetup.FindBinary(configuration, environment);
+        RecordInvite(configuration);
+        if (!File.Exists(folder.ServiceToken))
+            InitCommand.Try("saving the service token", folder.ServiceToken, () => ServiceToken.WriteRandom(folder));
+        Write(folder.Configuration, configuration.ToJson());
+        notify($"configuration written to {folder.Configuration}.");
+    }
+
+    /// <summary>Checks the invite, and gives a peer that has never run its identity and the addresses to join.</summary>
+    public void Complete(ClusterConfiguration configuration)
+    {
+        CheckInvite(configuration);
+
+        // Pins are allocated to the identity, so the loss of one that has data stays an error.
+        if (HasRun(configuration))
+            return;
+        RecordInvite(configuration);
+        try
+        {
+            _ = IdentityLoader.Load(folder.Root, environment, notify);
+        }
+        catch (StartupException) when (!ConfigurationFolder.MayExist(folder.Identity))
+        {
+            Write(folder.Identity, InitCommand.NewIdentity(environment).ToJson());
+            notify($"new identity written to {folder.Identity}");
+        }
+    }
+
+    /// <summary>Returns the addresses that the peer has yet to join, separated by commas; null if there are none.</summary>
+    public string? FindPendingJoin() =>
+        !File.Exists(JoiningPath) ? null : options.Invite is { } invite ? FormatAddresses(invite, ',') : File.ReadAllText(JoiningPath);
+
+    public void CompleteJoin() => File.Delete(JoiningPath);
+
+    private static string FormatAddresses(Invite invite, char separator) =>
+        string.Join(separator, invite.Addresses.Select(static bytes => Multiaddr.FromBytes(bytes.Span)));
+
+    private static void Write(string path, string text) =>
+        InitCommand.Try("saving the configuration", path, () => ConfigurationFolder.WriteSecret(path, text));
+
+    private static ClusterConfiguration WithInvite(ClusterConfiguration configuration, Invite invite) => configuration with
+    {
+        Cluster = configuration.Cluster with
+        {
+            Secret = invite.Secret.Memory,
+            Replication = new(invite.ReplicationFactorMin, invite.ReplicationFactorMax),
+        },
+        Crdt = configuration.Crdt with
+        {
+            ClusterName = invite.ClusterName,
+            TrustAll = invite.TrustedPeers.Count == 0,
+            TrustedPeers = [.. invite.TrustedPeers.Select(static bytes => PeerId.FromBytes(bytes.Span))],
+        },
+    };
+
+    private bool HasRun(ClusterConfiguration configuration) =>
+        Directory.Exists(DatabaseFolder.Get(folder.Root, configuration, "tracker")) || Directory.Exists(configuration.DefaultDataPath);
+
+    private void RecordInvite(ClusterConfiguration configuration)
+    {
+        if (options.Invite is not { } invite || HasRun(configuration))
+            return;
+        Write(JoiningPath, FormatAddresses(invite, ','));
+        if (!File.Exists(configuration.Cluster.PeerstorePath))
+            Write(configuration.Cluster.PeerstorePath, FormatAddresses(invite, '\n') + "\n");
+    }
+
+    private void CheckInvite(ClusterConfiguration configuration)
+    {
+        if (options.Invite is not { } invite)
+            return;
+        var setting = !invite.Secret.Span.SequenceEqual(configuration.Cluster.Secret.Span) ? "secret"
+            : invite.Consensus != configuration.Consensus ? "consensus mode"
+            : invite.Consensus == "crdt" && invite.ClusterName != configuration.Crdt.ClusterName ? "cluster name"
+            : null;
+        if (setting is not null)
+        {
+            throw new StartupException(
+                "joining the cluster",
+                $"{folder.Configuration} or a variable sets another {setting} than the invite. To join as a new peer, use --config DIR");
+        }
+    }
+
+    private ClusterConfiguration Configure()
+    {
+        var context = new ConfigurationContext { Folder = folder.Root, Environment = environment, HostName = Environment.MachineName };
+        var consensus = options.Consensus.Length > 0 ? options.Consensus : "crdt";
+        var configuration = DefaultConfiguration.Defaults(consensus, "pebble", RandomNumberGenerator.GetBytes(32), context);
+        if (options.Invite is { } invite)
+            configuration = WithInvite(configuration, invite);
+        var network = options.Network.Length > 0 ? options.Network : InitCommand.ApplyEnvironment(configuration, context).Kubo.Network;
+        var cluster = configuration.Cluster with { DisableRepinning = false };
+        if (network == IpfsNetworks.Local)
+            cluster = cluster with { ListenAddresses = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/9096")], MdnsInterval = GoDuration.Zero };
+
+        // Outside the public network, IPFS daemons find each other only through their peers.
+        var connector = configuration.IpfsHttp with { ConnectSwarmsDelay = GoDuration.FromSeconds(2) };
+        configuration = InitCommand.ApplyEnvironment(configuration with { Cluster = cluster, IpfsHttp = connector }, context);
+        return !options.WithIpfs ? configuration : configuration with
+        {
+            Kubo = configuration.Kubo with { Network = network },
+            IpfsProxy = configuration.IpfsProxy with { NodeAddress = configuration.IpfsHttp.NodeAddress },
+        };
+    }
+}

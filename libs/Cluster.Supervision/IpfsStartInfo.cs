@@ -1,0 +1,9 @@
+using System.Net;
+
+namespace Cluster.Supervision;
+
+/// <summary>The Kubo that a peer runs as its child.</summary>
+/// <param name="Binary">The path of its program.</param>
+/// <param name="Environment">Its variables, in addition to those of this process.</param>
+/// <param name="Api">The endpoint on which its RPC API will listen.</param>
+public sealed record IpfsStartInfo(string Binary, IReadOnlyDictionary<string, string> Environment, EndPoint Api);

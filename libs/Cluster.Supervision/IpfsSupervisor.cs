@@ -1,0 +1,134 @@
+using System.ComponentModel;
+using System.Net.Sockets;
+using Cluster.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Supervision;
+
+/// <summary>Runs Kubo around the services of a peer: starts it first, restarts it when it ends, and stops it last.</summary>
+internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvider, ILogger logger)
+{
+    private const string Operation = "starting the IPFS daemon";
+
+    // Kubo does not watch its input as the services do. A subshell does, so Kubo also stops if this process is killed.
+    // Both run in a session of their own: "kill 0" reaches only them, and Ctrl-C does not.
+    private const string Launcher = """
+        exec 3<&0
+        { read -r _ <&3; kill 0; } >/dev/null 2>&1 &
+        exec "$0" daemon --migrate=true </dev/null 2>&1 3<&-
+        """;
+
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+
+    private volatile ServiceProcess? _process;
+
+    /// <summary>Runs the services once Kubo listens.</summary>
+    /// <returns>Their exit code; 0 if the token is cancelled before.</returns>
+    /// <exception cref="StartupException">Kubo ended before it listened.</exception>
+    public async Task<int> RunAsync(Func<Task<int>> runServices, CancellationToken cancellationToken)
+    {
+        var first = Start() ?? throw new StartupException(Operation, "the programs setsid and sh must be in the PATH");
+        using var stopping = new CancellationTokenSource();
+        var restarting = Task.CompletedTask;
+        try
+        {
+            // No timeout: the migration of a large repository takes long.
+            while (!await IsListeningAsync(cancellationToken))
+            {
+                if (first.Exited.IsCompleted)
+                    throw new StartupException(Operation, $"{start.Binary} exited with code {await first.Exited}; see its output");
+                await Task.Delay(ProbeInterval, timeProvider, cancellationToken);
+            }
+
+            restarting = RestartAsync(stopping.Token);
+            return await runServices();
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            return 0;
+        }
+        finally
+        {
+            await stopping.CancelAsync();
+            await restarting;
+            await StopAsync();
+        }
+    }
+
+    public void Kill() => _process?.Kill();
+
+    private ServiceProcess? Start()
+    {
+        try
+        {
+            var process = ServiceProcess.Start("setsid", ["sh", "-c", Launcher, start.Binary], start.Environment);
+            SupervisorLog.IpfsStarted(logger, process.Id);
+            return _process = process;
+        }
+        catch (Win32Exception error)
+        {
+            SupervisorLog.IpfsNotStarted(logger, error.Message);
+            return null;
+        }
+    }
+
+    private async Task<bool> IsListeningAsync(CancellationToken cancellationToken)
+    {
+        using var socket = new Socket(start.Api.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(start.Api, cancellationToken);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    private async Task RestartAsync(CancellationToken cancellationToken)
+    {
+        var policy = new RestartPolicy();
+        try
+        {
+            while (_process is { } process)
+            {
+                var started = timeProvider.GetTimestamp();
+                var exitCode = await process.Exited.WaitAsync(cancellationToken);
+                _process = null;
+
+                // Ends the subshell.
+                process.RequestStop();
+                var delay = policy.NextPause(timeProvider.GetElapsedTime(started));
+                SupervisorLog.IpfsEnded(logger, process.Id, exitCode, delay.TotalMilliseconds);
+                await Task.Delay(delay, timeProvider, cancellationToken);
+                while (Start() is null)
+                    await Task.Delay(RestartPolicy.MaxDelay, timeProvider, cancellationToken);
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // The services have stopped.
+        }
+    }
+
+    private async Task StopAsync()
+    {
+        if (_process is not { } process)
+            return;
+        if (!process.Exited.IsCompleted)
+            SupervisorLog.IpfsStopping(logger);
+        process.RequestStop();
+        try
+        {
+            await process.Exited.WaitAsync(StopTimeout, timeProvider);
+        }
+        catch (TimeoutException)
+        {
+            SupervisorLog.IpfsKilling(logger, process.Id);
+            process.Kill();
+            await process.Exited;
+        }
+    }
+}

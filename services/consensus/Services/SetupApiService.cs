@@ -1,0 +1,63 @@
+using System.Security.Cryptography;
+using Cluster.Consensus.Peering;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Google.Protobuf;
+using Grpc.Core;
+using Libp2p;
+
+namespace Cluster.Consensus.Services;
+
+/// <summary>The gRPC service behind <c>doctor</c> and <c>invite</c>.</summary>
+internal sealed class SetupApiService(ServiceContext service, PeeringManager peering, IConsensus consensus) : SetupService.SetupServiceBase
+{
+    private const int MaxLocalAddresses = 8;
+    private const int MaxOtherPeers = 2;
+
+    public override async Task<DiagnoseResponse> Diagnose(DiagnoseRequest request, ServerCallContext context)
+    {
+        var members = await consensus.PeersAsync(context.CancellationToken);
+        var response = new DiagnoseResponse();
+        response.Findings.Add(await new ConnectionDiagnosis(peering).RunAsync(members, context.CancellationToken));
+        response.Findings.Add(Findings.FromConfiguration(service.Configuration, hasKeys: consensus.State.Access.Current.IsClosed));
+        return response;
+    }
+
+    public override async Task<Invite> DraftInvite(DraftInviteRequest request, ServerCallContext context)
+    {
+        var configuration = service.Configuration;
+        if (!CryptographicOperations.FixedTimeEquals(request.SecretDigest.Span, SHA256.HashData(configuration.Cluster.Secret.Span)))
+        {
+            throw new RpcException(new(
+                StatusCode.FailedPrecondition, "the peer runs with another secret: set CLUSTER_SECRET as it is set for the peer"));
+        }
+
+        var invite = new Invite
+        {
+            Consensus = configuration.Consensus,
+            ClusterName = configuration.Crdt.ClusterName,
+            ReplicationFactorMin = configuration.Cluster.Replication.Minimum,
+            ReplicationFactorMax = configuration.Cluster.Replication.Maximum,
+        };
+        var host = peering.Network.Host;
+        if (configuration is { Consensus: "crdt", Crdt.TrustAll: false })
+            invite.TrustedPeers.Add(configuration.Crdt.TrustedPeers.Union([host.Id]).Select(static id => ByteString.CopyFrom(id.Bytes)));
+
+        // With other members in it, the invite outlives this machine. The new peer trusts the peers that it joins.
+        var others = (await consensus.PeersAsync(context.CancellationToken))
+            .Where(peer => host.IsConnected(peer) && consensus.IsTrusted(peer))
+            .Take(MaxOtherPeers)
+            .SelectMany(peer => SelectReachable(peering.Peerstore.AddressesOf(peer)).Take(2).Select(address => address.WithPeer(peer)));
+        var addresses = SelectReachable(peering.Network.Addresses).Take(MaxLocalAddresses).Concat(others);
+        invite.Addresses.Add(addresses.Select(static address => ByteString.CopyFrom(address.Bytes)));
+        return invite;
+    }
+
+    /// <summary>Returns the addresses for other machines, public ones first, or loopback if there are none.</summary>
+    private static IEnumerable<Multiaddr> SelectReachable(IReadOnlyList<Multiaddr> addresses) =>
+        addresses.Where(static address => !address.IsLoopback && !address.IsIp6LinkLocal).ToList() is { Count: > 0 } remote
+            ? remote.OrderByDescending(static address => address.IsPublic)
+            : addresses;
+}

@@ -1,0 +1,243 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json.Nodes;
+using Cluster.CommandLine;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
+using Cluster.Model.Configuration;
+using Cluster.Service.Commands;
+using Cluster.Service.Doctor;
+using Cluster.Service.Setup;
+using Cluster.Supervision;
+using Cluster.Testing.LocalIpfs;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Service.Tests.Setup;
+
+/// <summary>Tests of <c>daemon --init --with-ipfs</c> and <c>doctor</c> that start neither a peer nor an IPFS daemon.</summary>
+public sealed class SetupTests : IDisposable
+{
+    private readonly ConfigurationFolder _folder = new(ServiceProcessFixture.NewFolder());
+    private readonly PortReservation _ports = PortReservation.Take();
+    private readonly Dictionary<string, string> _environment = [];
+    private readonly Dictionary<string, string> _services = [];
+
+    public SetupTests()
+    {
+        string[] listeners = ["IPFSHTTP_NODE", "KUBO_GATEWAY", "LISTEN", "RESTAPI_HTTPLISTEN", "IPFSPROXY_LISTEN", "PINSVCAPI_HTTPLISTEN"];
+        foreach (var (index, name) in listeners.Index())
+            _environment[$"CLUSTER_{name}MULTIADDRESS"] = $"/ip4/127.0.0.1/tcp/{_ports.First + index}";
+        _environment["CLUSTER_KUBO_SWARMPORT"] = $"{_ports.First + 9}";
+    }
+
+    public void Dispose()
+    {
+        _ports.Dispose();
+        Directory.Delete(_folder.Root, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("--init --with-ipfs", "Kubo (ipfs) was not found: install it from https://")]
+    [InlineData("--init --with-ipfs --ipfs-network lan", "public, private or local")]
+    [InlineData("--ipfs-network local", "needs --with-ipfs")]
+    [InlineData("--invite INVITE", "needs --init")]
+    [InlineData("--init --with-ipfs --ipfs-network local --invite INVITE", "the invite says private")]
+    [InlineData("--init --with-ipfs --invite INVITEx", "copy it again")]
+    [InlineData("--init --with-ipfs --invite-file /dev/zero", "longer than 64 KiB")]
+    [InlineData("--init --with-ipfs --invite-file /no/invite", "no such file")]
+    public async Task A_start_that_cannot_work_says_why_in_one_line_and_writes_nothing(string flags, string reason)
+    {
+        var output = await FailAsync(["daemon", .. flags.Replace("INVITE", InviteCodec.Encode(InviteTests.Create(1))).Split(' ')]);
+
+        Assert.Contains(reason, Assert.Single(output.TrimEnd().Split('\n')));
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.Root));
+    }
+
+    [Fact]
+    public async Task An_invite_is_read_from_a_file_in_UTF_16()
+    {
+        var path = _environment["CLUSTER_INVITE_FILE"] = Path.Combine(_folder.Root, "invite.txt");
+        await File.WriteAllTextAsync(path, InviteCodec.Encode(InviteTests.Create(1)) + "\r\n", Encoding.Unicode);
+
+        Assert.Contains("the invite says crdt", await FailAsync("daemon", "--init", "--with-ipfs", "--consensus", "raft"));
+    }
+
+    [Fact]
+    public void An_invite_gives_its_settings_and_is_joined_until_the_peer_was_ready()
+    {
+        var invite = InviteTests.Create(1);
+        var (_, configuration) = Initialize(Options(invite));
+        Assert.Equal(invite.Secret.ToByteArray(), configuration.Cluster.Secret.ToArray());
+        Assert.Equal(new(2, 3), configuration.Cluster.Replication);
+        Assert.True(configuration is { Cluster.DisableRepinning: false, Crdt: { ClusterName: "cluster 1", TrustAll: false } });
+        Assert.Empty(IneffectiveSettings.Describe(configuration));
+
+        Directory.CreateDirectory(Path.Combine(_folder.Root, "tracker"));
+        var (restarted, _) = Initialize(Options());
+        Assert.Equal(InviteTests.Address, restarted.FindPendingJoin());
+        restarted.CompleteJoin();
+
+        Assert.Null(Initialize(Options(invite)).Setup.FindPendingJoin());
+    }
+
+    [Fact]
+    public void Neither_a_second_start_nor_the_invite_of_another_cluster_changes_a_file()
+    {
+        Initialize(Options());
+        string[] Read() => [.. Directory.GetFiles(_folder.Root).Order().Select(File.ReadAllText)];
+        var before = Read();
+
+        Initialize(Options());
+        Assert.Contains("another secret", Assert.Throws<StartupException>(() => Initialize(Options(InviteTests.Create(1)))).Message);
+
+        Assert.Equal(before, Read());
+    }
+
+    [Fact]
+    public void A_missing_identity_is_created_only_for_a_peer_without_data()
+    {
+        Initialize(Options());
+        File.Delete(_folder.Identity);
+        Initialize(Options());
+        Assert.True(File.Exists(_folder.Identity));
+
+        File.Delete(_folder.Identity);
+        Directory.CreateDirectory(Path.Combine(_folder.Root, "tracker"));
+        Initialize(Options());
+        Assert.False(File.Exists(_folder.Identity));
+    }
+
+    [KuboTheory]
+    [InlineData("public", "private")]
+    [InlineData("private", "public")]
+    [InlineData("local", "public")]
+    public async Task A_repository_is_made_for_its_network_and_keeps_it(string network, string other)
+    {
+        var repository = await PrepareAsync(Options() with { Network = network });
+
+        Assert.Equal(network, repository.ReadNetwork());
+        Assert.False(repository.ReadConfiguration().HasUnsyncedBlocks);
+        var kubo = JsonNode.Parse(repository.ReadConfiguration().ToString())!;
+        Assert.Equal(network == "public", kubo["Bootstrap"]!.AsArray().Count > 0);
+        Assert.Equal($"http://127.0.0.1:{_ports.First + 1}", _services["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"]);
+        Assert.Contains($"is {network}, not {other}", await RejectAsync(Options() with { Network = other }));
+    }
+
+    [KuboFact]
+    public async Task A_lost_repository_is_made_again_only_with_init_and_stays_private()
+    {
+        var invite = InviteTests.Create(1);
+        var repository = await PrepareAsync(Options(invite));
+        Assert.Equal(invite.SwarmKey.ToByteArray(), repository.ReadSwarmKey());
+        Directory.Delete(repository.Root, recursive: true);
+
+        Assert.Contains("add --init", await RejectAsync(Options() with { Init = false }));
+        Assert.Equal("private", (await PrepareAsync(Options())).ReadNetwork());
+        Assert.Contains("is not the key of the invite", await RejectAsync(Options(invite)));
+    }
+
+    [KuboFact]
+    public async Task A_port_in_use_stops_the_start_and_is_named_by_doctor()
+    {
+        using TcpListener api = new(IPAddress.Loopback, _ports.First), rest = new(IPAddress.Loopback, _ports.First + 3);
+        api.Start();
+        rest.Start();
+
+        Assert.Contains($"{_ports.First}: address already in use", await RejectAsync(Options() with { Network = "local" }));
+
+        var findings = await FailAsync("doctor");
+        Assert.Contains("change ipfs_connector.ipfshttp.node_multiaddress", findings);
+        Assert.Contains("change the address of api.restapi", findings);
+        Assert.EndsWith("3 problems\n", findings);
+    }
+
+    [Fact]
+    public async Task A_Kubo_that_ends_before_it_listens_stops_the_start()
+    {
+        var start = new IpfsStartInfo("false", _services, new IPEndPoint(IPAddress.Loopback, _ports.First));
+        var supervisor = new IpfsSupervisor(start, TimeProvider.System, NullLogger.Instance);
+
+        var error = await Assert.ThrowsAsync<StartupException>(() => supervisor.RunAsync(() => Task.FromResult(0), default));
+
+        Assert.Contains("exited with code 1", error.Message);
+    }
+
+    [Fact]
+    public void StorageMax_is_four_fifths_of_the_free_disk()
+    {
+        var json = new JsonObject();
+        new KuboConfiguration(json).Initialize("public", 500_000_000_000);
+        Assert.Equal("400000MB", json["Datastore"]!["StorageMax"]!.ToString());
+    }
+
+    [Theory]
+    [InlineData(1, 80, 99, null)]
+    [InlineData(1, 80, null, null)]
+    [InlineData(1, 10, 12, null)]
+    [InlineData(1, 10, 99, "Kubo's default")]
+    [InlineData(1, 10, null, "Kubo's default")]
+    [InlineData(72, 80, 28, "uses 72GB")]
+    [InlineData(1, 200, 99, "holds only 100GB")]
+    public void Doctor_judges_StorageMax_by_its_use_and_the_disk(int used, int max, int? free, string? expected)
+    {
+        const long Giga = 1_000_000_000;
+        var finding = StorageDiagnosis.Check((ulong)(used * Giga), (ulong)(max * Giga), free * Giga);
+        Assert.Contains(expected ?? "none", finding?.Description ?? "none");
+    }
+
+    [Theory]
+    [InlineData("RESTAPI_HTTP", "RESTAPI")]
+    [InlineData("PINSVCAPI_HTTP", "PINSVCAPI")]
+    [InlineData("IPFSPROXY_", "IPFSPROXY")]
+    public void Doctor_names_an_open_API_until_it_has_passwords_or_keys(string listener, string api)
+    {
+        _environment[$"CLUSTER_{listener}LISTENMULTIADDRESS"] = "/ip4/0.0.0.0/tcp/9000";
+        Assert.Equal("access", Assert.Single(Findings.FromConfiguration(Initialize(Options()).Configuration, false)).Topic);
+        Assert.Empty(Findings.FromConfiguration(Initialize(Options()).Configuration, true));
+
+        _environment[$"CLUSTER_{api}_BASICAUTHCREDENTIALS"] = "user:password";
+        Assert.Empty(Findings.FromConfiguration(Initialize(Options()).Configuration, false));
+    }
+
+    [Fact]
+    public void Doctor_names_an_empty_secret()
+    {
+        var (_, made) = Initialize(Options());
+        var findings = Findings.FromConfiguration(made with { Cluster = made.Cluster with { Secret = default } }, false);
+        Assert.Equal("secret", Assert.Single(findings).Topic);
+    }
+
+    private static SetupOptions Options(Invite? invite = null) => new(true, false, invite?.IpfsNetwork ?? "", "", invite);
+
+    private (PeerSetup Setup, ClusterConfiguration Configuration) Initialize(SetupOptions options)
+    {
+        var setup = new PeerSetup(_folder, options, _environment, static _ => { });
+        setup.CreateConfiguration();
+        var configuration = ConfigurationLoader.Load(
+            File.ReadAllText(_folder.Configuration), new ConfigurationContext { Folder = _folder.Root, Environment = _environment });
+        setup.Complete(configuration);
+        return (setup, configuration);
+    }
+
+    private async Task<KuboRepository> PrepareAsync(SetupOptions options)
+    {
+        _environment["CLUSTER_KUBO_BINARY"] = KuboCommand.Executable;
+        var (_, configuration) = Initialize(options with { WithIpfs = true });
+        await new KuboSetup(configuration, options, _environment, static _ => { }).PrepareAsync(_services, default);
+        return new KuboRepository(configuration);
+    }
+
+    private async Task<string> RejectAsync(SetupOptions options) =>
+        (await Assert.ThrowsAsync<StartupException>(() => PrepareAsync(options))).Message;
+
+    private async Task<string> FailAsync(params string[] arguments)
+    {
+        var output = new StringWriter();
+        var streams = new StandardStreams(output, output, TextReader.Null, _environment);
+        string[] line = ["--config", _folder.Root, "--loglevel", "error", .. arguments];
+        Assert.Equal(1, await CommandLineRunner.RunAsync(ServiceProgram.Create(), line, streams, default));
+        return output.ToString();
+    }
+}
