@@ -2,6 +2,7 @@ using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.CrdtReplication;
+using Cluster.Consensus.Figures;
 using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerRpc;
@@ -118,6 +119,7 @@ internal static class ConsensusRegistration
         parts.AddHostedService<PeerRpcHostedService>();
         service.AddCensus();
         service.MapGrpc<Search.SearchApiService>(Contracts.V1.SearchService.Descriptor);
+        service.AddFigures();
         service.AddUndo();
         service.AddCopies();
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));

@@ -4,10 +4,12 @@ using Cluster.Hosting.Configuration;
 using Cluster.Monitor.Clients;
 using Cluster.Monitor.HostedServices;
 using Cluster.Monitor.Metrics;
+using Cluster.Monitor.Series;
 using Cluster.Monitor.Services;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using ConnectorClient = Cluster.Contracts.V1.Connector.ConnectorClient;
+using FiguresClient = Cluster.Contracts.V1.FiguresService.FiguresServiceClient;
 using TrackerClient = Cluster.Contracts.V1.Tracker.TrackerClient;
 
 namespace Cluster.Monitor;
@@ -34,6 +36,13 @@ internal static class MonitorRegistration
             parts.GetRequiredService<TimeProvider>(),
             logger));
         service.Services.AddHostedService(parts => parts.GetRequiredService<MonitorWorker>());
+        service.Services.AddSingleton(parts => new SeriesWorker(
+            async cancellationToken => await new FiguresClient(service.Context.Channels.For(ServiceName.Consensus))
+                .GetFiguresAsync(new(), null, DateTime.UtcNow + (SeriesStore.Interval / 2), cancellationToken),
+            parts.GetRequiredService<TimeProvider>(),
+            logger));
+        service.Services.AddHostedService(parts => parts.GetRequiredService<SeriesWorker>());
+        service.MapGrpc<SeriesApiService>(Cluster.Contracts.V1.SeriesService.Descriptor);
         service.MapGrpc<MonitorService>(Cluster.Contracts.V1.Monitor.Descriptor);
         service.Services.AddSingleton(parts => new MonitorService(
             parts.GetRequiredService<PeerMonitor>(),

@@ -47,6 +47,9 @@ public sealed partial class PinTracker
                 Remaining = (ulong)remaining.Sum(Copies.GetCount),
                 RemainingBytes = (ulong)remaining.Sum(Copies.GetBytes),
                 Damaged = (ulong)Copies.Damaged,
+                OldestCheckUnixSeconds = GetNextScrub(new ScrubPosition(ScrubQueue.Routine)) is { } oldest
+                    ? new DateTimeOffset(oldest.Order, TimeSpan.Zero).ToUnixTimeSeconds()
+                    : 0,
             };
         }
     }

@@ -8,7 +8,7 @@ public sealed class CopyCommandTests
     private const string Id = "12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB";
 
     private const string Names =
-        $$"""{"peers":[{"peer":"{{Id}}","peername":"a"},{"peer":"x","peername":"twin"},{"peer":"y","peername":"twin"}]}""";
+        $$"""{"peers":[{"id":"{{Id}}","name":"a"},{"id":"x","name":"twin"},{"id":"y","name":"twin"}]}""";
 
     [Theory]
     [InlineData("healthy", 0)]
@@ -18,8 +18,9 @@ public sealed class CopyCommandTests
     [InlineData("unavailable", 1)]
     public async Task The_exit_code_tells_whether_copies_are_missing(string state, int exit)
     {
-        var summary = $$"""{"pins":{"{{state}}":2},"peers":[{"peername":"old","copies":{"good":2},"state":"legacy"}]}""";
-        var pin = $$"""{"cid":"c","state":"{{state}}","good":1,"needed":2,"copies":[{"peername":"a","state":"absent","error":"down"}]}""";
+        var summary = $$"""{"pins":{"{{state}}":"2"},"peers":[{"peer":{"name":"old"},"good":"2","state":"PEER_STATE_LEGACY"}]}""";
+        var pin = $$$"""{"result":{"pins":[{"cid":"c","health":"PIN_HEALTH_{{{state.ToUpperInvariant()}}}","good":1,"needed":2,"""
+            + """ "copies":[{"peer":{"name":"a"},"health":"COPY_HEALTH_ABSENT","error":"down\u001b"}]}]}}""";
         await using var peer = new StubPeer(StubPeer.Json(summary), StubPeer.Json(summary), StubPeer.Stream([pin]));
         var text = await CtlResult.OfAsync("--host", peer.Host, "health", "copies");
         var json = await CtlResult.OfAsync("--host", peer.Host, "--enc", "json", "health", "copies");
@@ -27,20 +28,20 @@ public sealed class CopyCommandTests
 
         Assert.Equal((exit, exit, exit), (text.Exit, json.Exit, list.Exit));
         Assert.Matches($"(?s){state} +2\n.*old +: 2 good . unverified", text.Output);
-        Assert.Equal(summary, JsonNode.Parse(json.Output)!.ToJsonString());
-        Assert.Equal($"c | {state.ToUpperInvariant()} | 1 of 2 copies\n    > a                    : ABSENT: down\n", list.Output);
+        Assert.Equal("2", (string?)JsonNode.Parse(json.Output)!["pins"]![state]);
+        Assert.Equal($"c | {state.ToUpperInvariant()} | 1 of 2 copies\n    > a                    : ABSENT: down\\u001b\n", list.Output);
     }
 
     [Theory]
-    [InlineData("""{"last_copies":0,"peers":[{}]}""", 0)]
-    [InlineData("""{"last_copies":3,"peers":[{}]}""", 1)]
+    [InlineData("""{"ok":true}""", 0)]
+    [InlineData("""{"lastCopies":"3"}""", 1)]
     [InlineData("{}", 1)]
     public async Task A_stop_is_ok_only_without_last_copies(string summary, int exit)
     {
         await using var peer = new StubPeer(StubPeer.Json(Names), StubPeer.Json(summary));
         var run = await CtlResult.OfAsync("--host", peer.Host, "peers", "ok-to-stop", "a", Id);
         Assert.Equal((exit, exit == 0), (run.Exit, run.Output.Contains("ok to stop", StringComparison.Ordinal)));
-        Assert.StartsWith($"GET /health/copies?stopping={Id} ", peer.Requests.Last(), StringComparison.Ordinal);
+        Assert.Contains($"[ \"{Id}\" ]", peer.Requests.Last(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -6,19 +6,19 @@ public sealed class PlacementCommandTests
     private const string Content = "QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn";
 
     [Theory]
-    [InlineData("repair", "POST /orders/repair")]
-    [InlineData("repair --dry-run", "GET /orders/repair")]
-    [InlineData("rebalance stop", "DELETE /orders/rebalance")]
-    [InlineData("peers drain --list", "GET /orders")]
-    [InlineData($"peers drain {Id} --cancel", $"DELETE /orders/drain/{Id}")]
-    [InlineData($"peers maintenance {Id} --for 2s", $"POST /orders/maintenance/{Id}?for=2000000000ns")]
-    [InlineData($"peers rm {Id} --force", $"DELETE /peers/{Id}?force=true")]
-    [InlineData($"pin move {Content} --to {Id}", $"POST /moves/{Content}?to={Id}")]
+    [InlineData("repair", "/StartRepair ")]
+    [InlineData("repair --dry-run", "/GetRepair ")]
+    [InlineData("rebalance stop", "/CancelRebalance ")]
+    [InlineData("peers drain --list", "/ListJobs ")]
+    [InlineData($"peers drain {Id} --cancel", $"/CancelDrain .*{Id}")]
+    [InlineData($"peers maintenance {Id} --for 2s", $"/StartMaintenance .*{Id}.*\"2s")]
+    [InlineData($"peers rm {Id} --force", $"DELETE /peers/{Id}.force=true ")]
+    [InlineData($"pin move {Content} --to {Id}", $"/StartMove .*{Content}.*{Id}")]
     public async Task A_command_sends_its_order(string command, string request)
     {
         await using var peer = new StubPeer(StubPeer.Json("{}"), StubPeer.Json("{}"));
         Assert.Equal(0, (await RunAsync(peer, "--enc json " + command)).Exit);
-        Assert.StartsWith(request + " ", peer.Requests.First(), StringComparison.Ordinal);
+        Assert.Matches("(?s)" + request, peer.Requests.First());
     }
 
     [Theory]
@@ -50,10 +50,10 @@ public sealed class PlacementCommandTests
     public async Task A_plan_shows_moves_shares_and_sums_with_names()
     {
         const string Report = """
-            {"queued":3,"bytes":3000,"pins":[{"cid":"c","stage":"queued","from":["x"],"to":["y"]}],
-             "peers":[{"peer":"y","capacity":10000,"used":0,"planned":3000}]}
+            {"queued":3,"remainingBytes":3000,"pins":[{"cid":"c","stage":"MOVE_STAGE_QUEUED","sourcePeers":["x"],"targetPeers":["y"]}],
+             "peers":[{"peer":"y","capacityBytes":10000,"usedBytes":0,"plannedBytes":3000}]}
             """;
-        await using var peer = new StubPeer(StubPeer.Json(Report), StubPeer.Json("""{"peers":[{"peer":"y","peername":"new"}]}"""));
+        await using var peer = new StubPeer(StubPeer.Json(Report), StubPeer.Json("""{"peers":[{"id":"y","name":"new"}]}"""));
         Assert.Equal(
             "c  queued  x -> new\nand 2 more\nnew: 0.0% -> 30.0% of 10 kB\npins: 3 queued; 3.0 kB to fetch\n",
             (await RunAsync(peer, "rebalance plan")).Output);

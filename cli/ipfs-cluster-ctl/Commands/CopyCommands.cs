@@ -1,7 +1,7 @@
-using System.Text.Json;
 using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
-using Cluster.RestClient;
+using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Ctl.Commands;
@@ -63,19 +63,21 @@ internal static class CopyCommands
         {
             if (!Cid.TryParse(text, out var cid, out var error))
                 throw new CommandException("parsing cid", error);
-            var pin = await ReadAsync(context, $"/health/copies/pins/{cid}", cancellationToken);
+            var pin = await context.Client.CallAsync<CountedPin>(new GetCopiesRequest { Cid = cid.ToString() }, cancellationToken);
+            RequireCounts(pin.Health != PinHealth.Unspecified);
             await PrintAsync(invocation, context, pin, CopyOutput.FormatPin);
             lacking = LacksCopies(pin) ? 1 : 0;
         }
         else if (invocation.Boolean("list"))
         {
-            lacking = await ListAsync(invocation, context, string.Empty, LacksCopies, cancellationToken);
+            lacking = await ListAsync(invocation, context, [], LacksCopies, cancellationToken);
         }
         else
         {
-            var summary = await ReadAsync(context, "/health/copies", cancellationToken);
+            var summary = await context.Client.CallAsync<CountCopiesResponse>(new CountCopiesRequest(), cancellationToken);
+            RequireCounts(summary.Pins is not null);
             await PrintAsync(invocation, context, summary, CopyOutput.FormatSummary);
-            lacking = summary.GetMember("pins").GetNumber("degraded") + summary.GetMember("pins").GetNumber("unavailable");
+            lacking = summary.Pins!.Degraded + summary.Pins.Unavailable;
             advice = ". Add --list to see which";
         }
 
@@ -86,17 +88,18 @@ internal static class CopyCommands
     private static async Task CheckStopAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var peers = await PeerNames.ResolveAsync(context, invocation.Arguments.DefaultIfEmpty(string.Empty), cancellationToken);
-        var query = "?stopping=" + string.Join(',', peers);
+        var request = new CheckStopRequest { Peers = { peers.Select(peer => peer.ToString()) } };
         long last;
         if (invocation.Boolean("list"))
         {
-            last = await ListAsync(invocation, context, query, static _ => true, cancellationToken);
+            last = await ListAsync(invocation, context, request.Peers, static _ => true, cancellationToken);
         }
         else
         {
-            var summary = await ReadAsync(context, "/health/copies" + query, cancellationToken);
+            var summary = await context.Client.CallAsync<CheckStopResponse>(request, cancellationToken);
+            RequireCounts(summary.Ok || summary.LastCopies > 0);
             await PrintAsync(invocation, context, summary, CopyOutput.FormatStop);
-            last = summary.GetNumber("last_copies");
+            last = summary.LastCopies;
         }
 
         if (last > 0)
@@ -108,32 +111,35 @@ internal static class CopyCommands
 
     private static string FormatSubject(long pins) => pins == 1 ? "1 pin has" : $"{pins} pins have";
 
-    private static bool LacksCopies(JsonElement pin) => pin.GetText("state") is "degraded" or "unavailable";
+    private static bool LacksCopies(CountedPin pin) => pin.Health is PinHealth.Degraded or PinHealth.Unavailable;
 
-    private static async Task<JsonElement> ReadAsync(CtlContext context, string target, CancellationToken cancellationToken)
+    // The response of another server must not pass for "nothing is missing".
+    private static void RequireCounts(bool hasCounts)
     {
-        // The response of another server must not pass for "nothing is missing".
-        var json = await context.Client.ReadAsync("GET", target, static json => json.Clone(), cancellationToken);
-        return json.GetItems("peers").Any() || json.GetText("state").Length > 0
-            ? json
-            : throw new CommandException(Counting, "the response has no counts. Check that --host names the REST API of a peer");
+        if (!hasCounts)
+            throw new CommandException(Counting, "the response has no counts. Check that --host names the REST API of a peer");
     }
 
     /// <returns>The number of listed pins that match.</returns>
     private static async Task<long> ListAsync(
-        Invocation invocation, CtlContext context, string query, Func<JsonElement, bool> matches, CancellationToken cancellationToken)
+        Invocation invocation,
+        CtlContext context,
+        IEnumerable<string> stopping,
+        Func<CountedPin, bool> matches,
+        CancellationToken cancellationToken)
     {
-        var count = 0L;
-        var pins = context.Client.StreamAsync("GET", "/health/copies/pins" + query, static json => json.Clone(), cancellationToken);
-        await foreach (var pin in pins)
+        var (count, request) = (0L, new StreamCopiesRequest { StoppingPeers = { stopping } });
+        await foreach (var page in context.Client.CallStreamAsync<StreamCopiesResponse>(request, cancellationToken))
         {
-            await PrintAsync(invocation, context, pin, CopyOutput.FormatPin);
-            count += matches(pin) ? 1 : 0;
+            foreach (var pin in page.Pins)
+                await PrintAsync(invocation, context, pin, CopyOutput.FormatPin);
+            count += page.Pins.Count(matches);
         }
 
         return count;
     }
 
-    private static Task PrintAsync(Invocation invocation, CtlContext context, JsonElement json, Func<JsonElement, string> format) =>
-        context.Json ? JsonOutput.WriteAsync(invocation.Output, json) : invocation.Output.WriteAsync(format(json));
+    private static Task PrintAsync<T>(Invocation invocation, CtlContext context, T message, Func<T, string> format)
+        where T : IMessage =>
+        context.Json ? JsonOutput.WriteAsync(invocation.Output, message) : invocation.Output.WriteAsync(format(message));
 }

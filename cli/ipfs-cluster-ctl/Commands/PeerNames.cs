@@ -1,17 +1,16 @@
-using System.Text.Json;
+using Cluster.Contracts.Api.V1;
 using Cluster.Model;
-using Cluster.RestClient;
 using Libp2p;
 
 namespace Cluster.Ctl.Commands;
 
 /// <summary>The names of peers as the contacted peer last heard them, so that a peer that is down can be named too.</summary>
-internal sealed class PeerNames(IReadOnlyList<(string Id, string Name)> peers)
+internal sealed class PeerNames(IReadOnlyList<PeerName> peers)
 {
     private const string Operation = "finding the peer";
 
     public static async Task<PeerNames> ReadAsync(CtlContext context, CancellationToken cancellationToken) =>
-        new(await context.Client.ReadAsync("GET", "/health/names", Parse, cancellationToken));
+        new((await context.Client.CallAsync<ListPeerNamesResponse>(new ListPeerNamesRequest(), cancellationToken)).Peers);
 
     /// <summary>Returns the peers for IDs or names. IDs alone need no request.</summary>
     /// <exception cref="CommandException">A name is empty, unknown or ambiguous.</exception>
@@ -39,10 +38,9 @@ internal sealed class PeerNames(IReadOnlyList<(string Id, string Name)> peers)
 
     /// <summary>Returns the name of a peer, or its ID if the name is unknown or ambiguous.</summary>
     public string GetName(string id) =>
-        peers.FirstOrDefault(peer => peer.Id == id).Name is { Length: > 0 } name && peers.Count(peer => peer.Name == name) == 1 ? name : id;
-
-    private static (string, string)[] Parse(JsonElement json) =>
-        [.. json.GetItems("peers").Select(peer => (peer.GetText("peer"), peer.GetText("peername")))];
+        peers.FirstOrDefault(peer => peer.Id == id)?.Name is { Length: > 0 } name && peers.Count(peer => peer.Name == name) == 1
+            ? Output.TerminalText.Escape(name)
+            : id;
 
     private PeerId Find(string name)
     {

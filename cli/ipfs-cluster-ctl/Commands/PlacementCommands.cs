@@ -1,14 +1,15 @@
 using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
 using Cluster.Model;
 using Cluster.RestClient;
 using Ipld;
+using Duration = Google.Protobuf.WellKnownTypes.Duration;
 
 namespace Cluster.Ctl.Commands;
 
 /// <summary>The commands that move copies between peers.</summary>
 internal static class PlacementCommands
 {
-    private const string RebalanceTarget = "/orders/rebalance";
     private const string ReadingArguments = "reading the arguments";
 
     private static readonly Option Wait = Option.Boolean("Wait until the copies have moved; exit 1 if some cannot", "wait", "w");
@@ -31,8 +32,8 @@ internal static class PlacementCommands
         Options = [DryRun, Wait],
         Action = Run(0, (invocation, orders, cancellationToken) =>
             GetMode(invocation, "dry-run", "wait") == "dry-run"
-                ? orders.ShowAsync("/orders/repair", cancellationToken)
-                : orders.StartAsync("/orders/repair", cancellationToken)),
+                ? orders.ShowAsync(new GetRepairRequest(), cancellationToken)
+                : orders.StartAsync(new StartRepairRequest(), new GetRepairRequest(), cancellationToken)),
     };
 
     public static Command Rebalance { get; } = new("rebalance", "Spread the copies over regions and peers")
@@ -42,7 +43,7 @@ internal static class PlacementCommands
             new("plan", "Show what a rebalance would move, or has left to move")
             {
                 Arguments = " ",
-                Action = Run(0, (_, orders, cancellationToken) => orders.ShowAsync(RebalanceTarget, cancellationToken)),
+                Action = Run(0, (_, orders, cancellationToken) => orders.ShowAsync(new GetRebalanceRequest(), cancellationToken)),
             },
             new("start", "Start a rebalance")
             {
@@ -57,12 +58,13 @@ internal static class PlacementCommands
                     """,
                 Arguments = " ",
                 Options = [Wait],
-                Action = Run(0, (_, orders, cancellationToken) => orders.StartAsync(RebalanceTarget, cancellationToken)),
+                Action = Run(0, (_, orders, cancellationToken) =>
+                    orders.StartAsync(new StartRebalanceRequest(), new GetRebalanceRequest(), cancellationToken)),
             },
             new("stop", "Start no further moves of a rebalance")
             {
                 Arguments = " ",
-                Action = Run(0, (_, orders, cancellationToken) => orders.ChangeAsync("DELETE", RebalanceTarget, cancellationToken)),
+                Action = Run(0, (_, orders, cancellationToken) => orders.ChangeAsync(new CancelRebalanceRequest(), cancellationToken)),
             },
         ],
     };
@@ -83,13 +85,14 @@ internal static class PlacementCommands
         Action = Run(1, async (invocation, orders, cancellationToken) =>
         {
             var mode = GetMode(invocation, "wait", "cancel", "dry-run", "list");
-            var target = mode == "list" ? string.Empty : await GetTargetAsync(invocation, "drain", cancellationToken);
+            var peer = mode == "list" ? string.Empty : await GetPeerAsync(invocation, cancellationToken);
             await (mode switch
             {
                 "list" => orders.ListAsync(cancellationToken),
-                "cancel" => orders.ChangeAsync("DELETE", target, cancellationToken),
-                "dry-run" => orders.ShowAsync(target, cancellationToken),
-                _ => orders.StartAsync(target, cancellationToken, staysInForce: true),
+                "cancel" => orders.ChangeAsync(new CancelDrainRequest { Peer = peer }, cancellationToken),
+                "dry-run" => orders.ShowAsync(new GetDrainRequest { Peer = peer }, cancellationToken),
+                _ => orders.StartAsync(
+                    new StartDrainRequest { Peer = peer }, new GetDrainRequest { Peer = peer }, cancellationToken, staysInForce: true),
             });
         }),
     };
@@ -111,12 +114,14 @@ internal static class PlacementCommands
             var mode = GetMode(invocation, "cancel", "list");
             if (invocation.IsGiven("for") == (mode is not null))
                 throw new CommandException(ReadingArguments, "give one of --for DURATION, --cancel and --list");
-            var target = mode == "list" ? string.Empty : await GetTargetAsync(invocation, "maintenance", cancellationToken);
+            var peer = mode == "list" ? string.Empty : await GetPeerAsync(invocation, cancellationToken);
             await (mode switch
             {
                 "list" => orders.ListAsync(cancellationToken),
-                "cancel" => orders.ChangeAsync("DELETE", target, cancellationToken),
-                _ => orders.ChangeAsync("POST", $"{target}?for={invocation.Duration("for").Nanoseconds}ns", cancellationToken),
+                "cancel" => orders.ChangeAsync(new CancelMaintenanceRequest { Peer = peer }, cancellationToken),
+                _ => orders.ChangeAsync(
+                    new StartMaintenanceRequest { Peer = peer, Duration = Duration.FromTimeSpan(invocation.Duration("for").ToTimeSpan()) },
+                    cancellationToken),
             });
         }),
     };
@@ -141,7 +146,8 @@ internal static class PlacementCommands
                 throw new CommandException(ReadingArguments, "name the holders with --to");
             var names = invocation.Text("to").Split(',', StringSplitOptions.TrimEntries);
             var peers = await PeerNames.ResolveAsync(CtlContext.Get(invocation), names, cancellationToken);
-            await orders.StartAsync($"/moves/{cid}?to={string.Join(',', peers)}", cancellationToken);
+            var move = new StartMoveRequest { Cid = cid.ToString(), Peers = { peers.Select(peer => peer.ToString()) } };
+            await orders.StartAsync(move, new GetMoveRequest { Cid = move.Cid }, cancellationToken);
         }),
     };
 
@@ -152,8 +158,9 @@ internal static class PlacementCommands
             throw new CommandException("parsing peer ID", error);
         var removal = context.Client.RemovePeerAsync(peer, cancellationToken, invocation.Boolean("force"));
         var isTerminal = !context.Json && !Console.IsErrorRedirected;
+        var drain = new GetDrainRequest { Peer = peer.ToString() };
         if (isTerminal)
-            await new OrderRunner(invocation, context).ShowProgressAsync($"/orders/drain/{peer}", removal, cancellationToken);
+            await new OrderRunner(invocation, context).ShowProgressAsync(drain, removal, cancellationToken);
         try
         {
             await removal;
@@ -177,6 +184,6 @@ internal static class PlacementCommands
         var given => given.FirstOrDefault(),
     };
 
-    private static async Task<string> GetTargetAsync(Invocation invocation, string type, CancellationToken cancellationToken) =>
-        $"/orders/{type}/{await PeerNames.ResolveAsync(CtlContext.Get(invocation), invocation.Argument(0), cancellationToken)}";
+    private static async Task<string> GetPeerAsync(Invocation invocation, CancellationToken cancellationToken) =>
+        (await PeerNames.ResolveAsync(CtlContext.Get(invocation), invocation.Argument(0), cancellationToken)).ToString();
 }

@@ -1,7 +1,7 @@
-using System.Text.Json;
 using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
-using Cluster.RestClient;
+using Google.Protobuf;
 
 namespace Cluster.Ctl.Commands;
 
@@ -37,12 +37,12 @@ internal static class ScrubCommand
     {
         if (invocation.Arguments.Count > 1)
             throw new CommandException("parsing arguments", "give one CID, or none for all pins");
-        var target = "/scrub?cid=";
+        var query = new GetScrubRequest();
         if (invocation.Arguments is [var cid])
-            target += StatusCommands.ParseCid(cid, "parsing cid");
+            query.Cid = StatusCommands.ParseCid(cid, "parsing cid").ToString();
         if (invocation.Text("peer") is { Length: > 0 } name)
-            target += $"&peer={await PeerNames.ResolveAsync(context, name, cancellationToken)}";
-        var peers = await WaitAsync(invocation, context, target, cancellationToken);
+            query.Peer = (await PeerNames.ResolveAsync(context, name, cancellationToken)).ToString();
+        var peers = await WaitAsync(invocation, context, query, cancellationToken);
         if (context.Json)
         {
             foreach (var peer in peers)
@@ -52,55 +52,52 @@ internal static class ScrubCommand
         {
             var names = await PeerNames.ReadAsync(context, cancellationToken);
             foreach (var peer in peers)
-                await invocation.Output.WriteAsync($"{names.GetName(GetId(peer))}: {Describe(peer)}\n");
+                await invocation.Output.WriteAsync($"{names.GetName(peer.Peer)}: {TerminalText.Escape(Describe(peer))}\n");
         }
 
-        var (damaged, failed) = (peers.Sum(peer => peer.GetNumber("damaged")), peers.Count(IsUnchecked));
+        var (damaged, failed) = (peers.Sum(peer => peer.Damaged), peers.Count(IsUnchecked));
         if (damaged > 0 || failed > 0)
             throw new CommandException("scrubbing", $"copies that stay damaged: {damaged}; peers that were not checked: {failed}");
     }
 
-    private static async Task<List<JsonElement>> WaitAsync(
-        Invocation invocation, CtlContext context, string target, CancellationToken cancellationToken)
+    private static async Task<List<PeerScrub>> WaitAsync(
+        Invocation invocation, CtlContext context, GetScrubRequest query, CancellationToken cancellationToken)
     {
         using var bar = ProgressBar.Create(invocation, context);
-        var peers = await RequestAsync(invocation.Boolean("attach") ? "GET" : "POST");
+        var peers = await RequestAsync(invocation.Boolean("attach") ? query : new StartScrubRequest { Cid = query.Cid, Peer = query.Peer });
 
         // A peer that missed the start, or that leaves the peerset, must not appear to have finished.
-        var started = peers.Where(peer => !HasFailed(peer) || peer.GetNumber("remaining") > 0).Select(GetId).ToHashSet();
+        var started = peers.Where(peer => !HasFailed(peer) || peer.Remaining > 0).Select(peer => peer.Peer).ToHashSet();
         while (peers.Any(IsRunning))
         {
-            bar.Report(Sum("copies") - Sum("remaining"), Sum("copies"), Sum("bytes") - Sum("remaining_bytes"), Sum("bytes"));
+            var (copies, bytes) = (peers.Sum(peer => peer.Copies), peers.Sum(peer => peer.SizeBytes));
+            bar.Report(copies - peers.Sum(peer => peer.Remaining), copies, bytes - peers.Sum(peer => peer.RemainingBytes), bytes);
             await Task.Delay(PollInterval, context.Clock, cancellationToken);
-            var latest = (await RequestAsync("GET")).ToDictionary(GetId);
+            var latest = (await RequestAsync(query)).ToDictionary(peer => peer.Peer);
             started.IntersectWith(latest.Keys);
-            peers = [.. peers.Select(peer => started.Contains(GetId(peer)) ? latest[GetId(peer)] : peer)];
+            peers = [.. peers.Select(peer => started.Contains(peer.Peer) ? latest[peer.Peer] : peer)];
         }
 
         return peers;
 
-        long Sum(string name) => peers.Sum(peer => peer.GetNumber(name));
+        bool IsRunning(PeerScrub peer) => started.Contains(peer.Peer) && peer.Remaining > 0 && !HasFailed(peer);
 
-        bool IsRunning(JsonElement peer) => started.Contains(GetId(peer)) && peer.GetNumber("remaining") > 0 && !HasFailed(peer);
-
-        Task<List<JsonElement>> RequestAsync(string method) =>
-            context.Client.ReadAsync(method, target, json => json.Clone().GetItems("peers").ToList(), cancellationToken);
+        async Task<List<PeerScrub>> RequestAsync(IMessage request) =>
+            [.. (await context.Client.CallAsync<ScrubReport>(request, cancellationToken)).Peers];
     }
 
-    private static string GetId(JsonElement peer) => peer.GetText("peer");
+    private static bool HasFailed(PeerScrub peer) => peer.Error.Length > 0;
 
-    private static bool HasFailed(JsonElement peer) => peer.GetText("error").Length > 0;
+    private static bool IsUnchecked(PeerScrub peer) => HasFailed(peer) || peer.Remaining > 0;
 
-    private static bool IsUnchecked(JsonElement peer) => HasFailed(peer) || peer.GetNumber("remaining") > 0;
-
-    private static string Describe(JsonElement peer)
+    private static string Describe(PeerScrub peer)
     {
         if (IsUnchecked(peer))
-            return $"not checked: {(HasFailed(peer) ? peer.GetText("error") : "it is no longer among the peers")}";
-        var damaged = peer.GetNumber("damaged");
-        var line = $"{peer.GetNumber("copies")} checked ({HumanReadable.Bytes((ulong)peer.GetNumber("bytes"))}), {damaged} damaged";
+            return $"not checked: {(HasFailed(peer) ? peer.Error : "it is no longer among the peers")}";
+        var damaged = peer.Damaged;
+        var line = $"{peer.Copies} checked ({HumanReadable.Bytes((ulong)peer.SizeBytes)}), {damaged} damaged";
         return damaged == 0 ? line
-            : peer.GetText("damage") is { Length: > 0 } damage ? $"{line}: {damage}"
+            : peer.Damage is { Length: > 0 } damage ? $"{line}: {damage}"
             : $"{line}; see 'status --filter pin_error'";
     }
 }

@@ -1,8 +1,9 @@
-using System.Text.Json;
 using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
 using Cluster.Model;
-using Cluster.RestClient;
+using Google.Protobuf;
+using Duration = Google.Protobuf.WellKnownTypes.Duration;
 
 namespace Cluster.Ctl.Commands;
 
@@ -52,26 +53,49 @@ internal static class UndoCommands
     {
         if (!invocation.Boolean("removed"))
             throw new CommandException("parsing arguments", "--since needs --removed");
-        var types = PinTypes.TryParseFilter(invocation.Text("filter"), out var filter) ? filter : PinType.All;
-        var target = $"/removed?{GetQuery(invocation)}";
-        await foreach (var (item, pin) in context.Client.StreamAsync("GET", target, Read, cancellationToken))
+        var types = PinTypes.TryParseFilter(invocation.Text("filter"), out var filter) ? filter : Model.PinType.All;
+        var (cid, maxAge) = ParseSelection(invocation);
+        if (cid is not null)
         {
+            await ShowAsync(await context.Client.CallAsync<RemovedPin>(new GetRemovedPinRequest { Cid = cid }, cancellationToken));
+            return;
+        }
+
+        var request = new ListRemovedPinsRequest { MaxAge = maxAge, PageSize = int.MaxValue };
+        do
+        {
+            var page = await context.Client.CallAsync<ListRemovedPinsResponse>(request, cancellationToken);
+            foreach (var removed in page.RemovedPins)
+                await ShowAsync(removed);
+            request.PageToken = page.NextPageToken;
+        }
+        while (request.PageToken.Length > 0);
+
+        async Task ShowAsync(RemovedPin removed)
+        {
+            var (pin, time) = (ApiPinMapper.ToModel(removed.Pin), GoTime.FromUnix(removed.RemoveTime.Seconds, 0));
             if ((pin.Type & types) != 0)
-                await PrintAsync(invocation, context, item, $"{TextOutput.Pin(pin).TrimEnd()} | Removed: {item.GetText("removed_at")}");
+                await PrintAsync(invocation, context, removed, $"{TextOutput.Pin(pin).TrimEnd()} | Removed: {time}");
         }
     }
 
     private static async Task RestoreAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        if (GetQuery(invocation) is not { Length: > 0 } query)
-            throw new CommandException("parsing arguments", "give a CID, or --since with a time such as 10m");
-        var restored = 0L;
-        await foreach (var (item, pin) in context.Client.StreamAsync("POST", $"/removed/restore?{query}", Read, cancellationToken))
+        var results = ParseSelection(invocation) switch
         {
-            var reason = item.GetText("skipped");
-            restored += reason.Length == 0 ? 1 : 0;
-            var result = reason.Length == 0 ? "restored" : $"skipped: {reason}";
-            await PrintAsync(invocation, context, item, $"{pin.Cid} | {pin.Options.Name} | {result}");
+            ({ } cid, _) => AsyncEnumerable.Repeat(
+                await context.Client.CallAsync<RemovedPin>(new RestorePinRequest { Cid = cid }, cancellationToken), 1),
+            (_, { } maxAge) => context.Client
+                .CallStreamAsync<RestorePinsResponse>(new RestorePinsRequest { MaxAge = maxAge }, cancellationToken)
+                .SelectMany(page => page.RemovedPins),
+            _ => throw new CommandException("parsing arguments", "give a CID, or --since with a time such as 10m"),
+        };
+        var restored = 0L;
+        await foreach (var removed in results)
+        {
+            restored += removed.SkipReason.Length == 0 ? 1 : 0;
+            var result = removed.SkipReason.Length == 0 ? "restored" : $"skipped: {removed.SkipReason}";
+            await PrintAsync(invocation, context, removed, $"{removed.Pin.Cid} | {removed.Pin.Name} | {result}");
         }
 
         if (!context.Json)
@@ -82,39 +106,36 @@ internal static class UndoCommands
     {
         if (invocation.Arguments is not [var cid])
             throw new CommandException("parsing arguments", "give one CID");
-        var target = $"/removed/purge?cid={StatusCommands.ParseCid(cid, "parsing cid")}";
+        var request = new PurgePinRequest { Cid = StatusCommands.ParseCid(cid, "parsing cid").ToString() };
         var names = await PeerNames.ReadAsync(context, cancellationToken);
-        var failed = 0;
-        foreach (var peer in (await context.Client.ReadAsync("POST", target, json => json.Clone(), cancellationToken)).GetItems("peers"))
+        var peers = (await context.Client.CallAsync<PurgePinResponse>(request, cancellationToken)).Peers;
+        foreach (var peer in peers)
         {
-            var error = peer.GetText("error");
-            failed += error.Length > 0 ? 1 : 0;
-            var result = error.Length > 0 ? $"not purged: {error}" : peer.GetNumber("purged") > 0 ? "purged" : "kept no content";
-            await PrintAsync(invocation, context, peer, $"{names.GetName(peer.GetText("peer"))}: {result}");
+            var result = peer.Error.Length > 0 ? $"not purged: {peer.Error}" : peer.Purged ? "purged" : "kept no content";
+            await PrintAsync(invocation, context, peer, $"{names.GetName(peer.Peer)}: {result}");
         }
 
-        if (failed > 0)
+        if (peers.Count(peer => peer.Error.Length > 0) is > 0 and var failed)
             throw new CommandException("purging", $"peers that may keep the content until their grace ends: {failed}");
     }
 
-    private static string GetQuery(Invocation invocation) => (invocation.Arguments, invocation.Text("since")) switch
-    {
-        ([], "") => string.Empty,
-        ([var cid], "") => $"cid={StatusCommands.ParseCid(cid, "parsing cid")}",
-        ([], var since) => GoDuration.TryParse(since, out var age, out _) && age > GoDuration.Zero
-            ? $"since={Uri.EscapeDataString(since)}"
-            : throw new CommandException("parsing since", $"'{since}' is not a positive time such as 10m or 2h"),
-        _ => throw new CommandException("parsing arguments", "give either one CID or --since"),
-    };
+    private static (string? Cid, Duration? MaxAge) ParseSelection(Invocation invocation) =>
+        (invocation.Arguments, invocation.Text("since")) switch
+        {
+            ([], "") => (null, null),
+            ([var cid], "") => (StatusCommands.ParseCid(cid, "parsing cid").ToString(), null),
+            ([], var since) => GoDuration.TryParse(since, out var age, out _) && age > GoDuration.Zero
+                ? (null, Duration.FromTimeSpan(age.ToTimeSpan()))
+                : throw new CommandException("parsing since", $"'{since}' is not a positive time such as 10m or 2h"),
+            _ => throw new CommandException("parsing arguments", "give either one CID or --since"),
+        };
 
-    private static (JsonElement Item, Pin Pin) Read(JsonElement json) => (json.Clone(), ApiJsonReader.ReadPin(json.GetMember("pin")));
-
-    private static async Task PrintAsync(Invocation invocation, CtlContext context, JsonElement json, string line)
+    private static async Task PrintAsync(Invocation invocation, CtlContext context, IMessage message, string line)
     {
         if (context.Json)
-            await JsonOutput.WriteAsync(invocation.Output, json);
+            await JsonOutput.WriteAsync(invocation.Output, message);
         else
-            await invocation.Output.WriteAsync(line + "\n");
+            await invocation.Output.WriteAsync(TerminalText.Escape(line) + "\n");
         await invocation.Output.FlushAsync();
     }
 }

@@ -1,61 +1,65 @@
+using System.Globalization;
 using System.Text.Json;
-using Cluster.RestClient;
+using Cluster.Contracts.Api.V1;
 
 namespace Cluster.Ctl.Output;
 
 /// <summary>Formats counted copies for people.</summary>
 internal static class CopyOutput
 {
-    private static readonly string[] PinStates = ["healthy", "misplaced", "degraded", "unavailable", "pending"];
-    private static readonly string[] CopyStates = ["good", "retained", "waiting", "failed", "damaged", "absent", "unknown"];
+    public static string FormatSummary(CountCopiesResponse summary) => $"""
+        healthy     {summary.Pins.Healthy,9}
+        misplaced   {summary.Pins.Misplaced,9}
+        degraded    {summary.Pins.Degraded,9}
+        unavailable {summary.Pins.Unavailable,9}
+        pending     {summary.Pins.Pending,9}
 
-    public static string FormatSummary(JsonElement summary) =>
-        string.Concat(PinStates.Select(state => $"{state,-12}{summary.GetMember("pins").GetNumber(state),9}\n"))
-        + "\nCopies by peer:\n"
-        + string.Concat(Sort(summary.GetItems("peers")).Select(FormatPeer));
+        Copies by peer:
+        {Sort(summary.Peers.Select(FormatPeer))}
+        """;
 
     /// <summary>Confirms a stop, or names the peers whose copies could not be counted.</summary>
-    public static string FormatStop(JsonElement summary) => summary.GetNumber("last_copies") == 0
+    public static string FormatStop(CheckStopResponse summary) => summary.Ok
         ? "ok to stop: no pin loses its last good copy\n"
-        : string.Concat(Sort(summary.GetItems("peers")).Where(peer => peer.GetText("error").Length > 0).Select(FormatPeer));
+        : Sort(summary.Peers.Where(peer => peer.Error.Length > 0).Select(FormatPeer));
 
-    public static string FormatPin(JsonElement pin)
-    {
-        var copies = $"{pin.GetNumber("good")} of {pin.GetNumber("needed")} copies";
-        return Join(pin.GetText("cid"), pin.GetText("name"), FormatState(pin), copies)
-            + string.Concat(Sort(pin.GetItems("copies")).Select(FormatCopy));
-    }
+    public static string FormatPin(CountedPin pin) =>
+        Join(pin.Cid, pin.Name, FormatState(pin.Health, string.Empty), $"{pin.Good} of {pin.Needed} copies")
+        + Sort(pin.Copies.Select(FormatCopy));
 
-    private static string FormatCopy(JsonElement copy)
+    private static string FormatCopy(CountedCopy copy)
     {
-        var size = copy.GetNumber("size") is > 0 and var bytes ? HumanReadable.Bytes((ulong)bytes) : string.Empty;
-        var check = copy.GetText("checked_at") is { Length: >= 19 } time
-            ? $"{(copy.GetFlag("verified") ? "verified" : "last checked")} {time[..19].Replace('T', ' ')} UTC"
+        var size = copy.SizeBytes > 0 ? HumanReadable.Bytes((ulong)copy.SizeBytes) : string.Empty;
+        var check = copy.CheckTime?.ToDateTime() is { } time
+            ? string.Create(CultureInfo.InvariantCulture, $"{(copy.Verified ? "verified" : "last checked")} {time:yyyy-MM-dd HH:mm:ss} UTC")
             : string.Empty;
-        return FormatPrefix(copy) + Join(FormatState(copy), size, check);
+        return FormatPrefix(copy.Peer) + Join(FormatState(copy.Health, copy.Error), size, check);
     }
 
-    private static string FormatPeer(JsonElement peer)
+    private static string FormatPeer(PeerCopies peer)
     {
-        var copies = peer.GetMember("copies");
-        var counts = CopyStates.Where(state => copies.GetNumber(state) > 0).Select(state => $"{copies.GetNumber(state)} {state}");
-        var note = peer.GetText("state") switch
+        (long Count, string Name)[] states =
+        [
+            (peer.Good, "good"), (peer.Retained, "retained"), (peer.Waiting, "waiting"), (peer.Failed, "failed"),
+            (peer.Damaged, "damaged"), (peer.Absent, "absent"), (peer.Unknown, "unknown"),
+        ];
+        var counts = states.Where(state => state.Count > 0).Select(state => $"{state.Count} {state.Name}");
+        var note = peer.State switch
         {
-            "present" => string.Empty,
-            "legacy" => "unverified: its version, such as v1.1.6, neither scrubs nor retains copies",
-            _ => FormatState(peer),
+            PeerState.Present => string.Empty,
+            PeerState.Legacy => "unverified: its version, such as v1.1.6, neither scrubs nor retains copies",
+            _ => FormatState(peer.State, peer.Error),
         };
-        return FormatPrefix(peer) + Join(string.Join(", ", counts.DefaultIfEmpty("none")), note);
+        return FormatPrefix(peer.Peer) + Join(string.Join(", ", counts.DefaultIfEmpty("none")), note);
     }
 
-    private static string FormatState(JsonElement item) => item.GetText("state").ToUpperInvariant()
-        + (item.GetText("error") is { Length: > 0 } error ? ": " + error.ReplaceLineEndings(" ") : string.Empty);
+    private static string FormatState(Enum state, string error) => JsonNamingPolicy.SnakeCaseUpper.ConvertName(state.ToString())
+        + (error.Length > 0 ? ": " + error.ReplaceLineEndings(" ") : string.Empty);
 
-    private static string FormatPrefix(JsonElement item) => $"    > {GetName(item),-20} : ";
+    private static string FormatPrefix(PeerName peer) => $"    > {TerminalText.Escape(peer.Name.Length > 0 ? peer.Name : peer.Id),-20} : ";
 
-    private static string GetName(JsonElement item) => item.GetText("peername") is { Length: > 0 } name ? name : item.GetText("peer");
+    private static string Sort(IEnumerable<string> lines) => string.Concat(lines.Order(StringComparer.Ordinal));
 
-    private static IEnumerable<JsonElement> Sort(IEnumerable<JsonElement> items) => items.OrderBy(GetName, StringComparer.Ordinal);
-
-    private static string Join(params string[] parts) => string.Join(" | ", parts.Where(part => part.Length > 0)) + "\n";
+    private static string Join(params string[] parts) =>
+        TerminalText.Escape(string.Join(" | ", parts.Where(part => part.Length > 0))) + "\n";
 }

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using System.Text.Json;
+using Google.Protobuf;
 
 namespace Cluster.Ctl.Output;
 
@@ -16,9 +16,9 @@ internal static class JsonOutput
         await output.FlushAsync();
     }
 
-    /// <summary>Prints a compact document of the API as it was received.</summary>
-    public static Task WriteAsync(TextWriter output, JsonElement json) =>
-        WriteAsync(output, json.GetRawText(), static (buffer, text) => Encoding.UTF8.GetBytes(text, buffer));
+    /// <summary>Prints a message of the public API.</summary>
+    public static Task WriteAsync(TextWriter output, IMessage message) =>
+        output.WriteAsync(new JsonFormatter(JsonFormatter.Settings.Default.WithFormatDefaultValues(true).WithIndentation("    ")).Format(message) + "\n");
 
     /// <summary>The same document with line ends and indentation; texts stay byte for byte.</summary>
     public static string Indented(ReadOnlySpan<byte> compact)

@@ -1,44 +1,48 @@
 using System.Globalization;
-using System.Text.Json;
-using Cluster.RestClient;
+using Cluster.Contracts.Api.V1;
+using Cluster.Model;
 
 namespace Cluster.Ctl.Output;
 
 /// <summary>Formats orders and the reports of moves as text.</summary>
 internal static class MoveOutput
 {
-    public static readonly string[] Stages = ["queued", "fetching", "confirming", "releasing", "blocked"];
+    public static long CountPins(MoveReport report) => GetStages(report).Sum(stage => stage.Count);
 
-    public static string FormatOrders(JsonElement json, Func<string, string> getName) => string.Concat(json.GetItems("orders")
-        .Select(order => order.GetText("type")
-            + (order.GetText("peer") is { Length: > 0 } peer ? $" of {getName(peer)}" : string.Empty)
-            + (order.GetText("until") is { Length: > 0 } until ? $" until {until}\n" : "\n"))
+    public static string FormatOrders(ListJobsResponse list, Func<string, string> getName) => string.Concat(list.Jobs
+        .Select(job => Name(job.Type)
+            + (job.Peer.Length > 0 ? $" of {getName(job.Peer)}" : string.Empty)
+            + (job.EndTime is { } end ? $" until {GoTime.FromUnix(end.Seconds, 0)}\n" : "\n"))
         .DefaultIfEmpty("no orders in force\n"));
 
     /// <summary>Returns the blocked pins or all listed ones, the shares of the peers, and a line of sums.</summary>
-    public static string FormatReport(JsonElement report, Func<string, string> getName, bool listsAll)
+    public static string FormatReport(MoveReport report, Func<string, string> getName, bool listsAll)
     {
-        var pins = report.GetItems("pins").Where(pin => listsAll || pin.GetText("stage") == "blocked").ToList();
-        var lines = pins.ConvertAll(pin => $"{pin.GetText("cid")}  {pin.GetText("stage")}  " + (pin.GetText("obstacle") switch
-        {
-            "" => $"{Join(pin, "from")} -> {Join(pin, "to")}",
-            var obstacle => obstacle,
-        }));
-        var unlisted = (listsAll ? Stages.Sum(stage => report.GetNumber(stage)) : report.GetNumber("blocked")) - pins.Count;
+        var pins = report.Pins.Where(pin => listsAll || pin.Stage == MoveStage.Blocked).ToList();
+        var lines = pins.ConvertAll(pin => $"{pin.Cid}  {Name(pin.Stage)}  "
+            + (pin.Obstacle.Length > 0 ? pin.Obstacle : $"{Join(pin.SourcePeers)} -> {Join(pin.TargetPeers)}"));
+        var unlisted = (listsAll ? CountPins(report) : report.Blocked) - pins.Count;
         if (unlisted > 0)
             lines.Add($"and {unlisted} more");
-        lines.AddRange(report.GetItems("peers").Select(peer =>
-            $"{getName(peer.GetText("peer"))}: {Share(peer, "used")} -> {Share(peer, "planned")} of {Bytes(peer, "capacity")}"));
-        var counts = string.Join(", ", Stages.Where(each => report.GetNumber(each) > 0).Select(each => $"{report.GetNumber(each)} {each}"));
-        lines.Add(counts.Length == 0 ? "nothing left to move" : $"pins: {counts}; {Bytes(report, "bytes")} to fetch");
-        return string.Join('\n', lines) + "\n";
+        lines.AddRange(report.Peers.Select(peer =>
+            $"{getName(peer.Peer)}: {Share(peer, peer.UsedBytes)} -> {Share(peer, peer.PlannedBytes)} of {Bytes(peer.CapacityBytes)}"));
+        var counts = string.Join(", ", GetStages(report).Where(stage => stage.Count > 0).Select(stage => $"{stage.Count} {stage.Name}"));
+        lines.Add(counts.Length == 0 ? "nothing left to move" : $"pins: {counts}; {Bytes(report.RemainingBytes)} to fetch");
+        return string.Join('\n', lines.Select(TerminalText.Escape)) + "\n";
 
-        string Join(JsonElement pin, string name) =>
-            string.Join(',', pin.GetItems(name).Select(peer => getName(peer.ToString())).DefaultIfEmpty("none"));
+        string Join(IEnumerable<string> peers) => string.Join(',', peers.Select(getName).DefaultIfEmpty("none"));
     }
 
-    private static string Bytes(JsonElement json, string name) => HumanReadable.Bytes((ulong)Math.Max(0, json.GetNumber(name)));
+    private static (long Count, string Name)[] GetStages(MoveReport report) =>
+    [
+        (report.Queued, "queued"), (report.Fetching, "fetching"), (report.Confirming, "confirming"), (report.Releasing, "releasing"),
+        (report.Blocked, "blocked"),
+    ];
 
-    private static string Share(JsonElement peer, string name) =>
-        ((double)peer.GetNumber(name) / Math.Max(1, peer.GetNumber("capacity"))).ToString("0.0%", CultureInfo.InvariantCulture);
+    private static string Name(Enum value) => value.ToString().ToLowerInvariant();
+
+    private static string Bytes(long bytes) => HumanReadable.Bytes((ulong)Math.Max(0, bytes));
+
+    private static string Share(PeerBalance peer, long bytes) =>
+        ((double)bytes / Math.Max(1, peer.CapacityBytes)).ToString("0.0%", CultureInfo.InvariantCulture);
 }

@@ -30,10 +30,14 @@ public sealed class UnpinHistory
 
     /// <summary>Lists the removals up to now in pages, the oldest first. A page may be empty. The pinset may change meanwhile.</summary>
     /// <param name="maxAge">Maximum age of the removals.</param>
-    public IEnumerable<IReadOnlyList<RemovedPin>> List(TimeSpan maxAge)
+    /// <param name="after">The last removal of an earlier list, which this one continues.</param>
+    public IEnumerable<IReadOnlyList<RemovedPin>> List(TimeSpan maxAge, (DateTimeOffset Time, Cid Cid)? after = null)
     {
+        var first = after is var (time, cid) && time.UtcTicks >= OldestTicks
+            ? [.. GetTimeKey(time.UtcTicks, cid.Bytes), 0]
+            : GetTimeKey(Math.Max(OldestTicks, NowTicks - maxAge.Ticks), []);
         var end = GetTimeKey(NowTicks + 1, []);
-        for (var start = GetTimeKey(Math.Max(OldestTicks, NowTicks - maxAge.Ticks), []); start is not null;)
+        for (var start = first; start is not null && start.AsSpan().SequenceCompareTo(end) < 0;)
         {
             var page = new List<RemovedPin>();
             start = VisitPage(start, end, (key, row) =>

@@ -20,6 +20,8 @@ public sealed class ConnectorService(
 {
     private const int PinsOfOneMessage = 512;
     private const int MaxKeysPerMessage = 256;
+    private const int MaxProviders = 20;
+    private static readonly TimeSpan ProvidersTimeout = TimeSpan.FromSeconds(10);
     private static readonly Empty EmptyResponse = new();
     private static readonly Cid AnyContent = Cid.CreateV1(Multicodec.Raw, Multihash.Create(MultihashCode.Identity, []));
 
@@ -204,6 +206,13 @@ public sealed class ConnectorService(
         var response = new SwarmPeersResponse();
         response.Peers.Add((await client.SwarmPeersAsync(cancelled)).Select(peer => peer.ToString()));
         return response;
+    });
+
+    /// <inheritdoc/>
+    public override Task<ProvidersResponse> FindProviders(ProvidersRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        var providers = await client.FindProvidersAsync(request.Cid.ToCid(), MaxProviders, ProvidersTimeout, cancelled);
+        return new ProvidersResponse { Providers = { providers.Select(node => new IpfsId { Id = node.Key, Addresses = { node.Value } }) } };
     });
 
     /// <inheritdoc/>

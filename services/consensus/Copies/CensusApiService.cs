@@ -24,7 +24,7 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
         _logger.WithErrorHandlingAsync(async () =>
         {
             var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
-            var summary = await census.TakeAsync(query, null, context.CancellationToken);
+            var summary = await census.TakeAsync(query with { Refresh = !request.WithoutRefresh }, null, context.CancellationToken);
             return new V1.CountCopiesResponse
             {
                 Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
@@ -40,6 +40,10 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
         {
             var (page, bytes) = (new V1.ListCopiesResponse(), 0);
             var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
+            if (!request.After.IsEmpty)
+                query = query with { After = request.After.ToCid(), Refresh = false };
+            if ((PinHealth)request.Health is not 0 and var health)
+                query = query with { Filter = count => count.Health == health && (request.Stopping.Count == 0 || count.LosesLastCopy) };
             await census.TakeAsync(query, AddAsync, context.CancellationToken);
             await responseStream.WriteAsync(page, context.CancellationToken);
 

@@ -56,6 +56,7 @@ public sealed class MetricCache(TimeProvider clock)
     private readonly Dictionary<(string Name, PeerId Peer), Metric> _latest = [];
     private readonly Dictionary<PeerId, PingValue> _pings = [];
     private readonly Dictionary<PeerId, long> _daemonsAnswered = [];
+    private readonly Dictionary<PeerId, DateTimeOffset> _lastSeen = [];
     private long _version;
 
     /// <summary>Grows with every change.</summary>
@@ -133,6 +134,13 @@ public sealed class MetricCache(TimeProvider clock)
         }
     }
 
+    /// <summary>Returns the time at which the last ping of each peer arrived.</summary>
+    public Dictionary<PeerId, DateTimeOffset> GetLastSeen()
+    {
+        lock (_lock)
+            return new(_lastSeen);
+    }
+
     /// <summary>Returns the last ping of a peer, also if it has expired.</summary>
     public PingValue PingOf(PeerId peer)
     {
@@ -171,7 +179,7 @@ public sealed class MetricCache(TimeProvider clock)
             return;
         _latest[key] = metric;
         if (metric.Name == "ping" && (_pings.Count < MaxMetrics || _pings.ContainsKey(metric.Peer)))
-            _pings[metric.Peer] = PingValue.Parse(metric.Value);
+            (_pings[metric.Peer], _lastSeen[metric.Peer]) = (PingValue.Parse(metric.Value), clock.GetUtcNow());
     }
 
     private void RemoveExpired()

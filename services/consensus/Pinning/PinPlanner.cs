@@ -117,6 +117,15 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     /// <summary>Returns the minimum replication factor that a requested pin gets.</summary>
     public int GetMinCopies(Pin requested) => WithDefaults(requested).Options.Replication.Minimum;
 
+    /// <summary>Returns the options that a new pin would get.</summary>
+    /// <exception cref="ClusterException">They are invalid, or this peer follows only.</exception>
+    public PinOptions CompleteOptions(PinOptions requested)
+    {
+        ThrowIfFollower();
+        var pin = WithDefaults(Pin.WithOptions(default, requested));
+        return CheckWithoutCid(pin, GoTime.Now(clock)) is { } wrong ? throw new ClusterException(ClusterErrorKind.InvalidArgument, wrong) : pin.Options;
+    }
+
     /// <summary>Refuses a write when this peer follows only.</summary>
     public void ThrowIfFollower()
     {

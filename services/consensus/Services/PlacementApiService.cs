@@ -37,12 +37,14 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
     public override Task<V1.ListOrdersResponse> ListOrders(V1.ListOrdersRequest request, ServerCallContext context) =>
         placement.Logger.WithErrorHandlingAsync(async () =>
         {
-            await placement.Consensus.SynchronizeAsync(context.CancellationToken);
+            if (!request.Local)
+                await placement.Consensus.SynchronizeAsync(context.CancellationToken);
             var entries = placement.Marks.All.Where(mark => mark.IsActive(placement.Time.GetUtcNow()))
                 .Select(static mark => new V1.ListOrdersResponse.Types.Entry
                 {
                     Order = new V1.PlacementOrder { Type = (V1.OrderType)mark.Type, Peer = mark.Peer.ToByteString() },
                     UntilUnixSeconds = mark.Until?.ToUnixTimeSeconds() ?? 0,
+                    SinceUnixSeconds = mark.Since.ToUnixTimeSeconds(),
                 });
             return new V1.ListOrdersResponse { Entries = { entries } };
         });

@@ -22,7 +22,9 @@ public sealed class UndoApiService(
             await consensus.SynchronizeAsync(context.CancellationToken);
             var pages = request.HasCid
                 ? [[reader.Get(request.Cid.ToCid())]]
-                : consensus.State.History.List(request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue);
+                : consensus.State.History.List(
+                    request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue,
+                    request.AfterTime is { } time ? (time.ToDateTimeOffset(), request.AfterCid.ToCid()) : null);
             foreach (var page in pages)
                 await SendAsync(responseStream, page, string.Empty, context.CancellationToken);
         });

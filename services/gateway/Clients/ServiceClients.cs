@@ -42,6 +42,8 @@ public sealed class ServiceClients
         Files = new(WithCaller(channels, ServiceName.Connector));
         Census = new(WithCaller(channels, ServiceName.Consensus));
         Scrubs = new(WithCaller(channels, ServiceName.Consensus));
+        Figures = new(WithCaller(channels, ServiceName.Consensus));
+        Series = new(WithCaller(channels, ServiceName.Monitor));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         Placement = new(WithCaller(channels, ServiceName.Consensus));
         Undo = new(WithCaller(channels, ServiceName.Consensus));
@@ -69,6 +71,12 @@ public sealed class ServiceClients
 
     /// <summary>Client for the scrubs of all peers.</summary>
     public ClusterScrubService.ClusterScrubServiceClient Scrubs { get; }
+
+    /// <summary>Client for space and counts of all peers.</summary>
+    public FiguresService.FiguresServiceClient Figures { get; }
+
+    /// <summary>Client for the samples of these.</summary>
+    public SeriesService.SeriesServiceClient Series { get; }
 
     /// <summary>Client for removed pins.</summary>
     public UndoService.UndoServiceClient Undo { get; }

@@ -19,13 +19,20 @@ internal static class PublicApiRegistration
     private static ApiService[] CreateServices(IServiceProvider provider)
     {
         var peer = provider.GetRequiredService<ServiceClients>();
+        var stopping = provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var directory = new Operations.PeerDirectory(peer, stopping);
         return
         [
+            new Operations.PeerApi(peer, directory).Service,
+            new Operations.CopyApi(peer).Service,
+            new Operations.JobApi(peer).Service,
+            new Operations.RemovedPinApi(peer).Service,
+            new Monitoring.OverviewApi(peer, directory, provider.GetRequiredService<ServiceContext>().Configuration, stopping).Service,
             new Content.ContentApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Pins.PinApi(peer).Service,
         ];
     }
 
     /// <summary>Returns the routes under <c>/api/v1/</c> that are no methods.</summary>
-    private static Route[] CreatePlainRoutes() => [];
+    private static Route[] CreatePlainRoutes() => [OpenApiEndpoint.Route];
 }

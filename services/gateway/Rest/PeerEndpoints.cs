@@ -21,7 +21,7 @@ internal sealed class PeerEndpoints(ServiceClients peer)
     private const int MaxBodyBytes = 64 * 1024;
 
     // A removal includes the drain of a whole peer.
-    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromDays(14);
+    internal static readonly TimeSpan RemovalTimeout = TimeSpan.FromDays(14);
 
     public IEnumerable<Route> Routes =>
     [

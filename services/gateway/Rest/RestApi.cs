@@ -21,14 +21,10 @@ public sealed class RestApi
     /// <summary>All routes. If several match, the first one is used: <c>POST /pins/recover</c> must not be read as a CID.</summary>
     public IEnumerable<Route> Routes =>
     [
-        .. new CensusEndpoints(_peer).Routes,
-        .. new PlacementEndpoints(_peer).Routes,
         .. new PeerEndpoints(_peer).Routes,
         .. new ListEndpoints(_peer).Routes,
         .. new PinEndpoints(_peer).Routes,
         .. new AddEndpoint(_peer, _loggers.CreateLogger("adder")).Routes,
-        .. new ScrubEndpoints(_peer).Routes,
-        .. new UndoEndpoints(_peer).Routes,
         .. TokenEndpoint.Routes,
     ];
 }

@@ -78,6 +78,7 @@ public sealed class TrackerService(
             Unpinning = (ulong)counts.Unpinning,
             PinErrors = (ulong)tracker.Count(TrackedPinState.PinError),
             UnpinErrors = (ulong)tracker.Count(TrackedPinState.UnpinError),
+            UnexpectedlyUnpinned = (ulong)tracker.Count(TrackedPinState.UnexpectedlyUnpinned),
             Sequence = tracker.Sequence.Current,
         });
     }

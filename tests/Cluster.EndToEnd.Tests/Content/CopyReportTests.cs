@@ -10,8 +10,8 @@ public sealed class CopyReportTests(ThreePeerFixture peers)
     [Fact]
     public Task Every_peer_reports_its_copies() => Eventually.HoldsAsync(TimeSpan.FromMinutes(1), async () =>
     {
-        var summary = await peers.First.Peer.Http.GetStringAsync(new Uri(peers.First.Peer.Rest, "health/copies"));
-        var present = JsonNode.Parse(summary)!["peers"]!.AsArray().Count(peer => peer!["state"]!.GetValue<string>() == "present");
+        var summary = await peers.First.Peer.Http.GetStringAsync(new Uri(peers.First.Peer.Rest, "api/v1/copies:count"));
+        var present = JsonNode.Parse(summary)!["peers"]!.AsArray().Count(peer => peer!["state"]!.GetValue<string>() == "PEER_STATE_PRESENT");
         return present == peers.Cluster.Members.Count ? null : summary;
     }, peers.Cluster.Logs);
 }

@@ -21,7 +21,7 @@ public sealed class CountedCopiesTests
         await ExpectAsync("peers ok-to-stop --list peer2", 1, alone);
         await ExpectAsync($"peers ok-to-stop {second.Ipfs.Id}", 2, "is not a peer of this cluster");
         await ExpectAsync("health copies bafkqaaa", 2, "Code: 404");
-        foreach (var target in new[] { "health/copies?stopping=x", "health/copies/pins?stopping=", "health/copies/pins/x" })
+        foreach (var target in new[] { "api/v1/peers:checkStop?peers=x", "api/v1/copies?stoppingPeers=", "api/v1/pins/x/copies" })
             Assert.Equal(HttpStatusCode.BadRequest, (await first.Peer.Http.GetAsync(new Uri(first.Peer.Rest, target))).StatusCode);
 
         // No other IPFS daemon has the content, so the pin cannot come back.

@@ -32,8 +32,8 @@ public sealed class ScrubTests
         await UntilWholeAsync();
         await File.WriteAllTextAsync(GetFile(second, block), "");
         var report = JsonNode.Parse(await ScrubAsync(0, "--enc", "json", "scrub", "--peer", second.Id))!;
-        Assert.Equal((second.Id, 1, 0), ((string?)report["peer"], (int)report["copies"]!, (int)report["damaged"]!));
-        Assert.InRange((int)report["bytes"]!, file.Length, file.Length + 1000);
+        Assert.Equal((second.Id, "1", "0"), ((string?)report["peer"], (string?)report["copies"], (string?)report["damaged"]));
+        Assert.InRange((int)JsonNode.Parse((string)report["sizeBytes"]!)!, file.Length, file.Length + 1000);
         Assert.True(await second.Ipfs.HasFileAsync(cid, file));
 
         File.Delete(GetFile(second, block));
@@ -60,7 +60,7 @@ public sealed class ScrubTests
 
         async Task<HttpStatusCode> PostAsync(string target)
         {
-            using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, target), null);
+            using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, $"api/v1/{target}"), null);
             return response.StatusCode;
         }
 

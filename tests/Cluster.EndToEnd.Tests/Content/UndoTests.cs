@@ -37,13 +37,13 @@ public sealed class UndoTests
         await first.Peer.UnpinAsync(cid);
         Assert.Contains("peer2: purged", await RunAsync(true, "pin", "purge", cid));
         await UntilAsync("unpinned", 0);
-        Assert.Empty(await second.Peer.LinesAsync("removed"));
+        Assert.DoesNotContain(cid, await second.Peer.Http.GetStringAsync(new Uri(second.Peer.Rest, "api/v1/removedPins")));
         Assert.Contains("has no removed pin", await RunAsync(false, "pin", "restore", cid));
         Assert.Contains("give a CID", await RunAsync(false, "pin", "restore"));
-        string[] invalid = ["restore", "restore?since=-1m", "restore?since=x", "restore?cid=x", $"restore?cid={cid}&since=1m", "purge"];
+        string[] invalid = [":restore", ":restore?maxAge=-60s", ":restore?maxAge=x", "/x:restore", $"/{cid}:restore?maxAge=60s", "/x:purge"];
         foreach (var target in invalid)
         {
-            using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, $"removed/{target}"), null);
+            using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, $"api/v1/removedPins{target}"), null);
             Assert.Equal((target, 400), (target, (int)response.StatusCode));
         }
 

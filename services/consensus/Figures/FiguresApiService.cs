@@ -1,0 +1,46 @@
+using Cluster.Consensus.Allocation;
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Placement;
+using Cluster.Contracts;
+using Cluster.Model;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Figures;
+
+/// <summary>The contract <c>FiguresService</c>.</summary>
+public sealed class FiguresApiService(PlacementContext placement, PeerFiguresReader reader, PinPlanner planner, PeersetService peerset)
+    : V1.FiguresService.FiguresServiceBase
+{
+    /// <inheritdoc/>
+    public override Task<V1.GetFiguresResponse> GetFigures(V1.GetFiguresRequest request, ServerCallContext context) =>
+        placement.Logger.WithErrorHandlingAsync(async () => new V1.GetFiguresResponse
+        {
+            Peers = { await reader.ReadAsync(context.CancellationToken) },
+            Pins = placement.Consensus.State.Totals.Count,
+            Consensus = placement.Consensus.Kind,
+        });
+
+    /// <inheritdoc/>
+    public override Task<V1.PreviewAllocationResponse> PreviewAllocation(V1.PreviewAllocationRequest request, ServerCallContext context) =>
+        placement.Logger.WithErrorHandlingAsync(() =>
+        {
+            var options = planner.CompleteOptions(request.Options.ToModel());
+            var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
+            return Task.FromResult(new V1.PreviewAllocationResponse
+            {
+                Peers = { peers.Select(reader.GetName) },
+                Needed = Math.Max(1, options.Replication.Minimum),
+            });
+        });
+
+    private IReadOnlyList<PeerId> Allocate(PinOptions options)
+    {
+        var (view, metrics) = (placement.CreateView(), placement.Allocator.GetMetrics());
+        PeerId[] candidates = [.. metrics.Peers.Where(view.CanReceive)];
+        var request = new AllocationRequest(options.Replication) { Priority = options.UserAllocations ?? [], Eligible = view.CanReceive };
+        return candidates.Length < options.Replication.Minimum ? candidates : Allocator.Allocate(request, metrics, Random.Shared);
+    }
+}

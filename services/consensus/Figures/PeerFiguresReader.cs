@@ -1,0 +1,101 @@
+using Cluster.Consensus.Clients;
+using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Placement;
+using Cluster.Contracts;
+using Cluster.Pinset.SystemRecords;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Figures;
+
+/// <summary>Collects space and counts of all peers. Thread-safe.</summary>
+public sealed class PeerFiguresReader(
+    PlacementContext placement, LocalPeer local, TrackerCountsProtocol trackers, IIpfsConnector ipfs, IRemotePeers remote, Libp2pHost host)
+{
+    private const string TagPrefix = "tag:";
+    private const int MaxTextLength = 500;
+
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AbsenceTtl = TimeSpan.FromDays(1);
+
+    private volatile Dictionary<PeerId, V1.RepoStatResponse> _lastSpace = [];
+
+    /// <summary>Returns a peer with its last known name.</summary>
+    public V1.NamedPeer GetName(PeerId peer) =>
+        new() { Id = peer.ToByteString(), Name = Cut(peer == local.Id ? local.Name : placement.Metrics.PingOf(peer).PeerName) };
+
+    /// <summary>Returns the figures of the members, of allocated peers and of those that went away lately.</summary>
+    public async Task<V1.PeerFigures[]> ReadAsync(CancellationToken cancellationToken)
+    {
+        var (lastSeen, live) = (placement.Metrics.GetLastSeen(), placement.GetLivePeers());
+        var tags = placement.Options.AllocateBy.Where(name => name.StartsWith(TagPrefix, StringComparison.Ordinal))
+            .SelectMany(placement.Metrics.Latest).ToLookup(metric => metric.Peer);
+        var all = await Task.WhenAll((await GetPeersAsync(lastSeen, cancellationToken)).Select(async peer =>
+        {
+            var figures = new V1.PeerFigures
+            {
+                Peer = GetName(peer),
+                Presence = V1.PeerPresence.Unreachable,
+                Error = "it sends no pings",
+                Local = peer == local.Id,
+                LastSeen = lastSeen.TryGetValue(peer, out var time) ? time.ToMessage() : null,
+                IpfsPeerId = Cut(placement.Metrics.PingOf(peer).IpfsId),
+                Space = _lastSpace.GetValueOrDefault(peer),
+            };
+            foreach (var tag in tags[peer])
+                figures.Tags[tag.Name[TagPrefix.Length..]] = Cut(tag.Value);
+            if (live.Contains(peer) || host.IsConnected(peer))
+                await FillAsync(peer, figures, cancellationToken);
+            return figures;
+        }));
+        _lastSpace = all.ToDictionary(figures => figures.Peer.Id.ToPeerId(), figures => figures.Space);
+        return all;
+    }
+
+    // The texts of one peer must not make the response too large for all.
+    private static string Cut(string text) => text.Length > MaxTextLength ? text[..MaxTextLength] : text;
+
+    private async Task<HashSet<PeerId>> GetPeersAsync(Dictionary<PeerId, DateTimeOffset> lastSeen, CancellationToken cancellationToken)
+    {
+        var consensus = placement.Consensus;
+
+        // In CRDT mode a dead peer drops out of the peerset, and pins on all peers name no allocations.
+        var recent = lastSeen.Where(seen => placement.Time.GetUtcNow() - seen.Value < AbsenceTtl).Select(seen => seen.Key)
+            .Where(peer => consensus.IsMember(peer) && consensus.IsTrusted(peer) && placement.FindMark(MarkType.Drain, peer) is null);
+        var members = await consensus.PeersAsync(cancellationToken);
+        using var snapshot = consensus.State.CreateSnapshot();
+        return [local.Id, .. members, .. snapshot.GetAllocatedPeers(), .. recent];
+    }
+
+    private async Task FillAsync(PeerId peer, V1.PeerFigures figures, CancellationToken cancellationToken)
+    {
+        var daemon = figures.Local ? ipfs : remote.DaemonOf(peer);
+        var errors = await Task.WhenAll(
+            CallAsync(async ended => figures.Counts = await trackers.RequestAsync(peer, ended), cancellationToken),
+            CallAsync(async ended => figures.Space = await daemon.RepoStatAsync(ended), cancellationToken));
+        var ping = placement.Metrics.PingOf(peer);
+        var (presence, error) = PresenceRule.Apply(errors[0], errors[1], ping.IsDaemonDown || ping.HasNoDaemon);
+        (figures.Presence, figures.Error) = (presence, Cut(error));
+        if (figures.Counts?.Scrub is { } scrub)
+            (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
+    }
+
+    private async Task<ClusterException?> CallAsync(Func<CancellationToken, Task> call, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(PeerTimeout, placement.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            await call(ended.Token);
+            return null;
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            return timeout.IsCancellationRequested
+                ? new ClusterException(ClusterErrorKind.Unavailable, "no response within two seconds", new TimeoutException())
+                : PeerRpcErrors.ToClusterException(error is RpcException failed ? GrpcErrors.ToCluster(failed, "tracker") : error);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.PublicApi.Operations;
+using Google.Protobuf.WellKnownTypes;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Gateway.PublicApi.Monitoring;
+
+/// <summary>
+/// Builds the part of the overview that is the same for all callers. Counts that read the whole pinset are repeated at their own pace,
+/// and do not hold the rest up. Not thread-safe.
+/// </summary>
+internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory directory, bool isFollower, CancellationToken stopping)
+{
+    // Keeps each repeated count below a tenth of the time.
+    private const int TtlFactor = 10;
+
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(2);
+
+    private readonly SharedResult<V1.CountCopiesResponse> _census = new(
+        () => clients.SendLongAsync(clients.Census.CountCopiesAsync, new V1.CountCopiesRequest { WithoutRefresh = true }, stopping),
+        TtlFactor,
+        clients.Time);
+
+    private Dictionary<Job, SharedResult<JobProgress>> _surveys = [];
+    private ProgressEstimator _scrub = new();
+    private ProgressEstimator _queue = new();
+    private DateTimeOffset _builtAt;
+
+    public async Task<Overview> BuildAsync()
+    {
+        // The other peers do not report to a follower, so all its pins would look degraded.
+        var counting = isFollower ? Task.FromResult<SharedResult<V1.CountCopiesResponse>.Outcome?>(null) : _census.GetLatestAsync(stopping);
+        var reading = directory.ReadAsync(stopping);
+        await Task.WhenAll(counting, reading);
+        var (census, (peers, jobs, figures)) = (await counting, await reading);
+        var count = census?.Value is { } counted ? CopyMapper.ToMessage(counted) : null;
+        var plan = isFollower ? null : await PinPreview.PlanAsync(clients, new(), stopping);
+        var errors = await AddProgressAsync(isFollower ? [] : Array.FindAll(jobs, job => job.Type != JobType.Maintenance));
+        var overview = new Overview
+        {
+            Consensus = figures.Consensus,
+            PinCount = figures.Pins.ToApi(),
+            Pins = count?.Pins,
+            CountTime = count is null ? null : census!.Time.ToTimestamp(),
+            Counts = Sum([.. peers.Select(peer => peer.Counts).OfType<PeerCounts>()]),
+            FreeBytes = figures.Peers.Sum(peer => peer.GetFreeBytes().GetValueOrDefault().ToApi()),
+            CapacityBytes = figures.Peers.Where(peer => peer.GetFreeBytes() is not null).Sum(peer => peer.Space.StorageMax.ToApi()),
+            Peers = { peers },
+            Jobs = { jobs },
+        };
+        AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
+        ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
+        return overview;
+    }
+
+    private static PeerCounts Sum(PeerCounts[] peers) => new()
+    {
+        Copies = peers.Sum(peer => peer.Copies),
+        Waiting = peers.Sum(peer => peer.Waiting),
+        Pinning = peers.Sum(peer => peer.Pinning),
+        Unpinning = peers.Sum(peer => peer.Unpinning),
+        Failed = peers.Sum(peer => peer.Failed),
+        OldestScrubTime = peers.Min(peer => peer.OldestScrubTime),
+    };
+
+    private void AddEstimates(Overview overview, V1.ScrubResponse[] scrubs)
+    {
+        var now = clients.Time.GetUtcNow();
+        var (waiting, toScrub) = (overview.Counts.Waiting + overview.Counts.Pinning, scrubs.Sum(scrub => scrub.Remaining.ToApi()));
+
+        // After a pause the work may be another one.
+        if (waiting == 0 || now - _builtAt > MaxPause)
+            _queue = new();
+        if (toScrub == 0 || now - _builtAt > MaxPause)
+            _scrub = new();
+        _builtAt = now;
+        overview.CreateTime = now.ToTimestamp();
+        overview.WaitingTimeLeft = _queue.Observe(now, waiting, 0).TimeLeft;
+        var progress = _scrub.Observe(now, toScrub, scrubs.Sum(scrub => scrub.RemainingBytes.ToApi()));
+        if (toScrub > 0)
+            overview.Jobs.Add(new Job { Type = JobType.Scrub, Progress = progress });
+    }
+
+    /// <returns>The errors of the surveys that failed.</returns>
+    private async Task<string[]> AddProgressAsync(Job[] jobs)
+    {
+        _surveys = jobs.Distinct().ToDictionary(job => job.Clone(), job => _surveys.GetValueOrDefault(job) ?? CreateSurvey(job));
+        var outcomes = await Task.WhenAll(jobs.Select(job => _surveys[job].GetLatestAsync(stopping)));
+        foreach (var (job, outcome) in jobs.Zip(outcomes))
+            job.Progress = outcome?.Value;
+        return [.. outcomes.Where(outcome => outcome is { Value: null }).Select(outcome => outcome!.Status.Detail)];
+    }
+
+    private SharedResult<JobProgress> CreateSurvey(Job job)
+    {
+        var (estimator, request) = (new ProgressEstimator(), new V1.SurveyMovesRequest { Order = JobMapper.ToOrder(job.Type, job.Peer) });
+        return new(SurveyAsync, TtlFactor, clients.Time);
+
+        async Task<JobProgress> SurveyAsync()
+        {
+            var report = (await clients.SendLongAsync(clients.Placement.SurveyMovesAsync, request, stopping)).Report;
+            var pins = report.Queued + report.Fetching + report.Confirming + report.Releasing + report.Blocked;
+            var progress = estimator.Observe(clients.Time.GetUtcNow(), pins, report.Bytes, report.Blocked);
+            progress.Settled = report.Settled;
+            return progress;
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Gateway.PublicApi.Operations;
+
+/// <summary>Joins the figures of the peers, which all callers share for a second, with the jobs in force. Thread-safe.</summary>
+internal sealed class PeerDirectory(ServiceClients clients, CancellationToken stopping)
+{
+    private readonly SharedResult<V1.GetFiguresResponse> _figures =
+        new(() => clients.SendAsync(clients.Figures.GetFiguresAsync, new V1.GetFiguresRequest(), stopping), 0, clients.Time);
+
+    public async Task<(Peer[] Peers, Job[] Jobs, V1.GetFiguresResponse Figures)> ReadAsync(CancellationToken cancellationToken)
+    {
+        var figures = await _figures.GetAsync(cancellationToken);
+        var request = new V1.ListOrdersRequest { Local = true };
+        var orders = await clients.SendAsync(clients.Placement.ListOrdersAsync, request, cancellationToken);
+        Job[] jobs = [.. orders.Entries.Select(JobMapper.ToMessage)];
+        var peers = figures.Peers.Select(peer => ToMessage(peer, jobs))
+            .OrderBy(peer => peer.Name, StringComparer.Ordinal).ThenBy(peer => peer.Id, StringComparer.Ordinal);
+        return ([.. peers], jobs, figures);
+    }
+
+    private static Peer ToMessage(V1.PeerFigures peer, Job[] jobs)
+    {
+        var id = ApiFields.FormatPeer(peer.Peer.Id);
+        return new Peer
+        {
+            Id = id,
+            Name = peer.Peer.Name,
+            State = (PeerState)peer.Presence,
+            Error = peer.Error,
+            Local = peer.Local,
+            LastSeenTime = peer.LastSeen.ToApi(),
+            IpfsId = peer.IpfsPeerId,
+            Tags = { peer.Tags },
+            Space = peer.Space is { } space ? new() { UsedBytes = space.RepoSize.ToApi(), CapacityBytes = space.StorageMax.ToApi() } : null,
+            Counts = peer.Counts is null ? null : GetCounts(peer),
+            Draining = jobs.Any(job => job.Peer == id && job.Type == JobType.Drain),
+            MaintenanceEndTime = Array.Find(jobs, job => job.Peer == id && job.Type == JobType.Maintenance)?.EndTime,
+        };
+    }
+
+    private static PeerCounts GetCounts(V1.PeerFigures peer) => new()
+    {
+        Copies = peer.Counts.Scrub.Copies.ToApi(),
+        Waiting = peer.Counts.Queue.PinQueued.ToApi(),
+        Pinning = peer.Counts.Queue.Pinning.ToApi(),
+        Unpinning = (peer.Counts.Queue.UnpinQueued + peer.Counts.Queue.Unpinning).ToApi(),
+        Failed = peer.GetFailed().GetValueOrDefault().ToApi(),
+        OldestScrubTime = OperationFields.FromUnixSeconds(peer.Counts.Scrub.OldestCheckUnixSeconds),
+    };
+}

@@ -1,0 +1,87 @@
+// Calls every operation on a fresh, single peer in CRDT mode, in an order that leaves few lists empty.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { setTimeout } from 'node:timers/promises';
+
+const FAILS = { fails: true };
+
+export async function callAll(call) {
+  const each = async (ids, ...rest) => {
+    for (const id of ids.split(' ')) await call(id, ...rest);
+  };
+  const peer = (await call('RestGetId')).id;
+  await call('StartMaintenance', { peer, duration: '60s' });
+  await each('ListJobs ListPeers ListPeerNames');
+  await each('CancelMaintenance GetPeer', { peer });
+  await each('RemovePeer RestRemovePeer', { peer }, FAILS);
+  const cid = await callPins(call, each);
+  await callCopies(call, each, cid, peer);
+  await callRest(call, each, peer);
+  await callEvents(call);
+  await callUsers(call, each);
+}
+
+async function callPins(call, each) {
+  const [options, wait] = [{ name: 'notes', metadata: { team: 'a' }, minCopies: 1, maxCopies: 1 }, { copies: 1 }];
+
+  // The peer publishes its free space again a moment after a maintenance.
+  for (let left = 300; left > 0 && !(await call('PlanPin', { minCopies: 1, maxCopies: 1 })).possible; left--) await setTimeout(200);
+  const [{ cid }] = (await call('Add', { options: { pin: options, wait }, path: 'notes/a.txt', data: btoa('text') })).roots;
+  await call('ReadContent', { cid, path: 'a.txt' });
+  await call('ListPins', { metadata: options.metadata, pageSize: 5 });
+  await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
+  await each('BatchGetPinStatuses BatchRetryPins BatchDeletePins', { cids: [cid] });
+  await each('ListRemovedPins RestorePins', { maxAge: '600s' });
+  await each('DeletePin PurgePin', { cid });
+  await call('GetPin', { cid }, FAILS);
+  await call('BatchCreatePins', { requests: [{ cid, options }, { cid: 'wrong' }] });
+  await call('CreatePin', { cid, options, wait });
+  return cid;
+}
+
+async function callCopies(call, each, cid, peer) {
+  await call('StartMove', { cid, peers: [peer] });
+  await each('GetMove StartScrub GetScrub GetCopies FindProviders', { cid });
+  await call('CheckStop', { peers: [peer] });
+  await each('ListCopies StreamCopies', { stoppingPeers: [peer] });
+  await each('StartRebalance GetRebalance CancelRebalance StartRepair GetRepair CancelRepair');
+  await each('StartDrain GetDrain', { peer });
+  await each('GetOverview CountCopies ListFailures GetSeries');
+  await call('CancelDrain', { peer });
+}
+
+async function callRest(call, each, peer) {
+  const form = new FormData();
+  form.append('file', new Blob(['other text']), 'b.txt');
+  const hash = (await call('RestAdd', { form, progress: true, local: true })).cid;
+  await call('RestAdd', { form, local: true, 'stream-channels': false });
+  await call('RestPin', { hash, name: 'b', 'expire-in': '1h' });
+  await each('RestListAllocations RestListStatuses RestRecoverAll');
+  await each('RestGetAllocation RestGetStatus RestRecover RestUnpin RestGetStatus', { hash });
+  await each('RestPinPath RestUnpinPath', { namespace: 'ipfs', path: hash });
+  await call('RestAddPeer', { peer_id: peer });
+  await call('RestListMetrics', { name: 'ping' });
+  await each('RestGetVersion RestListPeers RestCheckHealth RestGetGraph RestListAlerts RestGetBandwidth RestListMetricNames');
+  await each('RestCreateToken RestCollectGarbage');
+}
+
+async function callEvents(call) {
+  const receiver = createServer((_, response) => response.end()).listen(0, '127.0.0.1').unref();
+  await once(receiver, 'listening');
+  await call('WatchEvents', {}, { endless: true });
+  await call('ListEvents');
+  await call('CreateWebhook', { name: 'hook', url: `http://127.0.0.1:${receiver.address().port}/` });
+  await call('ListWebhooks');
+  await call('DeleteWebhook', { name: 'hook' });
+  receiver.closeAllConnections();
+}
+
+async function callUsers(call, each) {
+  await call('CreateUser', { name: 'root', role: 'USER_ROLE_ADMIN' });
+  await call('CreateKey', { user: 'root' });
+  await each('CreateUser UpdateUser', { name: 'anna', role: 'USER_ROLE_PIN', limits: { maxPins: '5' } });
+  const { key } = await call('CreateKey', { user: 'anna', ttl: '600s' });
+  await each('GetCaller ListUsers ListKeys');
+  await call('RevokeKey', { id: key.id });
+  await call('DeleteUser', { name: 'anna' });
+}
