@@ -92,6 +92,19 @@ public sealed partial class KuboClient
     {
         ArgumentNullException.ThrowIfNull(request);
         await _collection.WaitAsync(cancellationToken);
+        Interlocked.Increment(ref _concurrentPins);
+        try
+        {
+            return await PinIfUnpinnedAsync(request, progress, cancellationToken);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _concurrentPins);
+        }
+    }
+
+    private async Task<KuboPinOutcome> PinIfUnpinnedAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+    {
         var direct = request.MaxDepth == 0;
         var wanted = direct ? KuboPinStatus.Direct : KuboPinStatus.Recursive;
         if (await CheckPinAsync(request.Cid, direct, cancellationToken) == wanted)
@@ -104,7 +117,7 @@ public sealed partial class KuboClient
             var outcome = !direct && request.UpdateFrom is { } from && await TryUpdateAsync(from, request.Cid, cancellationToken)
                 ? KuboPinOutcome.Updated
                 : KuboPinOutcome.Added;
-            if (outcome == KuboPinOutcome.Added)
+            if (outcome == KuboPinOutcome.Added && !await TryPinInBatchAsync(request, progress, cancellationToken))
                 await AddPinAsync(request.Cid, request.MaxDepth, request.Name, progress, cancellationToken);
             _observer.Pinned(request, outcome);
             return outcome;

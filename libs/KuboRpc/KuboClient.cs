@@ -34,6 +34,7 @@ public sealed partial class KuboClient : IAsyncDisposable
         _time = timeProvider ?? TimeProvider.System;
         Gate = new RequestRateLimiter(_time);
         _transport = new KuboTransport(options, _observer, _time, Gate);
+        _batcher = new PinBatcher(PinStoredAsync, _time);
     }
 
     /// <summary>Limits requests while the IPFS daemon is down.</summary>
