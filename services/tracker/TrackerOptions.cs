@@ -31,7 +31,7 @@ public sealed record TrackerOptions
     /// Interval at which pins start during a burst of changes of the pinset. An IPFS daemon needs as much processor time for a pin as all services of the peer for ten
     /// changes, and the users who wait are those of the changes.
     /// </summary>
-    public TimeSpan BurstStartInterval { get; init; } = TimeSpan.FromMilliseconds(10);
+    public TimeSpan BurstStartInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// Delay before a pin that the IPFS daemon lost is pinned again. Users see the loss until then, and can still decide themselves, as with v1.1.6.

@@ -20,6 +20,7 @@ internal sealed class StateWatch(
 
     private readonly RawMessage _message = new(PinRecordStreamer.MessageBytes + 4096);
     private readonly List<StateChange> _changes = [];
+    private readonly WatchPacer _pacer = new();
     private ReadOnlyMemory<byte> _epoch = request.Epoch.Memory;
     private ulong _after = request.After;
     private Task _peerCaughtUp = Task.CompletedTask;
@@ -81,7 +82,7 @@ internal sealed class StateWatch(
         return isLogged ? null : V1.StateResetReason.LogTrimmed;
     }
 
-    private Task SendChangesAsync(CancellationToken cancellationToken)
+    private async Task SendChangesAsync(CancellationToken cancellationToken)
     {
         foreach (var change in _changes)
         {
@@ -89,7 +90,10 @@ internal sealed class StateWatch(
             _after = change.Sequence;
         }
 
-        return SendAsync(isComplete: true, cancellationToken);
+        var isBehind = _changes.Count >= ChangesPerMessage / 2 || _message.Length >= PinRecordStreamer.MessageBytes / 2;
+        await SendAsync(isComplete: true, cancellationToken);
+        if (!isBehind && _pacer.ShouldPause(_changes.Count, timeProvider.GetUtcNow()))
+            await Task.Delay(WatchPacer.Pause, timeProvider, cancellationToken);
     }
 
     private async Task SendSnapshotAsync(V1.StateResetReason reason, CancellationToken cancellationToken)

@@ -204,14 +204,16 @@ public sealed partial class OperationTracker
 
         foreach (var type in AllTypes)
         {
-            while (!IsHeld(type) && _runningOf[(int)type] < settings.ConcurrentPins && MayStart(type, now) && TryNext(type, out var operation))
+            if (IsHeld(type) || _runningOf[(int)type] >= settings.ConcurrentPins || !MayStart(type, now))
+                continue;
+            while (_runningOf[(int)type] < settings.ConcurrentPins && TryNext(type, out var operation))
                 Start(operation, now);
         }
 
         ScheduleStallCheck(now);
     }
 
-    /// <summary>During a burst pins start one by one. Those that have to wait for their content still use all places.</summary>
+    /// <summary>During a burst the free places are filled at intervals, so that their pins share messages and requests.</summary>
     private bool MayStart(OperationType type, DateTimeOffset now)
     {
         if (type != OperationType.Pin || now >= _burstEnd || QueuedOf(type) == 0)

@@ -8,33 +8,21 @@ public class BurstTests
     private static readonly DateTimeOffset Start = OperationTrackerFixture.Start;
 
     [Fact]
-    public void During_a_burst_pins_start_one_by_one_and_all_places_are_used_after_it()
+    public void During_a_burst_pins_start_at_intervals_and_all_places_are_used_after_it()
     {
         var bench = new OperationTrackerFixture();
-        var end = bench.Now + TimeSpan.FromMilliseconds(200);
+        var end = bench.Now + TimeSpan.FromMilliseconds(400);
         bench.Tracker.BurstUntil(end);
         for (var i = 0; i < 1000; i++)
             bench.Track(i);
         Assert.Single(bench.Requests);
 
         bench.Tick(bench.Tracker.NextWake!.Value - bench.Now);
-        Assert.Equal(2, bench.Requests.Count);
+        Assert.Equal(bench.Settings.ConcurrentPins, bench.Requests.Count);
         bench.Complete(0);
-        Assert.Single(bench.Requests);
+        Assert.Equal(bench.Settings.ConcurrentPins - 1, bench.Requests.Count);
 
         bench.Tick(end - bench.Now);
-        Assert.Equal(bench.Settings.ConcurrentPins, bench.Requests.Count);
-    }
-
-    [Fact]
-    public void During_a_burst_content_that_is_long_in_coming_is_fetched_in_all_places()
-    {
-        var bench = new OperationTrackerFixture();
-        bench.Tracker.BurstUntil(bench.Now + TimeSpan.FromSeconds(1));
-        for (var i = 0; i < 1000; i++)
-            bench.Track(i);
-        for (var i = 1; i < bench.Settings.ConcurrentPins; i++)
-            bench.Tick(bench.Settings.BurstStartInterval);
         Assert.Equal(bench.Settings.ConcurrentPins, bench.Requests.Count);
     }
 
