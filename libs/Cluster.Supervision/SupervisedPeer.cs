@@ -2,6 +2,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Clients;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Discovery;
+using Cluster.Hosting.Lifetime;
 using Cluster.Model.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -88,7 +89,10 @@ public sealed class SupervisedPeer : IDisposable
             LeavesOnShutdown = start.Configuration.Cluster.LeaveOnShutdown,
             OnReady = start.OnReady,
         };
+        using var trimmer = new IdleMemoryTrimmer(TimeProvider.System);
+        await trimmer.StartAsync(_signals.Stop);
         var code = await _supervisor.RunAsync(_signals.Stop);
+        await trimmer.StopAsync(CancellationToken.None);
         Directory.Delete(endpoints.SocketFolder, recursive: true);
         return code;
     }

@@ -7,16 +7,17 @@ namespace Cluster.Hosting.Lifetime;
 /// Returns unused memory to the system when the process is idle. After a burst (an import, a long listing) the garbage collector and the C library keep it,
 /// although the five processes of a peer share one machine.
 /// </summary>
-internal sealed class IdleMemoryTrimmer(TimeProvider clock) : BackgroundService
+public sealed class IdleMemoryTrimmer(TimeProvider clock) : BackgroundService
 {
     private static readonly TimeSpan interval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Allocated since the last time; less is not worth the work, some 10 ms.</summary>
-    private const long MinAllocatedBytes = 16 << 20;
+    /// <summary>Allocated since the last time; less, or less than a quarter of the heap, is not worth the work.</summary>
+    private const long MinAllocatedBytes = 1 << 20;
 
     /// <summary>Allocated within an interval by a process at rest.</summary>
     private const long IdleThreshold = 1 << 20;
 
+    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(interval, clock);
@@ -27,7 +28,7 @@ internal sealed class IdleMemoryTrimmer(TimeProvider clock) : BackgroundService
             while (await timer.WaitForNextTickAsync(stoppingToken))
             {
                 var allocated = GC.GetTotalAllocatedBytes();
-                if (allocated - before < IdleThreshold && allocated - trimmedAt > MinAllocatedBytes)
+                if (allocated - before < IdleThreshold && allocated - trimmedAt > Math.Max(MinAllocatedBytes, GC.GetTotalMemory(false) / 4))
                 {
                     ConnectionMemoryPool.Shared.Trim();
                     ProcessMemory.Trim();
