@@ -12,6 +12,9 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
     /// <summary>The output as bytes; flush <see cref="Output"/> before.</summary>
     public Stream OutputBytes { get; init; } = Stream.Null;
 
+    /// <summary>Whether both outputs are a terminal.</summary>
+    public bool IsTerminal { get; init; }
+
     /// <summary>The process's own.</summary>
     public static StandardStreams FromConsole()
     {
@@ -28,6 +31,7 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
         {
             InputBytes = input,
             OutputBytes = output,
+            IsTerminal = !Console.IsOutputRedirected && !Console.IsErrorRedirected,
         };
     }
 }

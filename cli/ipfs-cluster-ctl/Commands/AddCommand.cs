@@ -56,7 +56,7 @@ internal static class AddCommand
 
         var quieter = invocation.Boolean("quieter");
         var collect = invocation.Boolean("no-stream");
-        var progress = AddProgress.Create(sources, quiet: quieter || invocation.Boolean("quiet") || session.Json);
+        var progress = AddProgress.Create(invocation.Channels, sources, quiet: quieter || invocation.Boolean("quiet") || session.Json);
         var upload = new MultipartUpload(sources.PartsAsync(cancel)) { Progress = progress is null ? null : progress.Report };
         var collected = new List<AddedOutput>();
         AddedOutput? last = null;
@@ -98,12 +98,18 @@ internal static class AddCommand
                 await PrintAsync(invocation, session, added);
         }
 
-        if (!invocation.Boolean("wait") || last is null)
+        if (last is null)
             return;
         await invocation.Output.FlushAsync(cancel);
-        var pin = await session.Client.AllocationAsync(last.Cid, cancel);
-        await PinStatusWaiter.ForAsync(
-            session, last.Cid, TrackerStatus.Pinned, pin.Options.Replication.Minimum, invocation.Duration("wait-timeout"), cancel);
+        if (invocation.Boolean("wait"))
+        {
+            var pin = await session.Client.AllocationAsync(last.Cid, cancel);
+            await PinStatusWaiter.ForAsync(
+                session, last.Cid, TrackerStatus.Pinned, pin.Options.Replication.Minimum, invocation.Duration("wait-timeout"), cancel);
+        }
+
+        if (progress is not null)
+            await invocation.Error.WriteAsync(await ContentLink.DescribeAsync(session.Client, last.Cid, cancel) + "\n");
     }
 
     private static GoQuery Parameters(Invocation invocation, CtlContext session)

@@ -1,3 +1,4 @@
+using Cluster.CommandLine;
 using Cluster.Ctl.Output;
 
 namespace Cluster.Ctl.Commands;
@@ -7,16 +8,17 @@ internal sealed class AddProgress
 {
     private const int Width = 24;
 
+    private readonly TextWriter _terminal;
     private readonly long _total;
     private readonly Lock _gate = new();
     private long _shownAt;
     private bool _shown;
 
-    private AddProgress(long total) => _total = total;
+    private AddProgress(TextWriter terminal, long total) => (_terminal, _total) = (terminal, total);
 
     /// <summary>Creates the progress line; null unless the output is a terminal, and for quiet and JSON output.</summary>
-    public static AddProgress? Create(UploadSources sources, bool quiet) =>
-        quiet || Console.IsErrorRedirected || Console.IsOutputRedirected ? null : new AddProgress(sources.TotalBytes());
+    public static AddProgress? Create(StandardStreams streams, UploadSources sources, bool quiet) =>
+        quiet || !streams.IsTerminal ? null : new AddProgress(streams.Error, sources.TotalBytes());
 
     public void Report(long sent)
     {
@@ -28,7 +30,7 @@ internal sealed class AddProgress
             (_shown, _shownAt) = (true, now);
             var share = _total <= 0 ? 0 : Math.Clamp((double)sent / _total, 0, 1);
             var bar = new string('=', (int)(share * Width)).PadRight(Width);
-            Console.Error.Write($"\r {HumanReadable.Bytes((ulong)sent)} / {HumanReadable.Bytes((ulong)Math.Max(_total, sent))} [{bar}] {share:P0}   ");
+            _terminal.Write($"\r {HumanReadable.Bytes((ulong)sent)} / {HumanReadable.Bytes((ulong)Math.Max(_total, sent))} [{bar}] {share:P0}   ");
         }
     }
 
@@ -38,7 +40,7 @@ internal sealed class AddProgress
         {
             if (!_shown)
                 return;
-            Console.Error.Write("\r" + new string(' ', 78) + "\r");
+            _terminal.Write("\r" + new string(' ', 78) + "\r");
             _shown = false;
         }
     }
