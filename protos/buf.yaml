@@ -14,3 +14,9 @@ lint:
 breaking:
   use:
     - FILE
+  # The last release had neither option. Its Java package is kept, and Go stubs needed an M option, which takes precedence.
+  ignore_only:
+    FILE_SAME_GO_PACKAGE:
+      - ipfscluster/v1
+    FILE_SAME_JAVA_PACKAGE:
+      - ipfscluster/v1

@@ -37,6 +37,8 @@ public static class CtlProgram
             PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
             PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
             ScrubCommand.Command,
+            EventsCommand.Command,
+            WebhookCommands.Group,
             new("commands", "Print every command, one a line")
             {
                 Arguments = " ",

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Cluster.Model;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -99,9 +100,11 @@ public sealed partial class PinReplacement : IDisposable
         _batch.Put(StateKeys.Totals, bytes);
         lock (_store.WriteLock)
         {
+            var journaled = _store.Journal.Stage(_batch, new JournalEntry(JournalKind.Replaced, default));
             Write(Durability.Synced);
             _finished = true;
             _store.Restart(totals);
+            _store.Journal.Publish(journaled);
         }
 
         Clear(_before.Generation);

@@ -4,6 +4,7 @@ using System.Collections.Concurrent;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
 using Cluster.Pinset.History;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -42,10 +43,14 @@ public sealed class PinStore
         Runs = new RunHistory(database, totals.Sequence);
         Unpins = new UnpinProgress(database, Runs);
         History = new UnpinHistory(this);
+        Journal = new EventJournal(this);
     }
 
     /// <summary>The removed pins that can be restored.</summary>
     public UnpinHistory History { get; }
+
+    /// <summary>The recent events.</summary>
+    public EventJournal Journal { get; }
 
     /// <summary>The runs that the numbers of changes were given in.</summary>
     public RunHistory Runs { get; }
@@ -238,6 +243,9 @@ public sealed record PinStoreOptions
 
     /// <summary>Time for which <see cref="PinStore.History"/> keeps removed records; zero for not at all.</summary>
     public TimeSpan HistoryTtl { get; init; }
+
+    /// <summary>Maximum bytes of <see cref="PinStore.Journal"/>. It keeps at least three quarters of them.</summary>
+    public long MaxJournalBytes { get; init; } = 128 << 20;
 
     /// <summary>The source of the times of removals.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
+using Cluster.Pinset.Journal;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -56,6 +57,9 @@ public sealed class PinTransaction : IDisposable
     /// <summary>The requests of the Pinning Service API as this transaction leaves them.</summary>
     public RequestWriter Requests => _systemRecords.OfType<RequestWriter>().First();
 
+    /// <summary>The entries that the commit appends to the journal.</summary>
+    internal List<JournalEntry> Events { get; } = [];
+
     /// <summary>The pin of a CID as this transaction leaves it, or null.</summary>
     public Pin? Find(Cid cid)
     {
@@ -86,6 +90,7 @@ public sealed class PinTransaction : IDisposable
         _counts[pin.Type.ToStoredIndex()]++;
         _staged[pin.Cid] = new StagedChange(number, record);
         _changes.Add(new StateChange(number, ChangeKind.Put, record));
+        Events.Add(new JournalEntry(PutClassifier.GetKind(old, record), record) { Sequence = number });
         NotifyPinChanged(pin.Cid, wasData, pin);
         return number;
     }
@@ -105,6 +110,7 @@ public sealed class PinTransaction : IDisposable
         _removals++;
         _staged[cid] = new StagedChange(number, null);
         _changes.Add(new StateChange(number, ChangeKind.Removed, record));
+        Events.Add(new JournalEntry(JournalKind.Removed, record) { Sequence = number });
         NotifyPinChanged(cid, new PinRecordView(record).Type == PinType.Data, null);
         return true;
     }
@@ -122,7 +128,9 @@ public sealed class PinTransaction : IDisposable
         Batch.Put(StateKeys.Totals, bytes);
         foreach (var records in _systemRecords)
             records.Prepare();
+        var journaled = _store.Journal.Stage(Batch, CollectionsMarshal.AsSpan(Events));
         _store.Database.Write(Batch, durability);
+        _store.Journal.Publish(journaled);
         foreach (var records in _systemRecords)
             records.Publish();
         if (_changes.Count > 0)

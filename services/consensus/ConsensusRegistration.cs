@@ -2,6 +2,7 @@ using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.CrdtReplication;
+using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Metrics;
@@ -125,6 +126,7 @@ internal static class ConsensusRegistration
         parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));
         mode.AddHostedServices(parts);
         service.AddPlacement(identity.Id);
+        service.AddEvents(identity);
         parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());
         parts.AddHostedService(p => new IdleFlushWorker(consensus.State, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new MetricRelayWorker(

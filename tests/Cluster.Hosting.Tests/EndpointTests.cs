@@ -81,7 +81,7 @@ public sealed class EndpointTests
 
         var services = (await AskAsync(new() { ListServices = "" })).ListServicesResponse.Service.Select(s => s.Name);
         Assert.Equal(
-            ["grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "ipfscluster.v1.ServiceInfo", "ipfscluster.v1.Tracker"],
+            ["grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection", "ipfscluster.v1.ServiceInfo", "ipfscluster.v1.Tracker"],
             services);
         var files = (await AskAsync(new() { FileContainingSymbol = "ipfscluster.v1.Tracker.Status" })).FileDescriptorResponse.FileDescriptorProto
             .Select(FileDescriptorProto.Parser.ParseFrom).ToArray();

@@ -14,10 +14,14 @@ public sealed class ReflectionService(DescriptorCatalog catalog) : ServerReflect
         ServerCallContext context)
     {
         var sent = new HashSet<string>(StringComparer.Ordinal);
+        var asText = catalog.Services.Any(static name => name.StartsWith(TextIdentifiers.Package, StringComparison.Ordinal))
+            && context.RequestHeaders.GetValue(TextIdentifiers.Header) == TextIdentifiers.HeaderValue;
         while (await requestStream.MoveNext(context.CancellationToken))
         {
             var request = requestStream.Current;
             var response = CreateResponse(request, sent);
+            if (asText && response.FileDescriptorResponse is { } files)
+                response.FileDescriptorResponse = new() { FileDescriptorProto = { files.FileDescriptorProto.Select(TextIdentifiers.Describe) } };
             response.ValidHost = request.Host;
             response.OriginalRequest = request;
             await responseStream.WriteAsync(response, context.CancellationToken);

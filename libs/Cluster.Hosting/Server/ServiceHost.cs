@@ -193,6 +193,7 @@ public static class ServiceHost
         var service = new ServiceBuilder(context, builder.Services, catalog);
         service.MapGrpc<HealthService>(Grpc.Health.V1.Health.Descriptor);
         service.MapGrpc<ReflectionService>(Grpc.Reflection.V1.ServerReflection.Descriptor);
+        service.MapGrpc<AlphaReflectionService>(Contracts.ReflectionAlpha.ServerReflection.Descriptor);
         service.MapGrpc<ServiceInfoService>(Contracts.V1.ServiceInfo.Descriptor);
         if (options.Service == ServiceName.Gateway && configuration.Metrics.EnableStats)
             service.ServeMetrics(await MetricsEndpoint.ResolveAsync(configuration.Metrics.PrometheusEndpoint, cancellationToken));
@@ -210,6 +211,7 @@ public static class ServiceHost
         }
 
         application.UseRouting();
+        application.Use(next => http => TextIdentifierMiddleware.InvokeAsync(http, catalog, next));
         service.Map(application);
         application.Lifetime.ApplicationStopping.Register(health.SetStopping);
         return application;

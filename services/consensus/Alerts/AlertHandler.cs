@@ -11,10 +11,16 @@ namespace Cluster.Consensus.Alerts;
 /// </summary>
 public sealed class AlertHandler(PlacementContext context, AlertList alerts, FaultClock faults)
 {
+    /// <summary>Occurs for each alert about a member, also on a follower.</summary>
+    public event Action<PeerId>? Alerted;
+
     /// <summary>Handles one alert. Repinning runs in the background.</summary>
     public void Handle(V1.Alert alert)
     {
-        if (context.Options.FollowerMode || !PeerId.TryFromBytes(alert.Metric.Peer.Span, out var peer, out _) || !context.Consensus.IsMember(peer))
+        if (!PeerId.TryFromBytes(alert.Metric.Peer.Span, out var peer, out _) || !context.Consensus.IsMember(peer))
+            return;
+        Alerted?.Invoke(peer);
+        if (context.Options.FollowerMode)
             return;
 
         // A draining peer withholds metrics on purpose.

@@ -12,6 +12,9 @@ public sealed class ClusterScrubApiService(
     Libp2pHost host, IConsensus consensus, V1.ScrubService.ScrubServiceClient tracker, BlockFetcher blocks)
     : V1.ClusterScrubService.ClusterScrubServiceBase
 {
+    /// <summary>Occurs for each peer that has queued requested checks. The CID is undefined for all copies.</summary>
+    public event Action<PeerId, Ipld.Cid>? Started;
+
     /// <inheritdoc/>
     public override async Task<V1.ScrubPeersResponse> ScrubPeers(V1.ScrubPeersRequest request, ServerCallContext context)
     {
@@ -28,6 +31,8 @@ public sealed class ClusterScrubApiService(
             Peer = peer.ToByteString(),
             Progress = await ScrubAsync(peer, scrub, context.CancellationToken),
         }));
+        foreach (var item in items.Where(item => scrub.Start && item.Progress.Error.Length == 0))
+            Started?.Invoke(item.Peer.ToPeerId(), scrub.Cid.ToOptionalCid());
         return new V1.ScrubPeersResponse { Items = { items } };
     }
 
@@ -37,7 +42,7 @@ public sealed class ClusterScrubApiService(
             ? new V1.FetchBlockResponse { Data = data }
             : new V1.FetchBlockResponse();
 
-    private async Task<V1.ScrubResponse> ScrubAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
+    internal async Task<V1.ScrubResponse> ScrubAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
     {
         try
         {

@@ -37,6 +37,9 @@ public sealed class JobRunner : IAsyncDisposable
         }
     }
 
+    /// <summary>Occurs after the last step of a job.</summary>
+    public event Action<JobKey, JobProgress>? Completed;
+
     /// <summary>Starts a job from its beginning, unless it is running or its handler sees no need.</summary>
     public void Start(JobKey job) => FindOrStart(job);
 
@@ -118,6 +121,8 @@ public sealed class JobRunner : IAsyncDisposable
                 if (!wanted || progress.Cursor.IsEmpty)
                 {
                     _store.Remove(job);
+                    if (wanted)
+                        Completed?.Invoke(job, progress);
                     break;
                 }
 

@@ -47,6 +47,8 @@ public sealed class ServiceClients
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         Placement = new(WithCaller(channels, ServiceName.Consensus));
         Undo = new(WithCaller(channels, ServiceName.Consensus));
+        Events = new(WithCaller(channels, ServiceName.Consensus));
+        Webhooks = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
         _calls = calls;
@@ -86,6 +88,12 @@ public sealed class ServiceClients
 
     /// <summary>Client for the orders that move copies.</summary>
     public PlacementService.PlacementServiceClient Placement { get; }
+
+    /// <summary>Client for the events that consensus keeps.</summary>
+    public Contracts.Api.V1.EventService.EventServiceClient Events { get; }
+
+    /// <summary>Client for the webhooks that consensus delivers to.</summary>
+    public Contracts.Api.V1.WebhookService.WebhookServiceClient Webhooks { get; }
 
     /// <summary>Client of the connector service, for the local IPFS daemon.</summary>
     public Connector.ConnectorClient Connector { get; }

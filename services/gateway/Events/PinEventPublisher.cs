@@ -1,27 +1,26 @@
-using System.Buffers;
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Gateway.Json;
 using Dapr;
 using Dapr.Client;
+using Google.Protobuf;
 using Grpc.Core;
-using Ipld;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Events;
 
 /// <summary>
-/// Publishes every change of the pinset through a Dapr sidecar, as CloudEvents. An event may be repeated but is not lost: the position in the changes is stored after the
-/// sidecar has accepted them. The events of one CID keep their order.
+/// Publishes the events of the journal through a Dapr sidecar, as CloudEvents. An event may be repeated but is not lost: the position is stored together with
+/// the events that the sidecar has not accepted yet. Where the journal has a gap, the pinset's own changes fill it.
 /// </summary>
 internal sealed class PinEventPublisher(
-    State.StateClient state, DaprClient dapr, PinEventOptions options, TimeProvider clock, ILogger logger) : BackgroundService
+    JournalService.JournalServiceClient journal, State.StateClient state, DaprClient dapr, PinEventOptions options, TimeProvider clock, ILogger logger)
+    : BackgroundService
 {
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);
+
+    private readonly DaprOutbox _outbox = new(dapr, options, clock, logger);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -51,61 +50,98 @@ internal sealed class PinEventPublisher(
 
     private async Task PublishAsync(Action progressed, CancellationToken cancellationToken)
     {
-        // The first start begins with what happens from now on.
-        var position = await PinEventPosition.ReadAsync(options.PositionPath, cancellationToken);
-        if (position is null)
+        (var position, _outbox.Rejected) = await PinEventPosition.ReadAsync(options.PositionPath, cancellationToken);
+        using var watch = journal.WatchJournal(
+            new WatchJournalRequest { Cursor = position?.Cursor ?? string.Empty, Types_ = { options.Types } }, cancellationToken: cancellationToken);
+        Task? retry = null;
+        for (var next = watch.ResponseStream.MoveNext(cancellationToken); ; progressed())
         {
-            var info = await state.InfoAsync(new Empty(), cancellationToken: cancellationToken);
-            position = new PinEventPosition(info.Sequence, info.Epoch.ToByteArray());
-            await position.WriteAsync(options.PositionPath, cancellationToken);
-        }
-
-        using var watch = state.Watch(
-            new StateWatchRequest { After = position.Sequence, Epoch = Google.Protobuf.ByteString.CopyFrom(position.Epoch) }, cancellationToken: cancellationToken);
-        var isSnapshot = false;
-        while (await watch.ResponseStream.MoveNext(cancellationToken))
-        {
-            var message = watch.ResponseStream.Current;
-            isSnapshot |= message.Reset;
-            var epoch = message.Epoch.ToByteArray();
-            await Task.WhenAll(message.Changes.GroupBy(static change => (change.Put ?? change.Removed).Cid).Select(async changes =>
+            retry ??= _outbox.Rejected.Count > 0 ? _outbox.DelayAsync(cancellationToken) : null;
+            if (position is not null && retry is not null && await Task.WhenAny(retry, next) == retry)
             {
-                foreach (var change in changes)
-                    await PublishAsync(change, epoch, cancellationToken);
-            }));
-            if (message.SnapshotDone)
-                isSnapshot = false;
-            // A snapshot cannot be continued in its middle.
-            if (!isSnapshot)
-                await new PinEventPosition(message.Sequence, epoch).WriteAsync(options.PositionPath, cancellationToken);
-            progressed();
+                await _outbox.RetryAsync(cancellationToken);
+                retry = null;
+            }
+            else
+            {
+                if (!await next)
+                    return;
+                position = await PublishAsync(watch.ResponseStream.Current, position, cancellationToken);
+                next = watch.ResponseStream.MoveNext(cancellationToken);
+            }
+
+            await position.WriteAsync(options.PositionPath, _outbox.Rejected, cancellationToken);
         }
     }
 
-    private async Task PublishAsync(StateChange change, byte[] epoch, CancellationToken cancellationToken)
+    private async Task<PinEventPosition> PublishAsync(WatchJournalResponse response, PinEventPosition? position, CancellationToken cancellationToken)
     {
-        var pin = change.Put ?? change.Removed;
-        var cid = Cid.FromBytes(pin.Cid.Span).ToString();
-        var output = new ArrayBufferWriter<byte>(1024);
-        await using (var json = new Utf8JsonWriter(output))
+        if (position is null)
         {
-            json.WriteStartObject();
-            json.WriteString("specversion", "1.0");
-            json.WriteString("id", string.Create(CultureInfo.InvariantCulture, $"{Convert.ToHexStringLower(epoch)}-{change.Sequence}-{cid}"));
-            json.WriteString("source", options.Source);
-            json.WriteString("type", change.Put is null ? "io.ipfscluster.pin.removed" : "io.ipfscluster.pin.added");
-            json.WriteString("subject", cid);
-            json.WriteString("time", clock.GetUtcNow());
-            json.WriteString("datacontenttype", "application/json");
-            json.WritePropertyName("data");
-            var data = new ArrayBufferWriter<byte>(512);
-            PinJson.WriteStored(data, pin);
-            json.WriteRawValue(data.WrittenSpan);
-            json.WriteEndObject();
+            // The first start begins with what happens from now on.
+            var info = await state.InfoAsync(new Empty(), cancellationToken: cancellationToken);
+            position = new PinEventPosition(info.Sequence, Convert.ToHexStringLower(info.Epoch.Span), response.Cursor);
+        }
+        else if (position.Cursor.Length == 0)
+        {
+            position = await CatchUpAsync(position, isAnnounced: false, cancellationToken);
         }
 
-        await dapr.PublishByteEventAsync(
-            options.PubSub, options.Topic, output.WrittenMemory, "application/cloudevents+json", cancellationToken: cancellationToken);
+        var messages = new List<CloudEventMessage>();
+        foreach (var item in response.Items)
+        {
+            if (item.Change is null)
+            {
+                messages.Add(CloudEventMessage.FromEvent(item.Event, options.Source));
+            }
+            else if (item.Change.Sequence > position.Sequence)
+            {
+                messages.Add(CloudEventMessage.FromChange(item.Change, position.Epoch, item.Event.EventTime.ToDateTimeOffset(), options.Source));
+                position = position with { Sequence = item.Change.Sequence };
+            }
+
+            if (item.Event.Type != EventTypes.Reset)
+                continue;
+            await _outbox.SendAsync(messages, cancellationToken);
+            messages.Clear();
+            position = await CatchUpAsync(position, isAnnounced: true, cancellationToken);
+        }
+
+        await _outbox.SendAsync(messages, cancellationToken);
+        return position with { Cursor = response.Cursor };
+    }
+
+    /// <summary>Publishes the changes of the pinset up to now, or the whole pinset if they are not known.</summary>
+    private async Task<PinEventPosition> CatchUpAsync(PinEventPosition position, bool isAnnounced, CancellationToken cancellationToken)
+    {
+        var info = await state.InfoAsync(new Empty(), cancellationToken: cancellationToken);
+        using var watch = state.Watch(
+            new StateWatchRequest { After = position.Sequence, Epoch = ByteString.CopyFrom(Convert.FromHexString(position.Epoch)) },
+            cancellationToken: cancellationToken);
+        var isSnapshot = false;
+        await foreach (var message in watch.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            var (epoch, now) = (Convert.ToHexStringLower(message.Epoch.Span), clock.GetUtcNow());
+            if (message.Reset && !isAnnounced)
+            {
+                var reset = new Contracts.Api.V1.Event
+                {
+                    Id = $"{epoch}-{info.Sequence}",
+                    Type = EventTypes.Reset,
+                    EventTime = Google.Protobuf.WellKnownTypes.Timestamp.FromDateTimeOffset(now),
+                    Reason = "the changes since the last event are no longer known",
+                };
+                await _outbox.SendAsync([CloudEventMessage.FromEvent(reset, options.Source)], cancellationToken);
+            }
+
+            var wanted = message.Changes.Where(change => options.Types.Contains(change.Put is null ? EventTypes.PinRemoved : EventTypes.PinAdded));
+            await _outbox.SendAsync(wanted.Select(change => CloudEventMessage.FromChange(change, epoch, now, options.Source)), cancellationToken);
+            isSnapshot = (isSnapshot || message.Reset) && !message.SnapshotDone;
+            if (!isSnapshot && message.Sequence >= info.Sequence)
+                return position with { Sequence = message.Sequence, Epoch = epoch };
+        }
+
+        throw new IOException("consensus has ended the watch of the pinset");
     }
 }
 
@@ -114,31 +150,14 @@ internal sealed class PinEventPublisher(
 /// <param name="Topic">The topic.</param>
 /// <param name="Source">The peer, as a URI reference.</param>
 /// <param name="PositionPath">The file with the position.</param>
-internal sealed record PinEventOptions(string PubSub, string Topic, string Source, string PositionPath);
-
-/// <summary>The last change of the pinset whose event was accepted.</summary>
-internal sealed record PinEventPosition(ulong Sequence, byte[] Epoch)
-{
-    public static async Task<PinEventPosition?> ReadAsync(string path, CancellationToken cancellationToken)
-    {
-        if (!File.Exists(path))
-            return null;
-        var text = (await File.ReadAllTextAsync(path, cancellationToken)).Trim().Split(' ');
-        return text is [var sequence, var epoch] && ulong.TryParse(sequence, CultureInfo.InvariantCulture, out var number)
-            ? new PinEventPosition(number, Convert.FromHexString(epoch))
-            : throw new IOException($"{path} is damaged: delete it to continue with new changes");
-    }
-
-    /// <summary>Replaces the file in one step.</summary>
-    public async Task WriteAsync(string path, CancellationToken cancellationToken)
-    {
-        await File.WriteAllBytesAsync(path + ".new", Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Sequence} {Convert.ToHexStringLower(Epoch)}\n")), cancellationToken);
-        File.Move(path + ".new", path, overwrite: true);
-    }
-}
+/// <param name="Types">The types of the events to publish.</param>
+internal sealed record PinEventOptions(string PubSub, string Topic, string Source, string PositionPath, IReadOnlySet<string> Types);
 
 internal static partial class PinEventLog
 {
     [LoggerMessage(EventId = 7901, Level = LogLevel.Warning, Message = "could not publish pin events through Dapr, retrying in {Seconds} s: {Reason}")]
     public static partial void Interrupted(ILogger logger, double seconds, string reason);
+
+    [LoggerMessage(EventId = 3540, Level = LogLevel.Warning, Message = "Dapr rejected an event of {Length} characters for {Cid}, and got it without the pin's options")]
+    public static partial void Truncated(ILogger logger, string cid, int length);
 }

@@ -29,6 +29,8 @@ internal static class PublicApiRegistration
             new Operations.RemovedPinApi(peer).Service,
             new Monitoring.OverviewApi(peer, directory, provider.GetRequiredService<ServiceContext>().Configuration, stopping).Service,
             new Content.ContentApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
+            new Events.EventApi(peer).Service,
+            new Events.WebhookApi(peer).Service,
             new Pins.PinApi(peer).Service,
         ];
     }

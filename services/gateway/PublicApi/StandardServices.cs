@@ -6,6 +6,7 @@ using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Reflection.V1;
 using Microsoft.Extensions.Hosting;
+using Alpha = Cluster.Contracts.ReflectionAlpha.ServerReflection;
 
 namespace Cluster.Gateway.PublicApi;
 
@@ -22,6 +23,7 @@ internal static class StandardServices
             .. services,
             Create(Health.Descriptor, Permission.Public, binder => Health.BindService(binder, new HealthService(health, lifetime))),
             Create(ServerReflection.Descriptor, Permission.Authenticated, binder => ServerReflection.BindService(binder, reflection)),
+            Create(Alpha.Descriptor, Permission.Authenticated, binder => Alpha.BindService(binder, new AlphaReflectionService(catalog))),
         ];
         health.Set(serving: true);
         foreach (var service in all)

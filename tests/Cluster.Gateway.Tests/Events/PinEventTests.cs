@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Threading.Channels;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Events;
 using Cluster.Testing.Services;
@@ -11,104 +12,167 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Gateway.Tests.Events;
 
-/// <summary>Events of the pinset that go out through a Dapr sidecar.</summary>
-public sealed class PinEventTests : IDisposable
+/// <summary>Events that go out through a Dapr sidecar.</summary>
+public sealed class PinEventTests : IAsyncLifetime, IDisposable
 {
-    private const string First = "bafkqaefmoi3iuwdkddazbcbzgvz44ayh";
+    private const string First = "bafkqaalb";
+    private const string Second = "bafkqaalc";
 
-    private readonly string folder = Directory.CreateTempSubdirectory("events-").FullName;
-    private readonly CancellationTokenSource limit = new(TimeSpan.FromMinutes(1));
+    private readonly string _folder = Directory.CreateTempSubdirectory("events-").FullName;
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
+    private readonly FakeJournal _journal = new();
+    private readonly FakeState _state = new();
+    private readonly FakeSidecar _sidecar = new();
+    private GrpcTestServer[] _servers = [];
+    private PinEventPublisher? _publisher;
+
+    private PinEventOptions Options => new("pubsub", "pins", "/ipfs-cluster/one", Path.Combine(_folder, "position"), EventTypes.Select([]));
+
+    public async Task InitializeAsync() =>
+        _servers = await Task.WhenAll(GrpcTestServer.StartAsync(_journal), GrpcTestServer.StartAsync(_state), GrpcTestServer.StartAsync(_sidecar));
+
+    public async Task DisposeAsync()
+    {
+        await StopAsync();
+        foreach (var server in _servers)
+            await server.DisposeAsync();
+    }
 
     public void Dispose()
     {
-        limit.Dispose();
-        Directory.Delete(folder, recursive: true);
+        _timeout.Dispose();
+        Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]
-    public async Task An_event_is_sent_until_the_sidecar_takes_it_and_none_is_repeated_after_a_restart()
+    public async Task A_rejected_event_holds_up_only_its_CID_and_outlasts_a_restart()
     {
-        var state = new FakeState();
-        var sidecar = new FakeSidecar { Failures = 1 };
-        await using var stateServer = await GrpcTestServer.StartAsync(state);
-        await using var sidecarServer = await GrpcTestServer.StartAsync(sidecar);
-        var options = new PinEventOptions("pubsub", "pins", "/ipfs-cluster/one", Path.Combine(folder, "position"));
+        _sidecar.Accepts = request => Task.FromResult(!request.Data.ToStringUtf8().Contains("0102-8-", StringComparison.Ordinal));
+        var (_, stream) = await StartAsync();
+        await stream.WriteAsync(Page("a", Put(First, 8)));
+        await stream.WriteAsync(Page("b", new StateChange { Sequence = 9, Removed = Put(First, 9).Put }, Put(Second, 10)));
+        await ExpectAsync("pin.added", Second);
+        while (!(await File.ReadAllTextAsync(Options.PositionPath, _timeout.Token)).StartsWith("10 ", StringComparison.Ordinal))
+            await Task.Delay(20, _timeout.Token);
+        await StopAsync();
 
-        using (var publisher = Create())
+        // Another sidecar, so that no attempt of the stopped publisher arrives late.
+        var sidecar = new FakeSidecar();
+        await _servers[2].DisposeAsync();
+        _servers[2] = await GrpcTestServer.StartAsync(sidecar);
+        Assert.Equal("b", (await StartAsync()).Cursor);
+        Assert.Equal($"0102-8-{First}", (string?)(await ExpectAsync("pin.added", First, sidecar))["id"]);
+        Assert.Equal(First, (string?)(await ExpectAsync("pin.removed", First, sidecar))["data"]!["cid"]);
+    }
+
+    [Fact]
+    public async Task An_oversized_event_is_sent_without_its_options()
+    {
+        _sidecar.Accepts = request => Task.FromResult(request.Data.Length < 64_000);
+        var large = Put(First, 8);
+        large.Put.Options = new() { Name = new string('n', 900_000) };
+        await (await StartAsync()).Stream.WriteAsync(Page("a", large, Put(Second, 9)));
+        await ExpectAsync("pin.added", Second);
+        Assert.True((bool)(await ExpectAsync("pin.added", First))["data"]!["truncated"]!);
+    }
+
+    [Fact]
+    public async Task A_reset_is_announced_before_the_pinset_is_published_again()
+    {
+        _state.Response = new() { Reset = true, SnapshotDone = true, Changes = { Put(First, 20) }, Sequence = 20, Epoch = ByteString.CopyFrom(3) };
+        var page = Page("a", Put(First, 20));
+        page.Items.Insert(0, new() { Event = new() { Id = "r", Type = EventTypes.Reset, EventTime = new() } });
+        page.Items.Add(new WatchJournalResponse.Types.Item { Event = new() { Type = EventTypes.PinFailed, Cid = First, Reason = "why", EventTime = new() } });
+        await (await StartAsync()).Stream.WriteAsync(page);
+        await ExpectAsync("reset", null);
+        Assert.Equal($"03-20-{First}", (string?)(await ExpectAsync("pin.added", First))["id"]);
+        Assert.Equal("why", (string?)(await ExpectAsync("pin.failed", First))["data"]!["reason"]);
+    }
+
+    [Fact]
+    public async Task The_position_of_the_last_release_is_continued()
+    {
+        await File.WriteAllTextAsync(Options.PositionPath, "6 0102\n");
+        _state.Response = new() { Changes = { Put(First, 7) }, Sequence = 7, Epoch = ByteString.CopyFrom(1, 2) };
+        await StartAsync();
+        await ExpectAsync("pin.added", First);
+        Assert.Equal(new StateWatchRequest { After = 6, Epoch = ByteString.CopyFrom(1, 2) }, _state.Request);
+    }
+
+    [Fact]
+    public async Task An_event_without_a_response_counts_as_rejected_after_ten_seconds()
+    {
+        var (time, response) = (new RecordingTimeProvider(), new TaskCompletionSource<bool>());
+        _sidecar.Accepts = _ => response.Task;
+        var outbox = new DaprOutbox(CreateClient(), Options, time, NullLogger.Instance);
+        var sent = outbox.SendAsync([new(First, "{}")], _timeout.Token);
+        time.Advance(TimeSpan.FromSeconds(10));
+        await sent;
+        Assert.Single(outbox.Rejected);
+        response.SetResult(false);
+    }
+
+    private static StateChange Put(string cid, ulong sequence) =>
+        new() { Sequence = sequence, Put = new Pin { Cid = Cid.Parse(cid).ToByteString(), Type = PinType.Data } };
+
+    private static WatchJournalResponse Page(string cursor, params StateChange[] changes) => new()
+    {
+        Cursor = cursor,
+        Items = { changes.Select(change => new WatchJournalResponse.Types.Item { Change = change, Event = new() { EventTime = new() } }) },
+    };
+
+    private DaprClient CreateClient() => new DaprClientBuilder().UseGrpcEndpoint("http://" + _servers[2].Channel.Target).Build();
+
+    private async Task<(string Cursor, IServerStreamWriter<WatchJournalResponse> Stream)> StartAsync()
+    {
+        _publisher = new(new(_servers[0].Channel), new(_servers[1].Channel), CreateClient(), Options, TimeProvider.System, NullLogger.Instance);
+        await _publisher.StartAsync(_timeout.Token);
+        return await _journal.Watches.Reader.ReadAsync(_timeout.Token);
+    }
+
+    private async Task StopAsync()
+    {
+        using var publisher = _publisher;
+        await (publisher?.StopAsync(CancellationToken.None) ?? Task.CompletedTask);
+    }
+
+    private async Task<JsonNode> ExpectAsync(string type, string? subject, FakeSidecar? sidecar = null)
+    {
+        var request = await (sidecar ?? _sidecar).Events.Reader.ReadAsync(_timeout.Token);
+        Assert.Equal(("pubsub", "pins", "application/cloudevents+json"), (request.PubsubName, request.Topic, request.DataContentType));
+        var json = JsonNode.Parse(request.Data.ToStringUtf8())!;
+        Assert.Equal(("1.0", "/ipfs-cluster/one"), ((string?)json["specversion"], (string?)json["source"]));
+        Assert.Equal(("io.ipfscluster." + type, subject), ((string?)json["type"], (string?)json["subject"]));
+        Assert.Equal(subject, request.Metadata.GetValueOrDefault("partitionKey"));
+        return json;
+    }
+
+    private sealed class FakeJournal : JournalService.JournalServiceBase
+    {
+        public Channel<(string, IServerStreamWriter<WatchJournalResponse>)> Watches { get; } =
+            Channel.CreateUnbounded<(string, IServerStreamWriter<WatchJournalResponse>)>();
+
+        public override async Task WatchJournal(WatchJournalRequest request, IServerStreamWriter<WatchJournalResponse> responseStream, ServerCallContext context)
         {
-            await publisher.StartAsync(limit.Token);
-            // What was there before the first start is no event.
-            await state.Watched.Reader.ReadAsync(limit.Token);
-            state.Add(First, sequence: 8, removed: false);
-            state.Add(First, sequence: 9, removed: true);
-            Assert.Equal(("io.ipfscluster.pin.added", First), await NextAsync());
-            Assert.Equal(("io.ipfscluster.pin.removed", First), await NextAsync());
-            while (!File.Exists(options.PositionPath) || !(await File.ReadAllTextAsync(options.PositionPath, limit.Token)).StartsWith("9 ", StringComparison.Ordinal))
-                await Task.Delay(20, limit.Token);
-            await publisher.StopAsync(limit.Token);
-        }
-
-        state.Add(First, sequence: 10, removed: false);
-        using (var publisher = Create())
-        {
-            await publisher.StartAsync(limit.Token);
-            Assert.Equal(("io.ipfscluster.pin.added", First), await NextAsync());
-            Assert.False(sidecar.Events.Reader.TryRead(out _));
-            await publisher.StopAsync(limit.Token);
-        }
-
-        PinEventPublisher Create() => new(
-            new State.StateClient(stateServer.Channel), new DaprClientBuilder().UseGrpcEndpoint("http://" + sidecarServer.Channel.Target).Build(), options, TimeProvider.System, NullLogger.Instance);
-
-        async Task<(string Type, string Subject)> NextAsync()
-        {
-            var request = await sidecar.Events.Reader.ReadAsync(limit.Token);
-            Assert.Equal(("pubsub", "pins", "application/cloudevents+json"), (request.PubsubName, request.Topic, request.DataContentType));
-            var cloudEvent = JsonNode.Parse(request.Data.ToStringUtf8())!;
-            Assert.Equal("1.0", cloudEvent["specversion"]!.GetValue<string>());
-            Assert.Equal("/ipfs-cluster/one", cloudEvent["source"]!.GetValue<string>());
-            Assert.Equal(First, cloudEvent["data"]!["cid"]!.GetValue<string>());
-            return (cloudEvent["type"]!.GetValue<string>(), cloudEvent["subject"]!.GetValue<string>());
+            await responseStream.WriteAsync(Page("start"));
+            Watches.Writer.TryWrite((request.Cursor, responseStream));
+            await Task.Delay(Timeout.Infinite, context.CancellationToken);
         }
     }
 
     private sealed class FakeState : State.StateBase
     {
-        private static readonly ByteString epoch = ByteString.CopyFrom(1, 2);
-        private readonly List<StateChange> changes = [];
-        private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public StateWatchResponse Response { get; set; } = new();
 
-        public Channel<ulong> Watched { get; } = Channel.CreateUnbounded<ulong>();
+        public StateWatchRequest? Request { get; private set; }
 
-        public void Add(string cid, ulong sequence, bool removed)
+        public override Task<StateInfoResponse> Info(Empty request, ServerCallContext context) =>
+            Task.FromResult(new StateInfoResponse { Sequence = 7, Epoch = ByteString.CopyFrom(1, 2) });
+
+        public override Task Watch(StateWatchRequest request, IServerStreamWriter<StateWatchResponse> responseStream, ServerCallContext context)
         {
-            var pin = new Pin { Cid = ByteString.CopyFrom(Cid.Parse(cid).ToBytes()), Type = PinType.Data };
-            lock (changes)
-                changes.Add(removed ? new StateChange { Sequence = sequence, Removed = pin } : new StateChange { Sequence = sequence, Put = pin });
-            Interlocked.Exchange(ref changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
-        }
-
-        public override Task<StateInfoResponse> Info(Empty request, ServerCallContext context) => Task.FromResult(new StateInfoResponse { Sequence = 7, Epoch = epoch });
-
-        public override async Task Watch(StateWatchRequest request, IServerStreamWriter<StateWatchResponse> responseStream, ServerCallContext context)
-        {
-            Assert.Equal(epoch, request.Epoch);
-            var sent = request.After;
-            Watched.Writer.TryWrite(sent);
-            while (true)
-            {
-                var next = changed.Task;
-                var response = new StateWatchResponse { Epoch = epoch };
-                lock (changes)
-                    response.Changes.AddRange(changes.Where(change => change.Sequence > sent));
-                if (response.Changes.Count > 0)
-                {
-                    response.Sequence = sent = response.Changes[^1].Sequence;
-                    await responseStream.WriteAsync(response, context.CancellationToken);
-                }
-
-                await next.WaitAsync(context.CancellationToken);
-            }
+            Request = request;
+            return responseStream.WriteAsync(Response);
         }
     }
 }

@@ -9,9 +9,6 @@ public sealed class RequestState(PinStore store)
     private RequestTotals _requests;
     private TaskCompletionSource _unsettled = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Raised on the thread that commits, after a request with an owner has changed. Handlers must not block or throw.</summary>
-    public event Action<OwnedPinChange>? OwnedChanged;
-
     /// <summary>Numbers of the requests now.</summary>
     public RequestTotals Totals
     {
@@ -30,15 +27,6 @@ public sealed class RequestState(PinStore store)
     {
         lock (_lock)
             return _unsettled.Task.WaitAsync(cancellationToken);
-    }
-
-    internal void Publish(RequestChange change)
-    {
-        if (OwnedChanged is { } handlers && (change.After ?? change.Before) is { Owner.Length: > 0 } request)
-        {
-            var kind = change.After is null ? OwnedPinChangeKind.Removed : request.Failure.Length > 0 ? OwnedPinChangeKind.Failed : OwnedPinChangeKind.Added;
-            handlers(new OwnedPinChange(request.Owner, request.ToOwnedPin(null), kind, request.Failure));
-        }
     }
 
     internal void Publish(RequestTotals totals, bool unsettled)

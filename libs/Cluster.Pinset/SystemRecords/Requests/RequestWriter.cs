@@ -174,6 +174,8 @@ public sealed class RequestWriter : ISystemRecordWriter
                 (_owners ??= new(_store.Database, Batch, _generation)).Apply(change, _store.Options.TimeProvider.GetUtcNow());
         }
 
+        if (_owners is not null)
+            _transaction.Events.AddRange(Journal.RequestEntries.Create(_changes.Values, _store));
         _owners?.Finish();
         _lists?.Apply(_changes, _requestCounts);
     }
@@ -181,10 +183,7 @@ public sealed class RequestWriter : ISystemRecordWriter
     void ISystemRecordWriter.Publish()
     {
         _store.Requests.Publish(_requests, _unsettled);
-        if (_owners is null)
-            return;
-        _store.Owners.Signal();
-        foreach (var change in _changes.Values)
-            _store.Requests.Publish(change);
+        if (_owners is not null)
+            _store.Owners.Signal();
     }
 }

@@ -1,0 +1,30 @@
+using System.Globalization;
+using Cluster.Contracts.Api.V1;
+
+namespace Cluster.Ctl.Output;
+
+/// <summary>Events and webhooks as lines of text.</summary>
+internal static class EventOutput
+{
+    public static string Format(Event message) => Join(
+        message.EventTime.ToDateTime().ToString("u", CultureInfo.InvariantCulture),
+        message.Type,
+        message.Job,
+        message.Cid,
+        message.Name,
+        message.Change is "" or "new" ? "" : $"changed {message.Change}",
+        message.NeededCopies > 0 ? $"{message.GoodCopies} of {message.NeededCopies} copies" : "",
+        message.PeerName.Length > 0 ? message.PeerName : message.Peer,
+        message.Owner.Length > 0 && message.Owner != message.Author ? $"of {message.Owner}" : "",
+        message.Author.Length > 0 ? $"by {message.Author}" : "",
+        message.Reason);
+
+    public static string Format(Webhook webhook) => Join(
+        webhook.Name,
+        webhook.Url,
+        webhook.Types_.Count > 0 ? string.Join(',', webhook.Types_) : "all events",
+        $"{webhook.DeliveredCount} delivered, {webhook.QueuedCount} queued, {webhook.AbandonedCount} given up",
+        webhook.LastError);
+
+    private static string Join(params string[] fields) => TerminalText.Escape(string.Join(" | ", fields.Where(field => field.Length > 0)));
+}

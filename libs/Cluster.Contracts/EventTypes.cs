@@ -1,0 +1,67 @@
+using Grpc.Core;
+
+namespace Cluster.Contracts;
+
+/// <summary>The values of <c>Event.type</c>.</summary>
+public static class EventTypes
+{
+    /// <summary>A pin is new or has changed.</summary>
+    public const string PinAdded = "pin.added";
+
+    /// <summary>A pin was removed.</summary>
+    public const string PinRemoved = "pin.removed";
+
+    /// <summary>A pin has reached its minimum of copies.</summary>
+    public const string PinReplicated = "pin.replicated";
+
+    /// <summary>A peer could not fetch a pin that has not reached its minimum yet.</summary>
+    public const string PinFailed = "pin.failed";
+
+    /// <summary>A pin is below its minimum because a copy is lost, damaged or away.</summary>
+    public const string PinDegraded = "pin.degraded";
+
+    /// <summary>A peer or its IPFS daemon has stopped responding.</summary>
+    public const string PeerAway = "peer.away";
+
+    /// <summary>Both respond again.</summary>
+    public const string PeerBack = "peer.back";
+
+    /// <summary>A long job has ended.</summary>
+    public const string JobEnded = "job.ended";
+
+    /// <summary>The <see cref="PinAdded"/> of a user with the role <c>pin</c>, as those see it who see all pins.</summary>
+    public const string RequestAdded = "request.added";
+
+    /// <summary>The same for <see cref="PinRemoved"/>.</summary>
+    public const string RequestRemoved = "request.removed";
+
+    /// <summary>The same for a request that was given up.</summary>
+    public const string RequestFailed = "request.failed";
+
+    /// <summary>Events are missing.</summary>
+    public const string Reset = "reset";
+
+    private static readonly string[] All =
+    [
+        PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PeerAway, PeerBack, JobEnded,
+        RequestAdded, RequestRemoved, RequestFailed, Reset,
+    ];
+
+    /// <summary>Returns the types that names of types and groups select, also in lists with commas. No name selects all.</summary>
+    /// <exception cref="RpcException">INVALID_ARGUMENT: a name is unknown.</exception>
+    public static IReadOnlySet<string> Select(IEnumerable<string> names)
+    {
+        var types = new HashSet<string>();
+        foreach (var name in names.SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries)))
+        {
+            var found = Array.FindAll(All, type => type == name || type.StartsWith(name + ".", StringComparison.Ordinal));
+            types.UnionWith(found.Length > 0
+                ? found
+                : throw InvalidArgument.Error(
+                    $"unknown type of event \"{name[..Math.Min(name.Length, 40)]}\"; use {string.Join(", ", All)}"));
+        }
+
+        types.UnionWith(types.Count == 0 ? All : [Reset]);
+        return types;
+    }
+}

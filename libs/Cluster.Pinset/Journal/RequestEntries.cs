@@ -1,0 +1,30 @@
+using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Pinset.Journal;
+
+/// <summary>Makes the entries for the requests of users with the role <c>pin</c>.</summary>
+internal static class RequestEntries
+{
+    /// <summary>Returns the entries of one transaction. A request that another one for the same content replaces is not removed.</summary>
+    internal static IEnumerable<JournalEntry> Create(IReadOnlyCollection<RequestChange> changes, PinStore store)
+    {
+        var kept = changes.Where(change => change.After is not null).Select(change => (change.After!.Owner, change.After.Cid)).ToHashSet();
+        foreach (var (before, after) in changes)
+        {
+            if ((after ?? before) is not { Owner.Length: > 0 } request)
+                continue;
+            var record = PinRecord.ToBytes(request.ToOwnedPin(null));
+            if (after is { Failure: var failure })
+            {
+                yield return new(failure.Length > 0 ? JournalKind.RequestFailed : JournalKind.RequestAdded, record, request.Owner, failure);
+            }
+            else if (!kept.Contains((request.Owner, request.Cid)))
+            {
+                if (store.Removers.TryGetValue(request.Id.ToEntryCid(), out var remover))
+                    record = PinRecord.WithRemover(record, remover);
+                yield return new(JournalKind.RequestRemoved, record, request.Owner);
+            }
+        }
+    }
+}

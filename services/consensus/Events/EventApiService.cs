@@ -1,0 +1,76 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Pinset;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>The contract <c>EventService</c>.</summary>
+internal sealed class EventApiService(
+    PinStore state, EventFeed feed, CopyDemand demand, WatchRunner watches, TimeProvider timeProvider, ILoggerFactory loggers)
+    : EventService.EventServiceBase
+{
+    private const int MaxEventsPerSummary = 256;
+
+    private static readonly TimeSpan SummaryInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ILogger _logger = loggers.CreateLogger("cluster");
+
+    public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() =>
+        {
+            var filter = CreateFilter(request.Types_, request.Cid);
+            using var interest = filter.NeedsCopies ? demand.Hold() : null;
+            return Task.FromResult(EventLister.List(state, request, filter, context.CancellationToken));
+        });
+
+    public override Task WatchEvents(
+        WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responseStream, ServerCallContext context) =>
+        watches.RunAsync(context, cancellationToken => request.Summarize
+            ? SummarizeAsync(request.Cursor, CreateFilter(request.Types_, request.Cid), responseStream, cancellationToken)
+            : StreamAsync(request.Cursor, CreateFilter(request.Types_, request.Cid), responseStream, cancellationToken));
+
+    private static EventFilter CreateFilter(IEnumerable<string> types, string text)
+    {
+        Cid cid = default;
+        return text.Length == 0 || Cid.TryParse(text, out cid, out var error)
+            ? new(EventTypes.Select(types), CallerContext.Owner, cid)
+            : throw new ClusterException(ClusterErrorKind.InvalidArgument, $"invalid CID: {error}");
+    }
+
+    private async Task StreamAsync(
+        string cursor, EventFilter filter, IServerStreamWriter<WatchEventsResponse> stream, CancellationToken cancellationToken)
+    {
+        await foreach (var (items, position) in feed.WatchAsync(cursor, filter, cancellationToken))
+            await stream.WriteAsync(new() { Events = { items.Select(item => item.Event) }, Cursor = $"{position}" }, cancellationToken);
+    }
+
+    private async Task SummarizeAsync(
+        string cursor, EventFilter filter, IServerStreamWriter<WatchEventsResponse> stream, CancellationToken cancellationToken)
+    {
+        var position = feed.Locate(cursor);
+        using var interest = filter.NeedsCopies ? demand.Hold() : null;
+        await stream.WriteAsync(new() { Cursor = position.ToString() }, cancellationToken);
+        for (; ; await state.Journal.WaitAsync(position, cancellationToken))
+        {
+            await Task.Delay(SummaryInterval, timeProvider, cancellationToken);
+            var (summary, end) = (new WatchEventsResponse(), state.Journal.End);
+            do
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                (var items, position) = feed.Read(position, filter);
+                foreach (var (message, _) in items)
+                {
+                    summary.Counts[message.Type] = summary.Counts.GetValueOrDefault(message.Type) + 1;
+                    if (!message.IsAboutPin())
+                        summary.Events.Add(message);
+                }
+            }
+            while (position.Offset < end.Offset && summary.Events.Count < MaxEventsPerSummary);
+            summary.Cursor = position.ToString();
+            if (summary.Counts.Count > 0)
+                await stream.WriteAsync(summary, cancellationToken);
+        }
+    }
+}

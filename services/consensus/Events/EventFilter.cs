@@ -1,0 +1,82 @@
+using Cluster.Contracts;
+using Cluster.Pinset;
+using Cluster.Pinset.Journal;
+using Cluster.Pinset.Records;
+using Google.Protobuf.WellKnownTypes;
+using Ipld;
+using Event = Cluster.Contracts.Api.V1.Event;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>Turns the entries of the journal into the events that one reader wants and may see.</summary>
+/// <param name="Types">The result of <see cref="EventTypes.Select"/>.</param>
+/// <param name="Owner">The reader, if its role is <c>pin</c>.</param>
+/// <param name="Cid">Only this content, if it is defined.</param>
+internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = null, Cid Cid = default)
+{
+    /// <summary>A request has its time from the peer that accepted it.</summary>
+    private const int MaxClockSkewSeconds = 5;
+
+    /// <summary>Whether the reader wants events for which copies must be counted.</summary>
+    public bool NeedsCopies => Types.Overlaps([EventTypes.PinReplicated, EventTypes.PinFailed, EventTypes.PinDegraded]);
+
+    /// <summary>Returns the event of an entry; null if it is not for this reader.</summary>
+    public Event? Apply(in JournalEntry entry, PinStore state)
+    {
+        var message = entry.Kind switch
+        {
+            JournalKind.Replaced => new Event { Type = EventTypes.Reset, Reason = "the pinset of this peer was replaced" },
+            JournalKind.Observed => ReadObservation(entry, state),
+            JournalKind.Confirmed => entry.Owner == (Owner ?? string.Empty) ? ReadObservation(entry, state) : null,
+            _ => Owner is null || entry.Owner == Owner ? ReadChange(entry) : null,
+        };
+        if (message is not null)
+            (message.Id, message.EventTime) = (entry.Position.ToString(), entry.Time.ToTimestamp());
+        return message;
+    }
+
+    private Event? ReadChange(in JournalEntry entry)
+    {
+        var (type, change) = entry.Kind switch
+        {
+            JournalKind.Added => (EventTypes.PinAdded, "new"),
+            JournalKind.Updated => (EventTypes.PinAdded, "options"),
+            JournalKind.Moved => (EventTypes.PinAdded, "allocations"),
+            JournalKind.Removed => (EventTypes.PinRemoved, ""),
+            JournalKind.RequestAdded => Owner is null ? (EventTypes.RequestAdded, "") : (EventTypes.PinAdded, "new"),
+            JournalKind.RequestRemoved => (Owner is null ? EventTypes.RequestRemoved : EventTypes.PinRemoved, ""),
+            JournalKind.RequestFailed => (Owner is null ? EventTypes.RequestFailed : EventTypes.PinFailed, ""),
+            _ => ("", ""),
+        };
+        if (!Types.Contains(type) || (Cid.IsDefined && !new PinRecordView(entry.Body.Span).Cid.SequenceEqual(Cid.Bytes)))
+            return null;
+        var pin = PinRecord.Read(entry.Body.Span);
+        var author = entry.Kind switch
+        {
+            JournalKind.Added or JournalKind.Updated => pin.Author,
+            JournalKind.RequestAdded => entry.Owner,
+            JournalKind.Removed or JournalKind.RequestRemoved => pin.RemovedBy,
+            _ => string.Empty,
+        };
+        return new Event { Type = type, Change = change, Author = author, Owner = entry.Owner, Reason = entry.Reason }.WithPin(pin);
+    }
+
+    private Event? ReadObservation(in JournalEntry entry, PinStore state)
+    {
+        var message = Event.Parser.ParseFrom(entry.Body.Span);
+        if (!Types.Contains(message.Type) || (Cid.IsDefined && message.Cid != Cid.ToString()))
+            return null;
+        if (Owner is null)
+            return message;
+        if (!message.Type.StartsWith("pin.", StringComparison.Ordinal))
+            return null;
+
+        // Labels and earlier events of the shared pin would tell of other users.
+        using var snapshot = state.CreateSnapshot();
+        message.Owner = Owner;
+        return snapshot.Owned.Find(Owner, Cid.Parse(message.Cid)) is { } own
+            && (entry.Owner == Owner || own.Timestamp.UnixSeconds <= entry.Time.ToUnixTimeSeconds() + MaxClockSkewSeconds)
+            ? message.WithPin(own)
+            : null;
+    }
+}

@@ -1,0 +1,57 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Pinset;
+using Cluster.Pinset.Journal;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>Makes pages of past events. The size of the journal bounds the work for one.</summary>
+internal static class EventLister
+{
+    private const int DefaultPageSize = 100;
+    private const int MaxPageSize = 1000;
+    private const int MaxPageBytes = 2 << 20;
+    private const int MaxListedPerGroup = 10;
+
+    /// <summary>Returns whether an event is one of those that come by the thousand.</summary>
+    public static bool IsAboutPin(this Event message) => message.Cid.Length > 0 && message.Type != EventTypes.JobEnded;
+
+    public static ListEventsResponse List(
+        PinStore state, ListEventsRequest request, EventFilter filter, CancellationToken cancellationToken)
+    {
+        var start = state.Journal.End;
+        if (request.PageSize < 0)
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "page_size must not be negative");
+        if (request.PageToken.Length > 0 && !(JournalPosition.TryParse(request.PageToken, out start) && !state.Journal.IsForeign(start)))
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "invalid page_token: give a next_page_token of this peer");
+        var size = request.PageSize == 0 ? DefaultPageSize : Math.Min(request.PageSize, MaxPageSize);
+        var response = new ListEventsResponse { Cursor = start.ToString() };
+        var groups = new Dictionary<(string Type, string Change, string Author, long Minute), (int Count, Event Last)>();
+        var bytes = 0;
+        foreach (var entry in state.Journal.ListBackFrom(start))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (filter.Apply(entry, state) is not { } message || (request.Author.Length > 0 && message.Author != request.Author))
+                continue;
+            var key = (message.Type, message.Change, message.Author, message.EventTime.Seconds / 60);
+            var group = groups.GetValueOrDefault(key);
+            if (request.Group && message.IsAboutPin() && group.Count == MaxListedPerGroup)
+            {
+                group.Last.SimilarCount++;
+                continue;
+            }
+
+            if (response.Events.Count == size || bytes >= MaxPageBytes)
+            {
+                response.NextPageToken = message.Id;
+                break;
+            }
+
+            groups[key] = (group.Count + 1, message);
+            bytes += message.CalculateSize();
+            response.Events.Add(message);
+        }
+
+        return response;
+    }
+}

@@ -1,0 +1,199 @@
+using System.Buffers.Binary;
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Placement;
+using Cluster.Contracts;
+using Cluster.Pinset;
+using Cluster.Pinset.Journal;
+using Cluster.Pinset.Records;
+using Cluster.Storage;
+using Ipld;
+using Event = Cluster.Contracts.Api.V1.Event;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>
+/// Records that pins reach, miss and lose their copies. New pins and those below their minimum are counted page by page; a census of all
+/// finds those that fall below it. Only pins below their minimum have a row. Not thread-safe.
+/// </summary>
+internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) : IEventObserver
+{
+    /// <summary>Ratio of a delay to the work before it, which leaves the processor to the users.</summary>
+    private const int DelayFactor = 19;
+
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
+
+    /// <summary>After a longer time without readers, the pins that were added meanwhile get no events.</summary>
+    private static readonly TimeSpan ProgressTtl = TimeSpan.FromDays(1);
+
+    private readonly PinStore _state = context.Consensus.State;
+    private DateTimeOffset _scanAt = context.Time.GetUtcNow() + MoveStarter.StartDelay;
+    private JournalPosition? _position;
+    private ulong _countedSequence;
+    private Cid _recountAfter;
+    private TimeSpan _pause;
+    private TimeSpan _backoff = MinDelay;
+
+    public string Subject => "copies";
+
+    public async Task StepAsync(CancellationToken cancellationToken)
+    {
+        demand.Signal.Reset();
+        _position = demand.Start is { } start ? _position ?? ReadProgress() ?? start : null;
+        if (_position is not { } position)
+            return;
+        using var timeout = new CancellationTokenSource(StepTimeout, context.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        var began = context.Time.GetTimestamp();
+        _backoff = Min(_backoff * 1.5, MaxDelay);
+        await CountNewAsync(position, ended.Token);
+        await RecountAsync(ended.Token);
+        _pause = Min(context.Time.GetElapsedTime(began) * DelayFactor, MaxDelay / 2);
+        if (context.Time.GetUtcNow() >= _scanAt)
+            await ScanAsync(ended.Token);
+    }
+
+    public async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        if (_position is not { } position)
+        {
+            await demand.Signal.WhenSet.WaitAsync(cancellationToken);
+            return;
+        }
+
+        await Task.Delay(_pause + TimeSpan.FromMilliseconds(1), context.Time, cancellationToken);
+        if (_recountAfter.IsDefined)
+            return;
+        using var timeout = new CancellationTokenSource(_backoff, context.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        await _state.Journal.WaitAsync(position, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
+
+    private static byte[] GetKey(Cid cid) => [.. ObserverKeys.ShortPins, .. cid.Bytes];
+
+    private async Task CountNewAsync(JournalPosition position, CancellationToken cancellationToken)
+    {
+        var (sequence, end) = (_state.Totals.Sequence, _state.Journal.End);
+        var isKnown = _state.Journal.TryReadAfter(position, out var entries);
+        if (!isKnown && entries.Count > 0)
+            EventsLog.CopiesSkipped(context.Logger);
+        if (entries.Count == 0)
+        {
+            (_position, _countedSequence) = (isKnown ? position : end, sequence);
+            return;
+        }
+
+        var puts = entries.Where(entry => entry.Kind is JournalKind.Added or JournalKind.Updated or JournalKind.RequestAdded)
+            .ToLookup(entry => Cid.FromBytes(new PinRecordView(entry.Body.Span).Cid));
+        var pins = await context.CountAsync(puts.Select(put => put.Key), cancellationToken);
+        using var batch = new WriteBatch();
+        var events = new List<JournalEntry>();
+        foreach (var (cid, pin) in pins)
+        {
+            var stored = ReadPhase(cid);
+            if (stored != CopyPhase.Replicated || pin.Count.Good < pin.Count.Needed || puts[cid].Any(put => put.Kind == JournalKind.Added))
+            {
+                Advance(pin, stored, CopyPhase.Waiting, batch, events);
+                continue;
+            }
+
+            // The copies were there before. Other owners must not learn that someone has pinned their content.
+            var confirmed = Describe(EventTypes.PinReplicated, pin) with { Kind = JournalKind.Confirmed };
+            events.AddRange(puts[cid].Select(put => put.Owner).Distinct().Select(owner => confirmed with { Owner = owner }));
+        }
+
+        Commit(batch, events, entries[^1].Position);
+        _countedSequence = _position?.Offset >= end.Offset ? sequence : Math.Max(_countedSequence, entries.Max(entry => entry.Sequence));
+        _backoff = MinDelay;
+        if (entries.Any(entry => entry.Kind == JournalKind.Observed && Event.Parser.ParseFrom(entry.Body.Span).Type == EventTypes.PeerAway))
+            _scanAt = default;
+    }
+
+    private async Task RecountAsync(CancellationToken cancellationToken)
+    {
+        var rows = _state.Database.ReadRows(ObserverKeys.ShortPins, CopyLimits.MaxCids, _recountAfter.Bytes)
+            .ConvertAll(row => (Cid: Cid.FromBytes(row.Key), Phase: (CopyPhase)row.Value[0]));
+        var pins = await context.CountAsync(rows.Select(row => row.Cid), cancellationToken);
+        using var batch = new WriteBatch();
+        var events = new List<JournalEntry>();
+        foreach (var (cid, phase) in rows)
+        {
+            if (pins.TryGetValue(cid, out var pin))
+                Advance(pin, phase, phase, batch, events);
+            else
+                batch.Delete(GetKey(cid));
+        }
+
+        if (batch.Count > 0)
+            Commit(batch, events);
+        _recountAfter = rows.Count == CopyLimits.MaxCids ? rows[^1].Cid : default;
+    }
+
+    private async Task ScanAsync(CancellationToken cancellationToken)
+    {
+        var began = context.Time.GetTimestamp();
+        using var batch = new WriteBatch();
+        var events = new List<JournalEntry>();
+        await context.Census.TakeAsync(new CensusQuery { Filter = count => count.Good < count.Needed }, VisitAsync, cancellationToken);
+        Commit(batch, events);
+        _scanAt = context.Time.GetUtcNow() + ScanInterval + (context.Time.GetElapsedTime(began) * DelayFactor);
+
+        ValueTask<bool> VisitAsync(PinCensus pin)
+        {
+            // A pin that is not counted as new yet has lost nothing.
+            if (ReadPhase(pin.Pin.Cid) == CopyPhase.Replicated && _state.LastChangeOf(pin.Pin.Cid) <= _countedSequence)
+                Advance(pin, CopyPhase.Replicated, CopyPhase.Replicated, batch, events);
+            if (batch.Count >= CopyLimits.MaxCids)
+                Commit(batch, events);
+            return new(true);
+        }
+    }
+
+    private void Advance(PinCensus pin, CopyPhase stored, CopyPhase from, WriteBatch batch, List<JournalEntry> events)
+    {
+        var (phase, type) = CopyPhaseRule.Advance(from, pin);
+        if (type is not null)
+            events.Add(Describe(type, pin));
+        if (phase == stored)
+            return;
+        if (phase == CopyPhase.Replicated)
+            batch.Delete(GetKey(pin.Pin.Cid));
+        else
+            batch.Put(GetKey(pin.Pin.Cid), [(byte)phase]);
+    }
+
+    private JournalEntry Describe(string type, PinCensus pin)
+    {
+        var message = new Event { Type = type, GoodCopies = pin.Count.Good, NeededCopies = pin.Count.Needed }.WithPin(pin.Pin);
+        var faulty = pin.Copies.Where(copy => copy.State is CopyState.Failed or CopyState.Damaged or CopyState.Absent);
+        if (type != EventTypes.PinReplicated && faulty.MinBy(copy => copy.State) is { Peer: var peer, Error: var error })
+            (message.Peer, message.PeerName, message.Reason) = (peer.ToString(), context.Metrics.PingOf(peer).PeerName, error);
+        return message.ToEntry();
+    }
+
+    private CopyPhase ReadPhase(Cid cid) => _state.Database.GetBytes(GetKey(cid)) is [var phase] ? (CopyPhase)phase : CopyPhase.Replicated;
+
+    private JournalPosition? ReadProgress() => _state.Database.GetBytes(ObserverKeys.CopyProgress) is { } row
+        && BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(16)) > (context.Time.GetUtcNow() - ProgressTtl).UtcTicks
+            ? new(BinaryPrimitives.ReadUInt64LittleEndian(row), BinaryPrimitives.ReadUInt64LittleEndian(row.AsSpan(8)))
+            : null;
+
+    /// <summary>Writes the phases and the events with the progress, and empties both.</summary>
+    private void Commit(WriteBatch batch, List<JournalEntry> events, JournalPosition? reached = null)
+    {
+        var position = reached ?? _position.GetValueOrDefault();
+        Span<byte> row = stackalloc byte[24];
+        BinaryPrimitives.WriteUInt64LittleEndian(row, position.Offset);
+        BinaryPrimitives.WriteUInt64LittleEndian(row[8..], position.Run);
+        BinaryPrimitives.WriteInt64LittleEndian(row[16..], context.Time.GetUtcNow().UtcTicks);
+        batch.Put(ObserverKeys.CopyProgress, row);
+        _state.Journal.Append(batch, [.. events]);
+        _position = position;
+        batch.Clear();
+        events.Clear();
+    }
+}

@@ -1,0 +1,171 @@
+using System.Text;
+using Cluster.Consensus.Placement;
+using Cluster.Contracts;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Cluster.Storage;
+using Ipld;
+using Libp2p;
+using Event = Cluster.Contracts.Api.V1.Event;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>Records the ends of replicated orders, of the local peer's jobs, and of the scrubs that were requested through it.</summary>
+internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub)
+    : IEventObserver
+{
+    private const string Drain = "drain";
+    private const string Repair = "repair";
+    private const string Rebalance = "rebalance";
+    private const string Scrub = "scrub";
+    private const int MaxJobsPerStep = 1024;
+    private const int DelayFactor = 19;
+
+    private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
+
+    private readonly PinStore _state = context.Consensus.State;
+    private readonly StepSignal _signal = new();
+    private Task _marksChanged = Task.CompletedTask;
+    private TimeSpan _delay;
+
+    public string Subject => "jobs";
+
+    /// <summary>Notes a scrub whose end is to be awaited. Thread-safe.</summary>
+    public void OnScrubStarted(PeerId peer, Cid cid) => Report(() =>
+    {
+        _state.Database.Put(new Job(Scrub, peer, cid).Key, [0], Durability.Buffered);
+        _signal.Set();
+    });
+
+    /// <summary>Records the end of a job of the runner. A regular expiry that found nothing is no event. Thread-safe.</summary>
+    public void OnCompleted(JobKey job, JobProgress progress)
+    {
+        var reason = progress.Failed > 0 ? $"{progress.Failed} pins have failed" : string.Empty;
+        if (job.Kind != JobKind.Expiry || progress.Changed + progress.Failed > 0)
+            Report(() => End(new Job(job.Kind.ToString().ToLowerInvariant(), job.Peer), reason, isOrdered: false));
+    }
+
+    public async Task StepAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(StepTimeout, context.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        _signal.Reset();
+        _marksChanged = context.Marks.WhenChanged;
+        var ordered = context.Marks.All.Where(mark => mark.Type is MarkType.Drain or MarkType.Repair or MarkType.Rebalance)
+            .Select(mark => new Job(mark.Type.ToString().ToLowerInvariant(), mark.Peer)).ToHashSet();
+        foreach (var job in ordered.Where(job => !_state.Database.Contains(job.Key)))
+            _state.Database.Put(job.Key, [0], Durability.Buffered);
+
+        var began = context.Time.GetTimestamp();
+        var rows = _state.Database.ReadRows(ObserverKeys.Jobs, MaxJobsPerStep);
+        var isRunning = rows.Count == MaxJobsPerStep;
+        foreach (var (key, value) in rows)
+        {
+            var job = Job.Parse(key);
+            var isOrdered = ordered.Contains(job);
+            if (value is [1] && isOrdered)
+                continue;
+            if (value is [1])
+                End(job, null, isOrdered);
+            else if (await FindOutcomeAsync(job, isOrdered, ended.Token) is { } reason)
+                End(job, reason, isOrdered);
+            else
+                isRunning = true;
+        }
+
+        _delay = isRunning ? MinDelay + (context.Time.GetElapsedTime(began) * DelayFactor) : Timeout.InfiniteTimeSpan;
+    }
+
+    public async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await Task.WhenAny(_marksChanged, _signal.WhenSet, Task.Delay(_delay, context.Time, timer.Token));
+        await timer.CancelAsync();
+    }
+
+    /// <summary>Returns what a job has left undone, which may be nothing; null while it runs.</summary>
+    private async Task<string?> FindOutcomeAsync(Job job, bool isOrdered, CancellationToken cancellationToken)
+    {
+        if (job.Name == Scrub)
+        {
+            var progress = await scrub(job.Peer, new V1.ScrubRequest { Cid = job.Cid.ToByteString() }, cancellationToken);
+            return progress.Error.Length > 0 ? progress.Error
+                : progress.Remaining > 0 ? null
+                : progress.Damaged > 0 ? $"{progress.Damaged} copies are damaged" : string.Empty;
+        }
+
+        // The indexes spare each peer a census until the last move is over. The order of a drain stays, the others remove themselves.
+        var hasMoves = HasMoves(job);
+        if (job.Name == Drain && !isOrdered)
+            return hasMoves ? "it was withdrawn" : string.Empty;
+        if (hasMoves || (job.Name != Drain && isOrdered))
+            return null;
+
+        // Other peers report no copies to a follower.
+        if (job.Name == Rebalance || context.Options.FollowerMode)
+            return string.Empty;
+        var survey = new MoveSurvey(context);
+        var report = job.Name == Repair
+            ? await survey.SurveyRepairAsync(cancellationToken)
+            : await survey.SurveyDrainAsync(job.Peer, cancellationToken);
+        return (job.Name == Drain ? !report.Settled : report.Fetching > 0) ? null
+            : report.Blocked + report.Queued is > 0 and var left ? $"{left} pins still lack a copy" : string.Empty;
+    }
+
+    private bool HasMoves(Job job)
+    {
+        using var snapshot = _state.CreateSnapshot();
+        using var pins = job.Name == Drain ? snapshot.AllocatedTo(job.Peer) : snapshot.Moving();
+        return pins.MoveNext();
+    }
+
+    /// <summary>Ends a job, with an event unless the reason is null. Its row stays as long as its order.</summary>
+    private void End(Job job, string? reason, bool isOrdered)
+    {
+        using var batch = new WriteBatch();
+        if (isOrdered)
+            batch.Put(job.Key, [1]);
+        else
+            batch.Delete(job.Key);
+        var message = new Event
+        {
+            Type = EventTypes.JobEnded,
+            Job = job.Name,
+            Peer = job.PeerText,
+            PeerName = context.Metrics.PingOf(job.Peer).PeerName,
+            Cid = job.CidText,
+            Reason = reason ?? string.Empty,
+        };
+        _state.Journal.Append(batch, reason is null ? [] : [message.ToEntry()]);
+    }
+
+    /// <summary>Writes for a caller whose own work has succeeded, and must not fail for its event.</summary>
+    private void Report(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (StorageException error)
+        {
+            EventsLog.EventLost(context.Logger, EventTypes.JobEnded, error.Message);
+        }
+    }
+
+    private sealed record Job(string Name, PeerId Peer, Cid Cid = default)
+    {
+        public string PeerText => Peer.IsDefined ? Peer.ToString() : string.Empty;
+
+        public string CidText => Cid.IsDefined ? Cid.ToString() : string.Empty;
+
+        public byte[] Key => [.. ObserverKeys.Jobs, .. Encoding.ASCII.GetBytes($"{Name}/{PeerText}/{CidText}")];
+
+        public static Job Parse(byte[] key)
+        {
+            var parts = Encoding.ASCII.GetString(key).Split('/');
+            return new(parts[0], parts[1] is "" ? default : PeerId.Parse(parts[1]), parts[2] is "" ? default : Cid.Parse(parts[2]));
+        }
+    }
+}

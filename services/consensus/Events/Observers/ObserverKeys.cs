@@ -1,0 +1,31 @@
+using Cluster.Storage;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>Keys of the observers in the database of the pinset.</summary>
+internal static class ObserverKeys
+{
+    /// <summary>Prefix of: CID of a pin below its minimum → <see cref="CopyPhase"/>.</summary>
+    public static ReadOnlySpan<byte> ShortPins => [0x46, (byte)'c'];
+
+    /// <summary>The position up to which new pins are counted, and the time of that.</summary>
+    public static ReadOnlySpan<byte> CopyProgress => [0x46, (byte)'C'];
+
+    /// <summary>Prefix of: peer ID → nothing.</summary>
+    public static ReadOnlySpan<byte> AwayPeers => [0x46, (byte)'p'];
+
+    /// <summary>Prefix of: job, peer ID and CID as text with slashes → 1 if its end is recorded, else 0.</summary>
+    public static ReadOnlySpan<byte> Jobs => [0x46, (byte)'j'];
+
+    /// <summary>Returns rows with a prefix, without that.</summary>
+    public static List<(byte[] Key, byte[] Value)> ReadRows(
+        this Database database, ReadOnlySpan<byte> prefix, int maxRows, ReadOnlySpan<byte> after = default)
+    {
+        var found = new List<(byte[], byte[])>();
+        byte[] start = [.. prefix, .. after, 0];
+        using var rows = database.CreateCursor(CursorRange.FromRange(start, KeyRange.EndOfPrefix(prefix)));
+        while (found.Count < maxRows && rows.MoveNext())
+            found.Add((rows.Key[prefix.Length..].ToArray(), rows.Value.ToArray()));
+        return found;
+    }
+}

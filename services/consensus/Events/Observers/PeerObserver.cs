@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using Cluster.Consensus.Placement;
+using Cluster.Contracts;
+using Cluster.Storage;
+using Libp2p;
+using Event = Cluster.Contracts.Api.V1.Event;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>Records that peers go away and come back. It looks at a peer from an alert until the peer serves its copies again.</summary>
+internal sealed class PeerObserver(PlacementContext context) : IEventObserver
+{
+    /// <summary>Followers come and go for good. The return of further ones is not recorded.</summary>
+    private const int MaxAwayPeers = 4096;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The ping that reports a dead IPFS daemon may come after the alert for its free space.</summary>
+    private static readonly TimeSpan SuspicionTtl = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<PeerId, DateTimeOffset> _suspects = new();
+    private readonly StepSignal _signal = new();
+    private HashSet<PeerId>? _away;
+
+    public string Subject => "peers";
+
+    /// <summary>Notes that a metric of a peer has expired. Thread-safe.</summary>
+    public void OnAlert(PeerId peer)
+    {
+        _suspects[peer] = context.Time.GetUtcNow() + SuspicionTtl;
+        _signal.Set();
+    }
+
+    public Task StepAsync(CancellationToken cancellationToken)
+    {
+        _signal.Reset();
+        var database = context.Consensus.State.Database;
+        _away ??= [.. database.ReadRows(ObserverKeys.AwayPeers, MaxAwayPeers).Select(row => PeerId.FromBytes(row.Key))];
+        foreach (var peer in _away.Where(context.Metrics.IsServing).ToList())
+        {
+            Record(EventTypes.PeerBack, peer, string.Empty, isAwaited: false);
+            _away.Remove(peer);
+        }
+
+        foreach (var suspect in _suspects)
+        {
+            var (peer, isServing) = (suspect.Key, context.Metrics.IsServing(suspect.Key));
+            if (!isServing && !_away.Contains(peer))
+            {
+                var reason = context.GetLivePeers().Contains(peer) ? "its IPFS daemon does not respond" : "its pings have stopped";
+                var isAwaited = _away.Count < MaxAwayPeers;
+                Record(EventTypes.PeerAway, peer, reason, isAwaited);
+                if (isAwaited)
+                    _away.Add(peer);
+            }
+
+            if (!isServing || suspect.Value < context.Time.GetUtcNow())
+                _suspects.TryRemove(suspect);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _suspects.IsEmpty && _away is { Count: 0 }
+        ? _signal.WhenSet.WaitAsync(cancellationToken)
+        : Task.Delay(Interval, context.Time, cancellationToken);
+
+    private void Record(string type, PeerId peer, string reason, bool isAwaited)
+    {
+        using var batch = new WriteBatch();
+        byte[] key = [.. ObserverKeys.AwayPeers, .. peer.Bytes];
+        if (isAwaited)
+            batch.Put(key, default);
+        else
+            batch.Delete(key);
+        var message = new Event { Type = type, Peer = peer.ToString(), PeerName = context.Metrics.PingOf(peer).PeerName, Reason = reason };
+        context.Consensus.State.Journal.Append(batch, message.ToEntry());
+    }
+}

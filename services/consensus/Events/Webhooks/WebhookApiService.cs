@@ -1,0 +1,22 @@
+using Cluster.Contracts.Api.V1;
+using Grpc.Core;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>The contract <c>WebhookService</c>.</summary>
+internal sealed class WebhookApiService(WebhookRegistry webhooks, ILoggerFactory loggers) : WebhookService.WebhookServiceBase
+{
+    private readonly ILogger _logger = loggers.CreateLogger("cluster");
+
+    public override Task<CreateWebhookResponse> CreateWebhook(CreateWebhookRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => webhooks.CreateAsync(request, context.CancellationToken));
+
+    public override Task<ListWebhooksResponse> ListWebhooks(ListWebhooksRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => Task.FromResult(new ListWebhooksResponse { Webhooks = { webhooks.List() } }));
+
+    public override async Task<DeleteWebhookResponse> DeleteWebhook(DeleteWebhookRequest request, ServerCallContext context)
+    {
+        await _logger.WithErrorHandlingAsync(() => webhooks.DeleteAsync(request.Name, context.CancellationToken));
+        return new();
+    }
+}

@@ -1,0 +1,7 @@
+using Cluster.Pinset;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>The parts that all webhooks share.</summary>
+internal sealed record WebhookDependencies(
+    PinStore State, EventFeed Feed, CopyDemand Demand, WebhookSender Sender, TimeProvider Time, ILoggerFactory Loggers);

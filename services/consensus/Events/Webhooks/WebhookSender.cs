@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Libp2p;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>
+/// Posts events, signed as Standard Webhooks describes. Secrets are derived from the peer's private key, so no database, backup or export
+/// holds one. Thread-safe.
+/// </summary>
+internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvider) : IDisposable
+{
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly Lazy<HttpMessageInvoker> _http = new(() => new(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        ConnectTimeout = RequestTimeout,
+    }));
+
+    /// <summary>Returns the secret in the form for receivers.</summary>
+    public string GetSecret(Webhook webhook) => "whsec_" + Convert.ToBase64String(GetKey(webhook));
+
+    /// <summary>Makes one attempt. Returns the reason why it failed, which holds nothing of a response's body; null on success.</summary>
+    public async Task<string?> SendAsync(Webhook webhook, Event message, CancellationToken cancellationToken)
+    {
+        var time = message.EventTime.ToDateTime().ToString("O", CultureInfo.InvariantCulture);
+        var body = $$"""{"type":"{{message.Type}}","timestamp":"{{time}}","data":{{ApiJson.Formatter.Format(message)}}}""";
+        var now = timeProvider.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
+        var signature = HMACSHA256.HashData(GetKey(webhook), Encoding.UTF8.GetBytes($"{message.Id}.{now}.{body}"));
+        using var request = new HttpRequestMessage(HttpMethod.Post, webhook.Url);
+        request.Content = new StringContent(body, Encoding.UTF8, "application/json");
+        request.Headers.Add("user-agent", "Cluster.Micro");
+        request.Headers.Add("webhook-id", message.Id);
+        request.Headers.Add("webhook-timestamp", now);
+        request.Headers.Add("webhook-signature", "v1," + Convert.ToBase64String(signature));
+        using var timeout = new CancellationTokenSource(RequestTimeout, timeProvider);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            using var response = await _http.Value.SendAsync(request, ended.Token);
+            return response.IsSuccessStatusCode ? null : $"the receiver responded with status {(int)response.StatusCode}";
+        }
+        catch (HttpRequestException error)
+        {
+            // The text of this kind quotes what the server has sent.
+            return error.HttpRequestError == HttpRequestError.InvalidResponse
+                ? "the receiver does not speak HTTP"
+                : error.GetBaseException().Message;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return $"the receiver did not respond within {RequestTimeout.Seconds} s";
+        }
+    }
+
+    public void Dispose()
+    {
+        if (_http.IsValueCreated)
+            _http.Value.Dispose();
+    }
+
+    private byte[] GetKey(Webhook webhook)
+    {
+        var purpose = string.Create(CultureInfo.InvariantCulture, $"webhook {webhook.Name} {webhook.CreateTime.ToDateTime().Ticks}");
+        return HKDF.DeriveKey(HashAlgorithmName.SHA256, identity.ToProtobuf(), 32, info: Encoding.UTF8.GetBytes(purpose));
+    }
+}

@@ -1,0 +1,156 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Pinset.Journal;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>Delivers the events of one webhook. Each has its own backoff, so one that is rejected holds up no other.</summary>
+internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies dependencies) : BackgroundService
+{
+    /// <summary>About three days with the backoff.</summary>
+    internal const int MaxAttempts = 82;
+
+    /// <summary>Further events wait in the journal.</summary>
+    private const int MaxQueued = 10_000;
+
+    private const int MaxRunning = 8;
+
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromHours(1);
+
+    private readonly WebhookStore _store = new(dependencies.State.Database, webhook.Name);
+    private readonly EventFilter _filter = new(EventTypes.Select(webhook.Types_));
+    private readonly ILogger _logger = dependencies.Loggers.CreateLogger("cluster");
+    private readonly Queue<string> _new = new();
+    private readonly PriorityQueue<(string Id, int Failures), DateTimeOffset> _retries = new();
+    private readonly List<(Task<string?> Error, Event Event, int Failures)> _running = [];
+    private Webhook _webhook = webhook;
+    private JournalPosition _position;
+    private IDisposable? _interest;
+
+    private bool CanRead => _new.Count == 0 && _webhook.QueuedCount < MaxQueued;
+
+    /// <summary>Half of the requests are kept for new events, in case the receiver hangs on the repeated ones.</summary>
+    private bool CanRetry => _running.Count < MaxRunning && _running.Count(attempt => attempt.Failures > 0) < MaxRunning / 2;
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        _interest = _filter.NeedsCopies ? dependencies.Demand.Hold() : null;
+        return base.StartAsync(cancellationToken);
+    }
+
+    public override void Dispose()
+    {
+        Interlocked.Exchange(ref _interest, null)?.Dispose();
+        base.Dispose();
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                for (Load(); ; await WaitAsync(stoppingToken))
+                {
+                    stoppingToken.ThrowIfCancellationRequested();
+                    Collect();
+                    Read();
+                    Send(stoppingToken);
+                }
+            }
+            catch (Exception error)
+            {
+                if (!stoppingToken.IsCancellationRequested)
+                    EventsLog.DeliveryFailed(_logger, _webhook.Name, error.Message);
+
+                // The running attempts are still in the stored queue, whatever their result.
+                await Task.WhenAll([Task.Delay(MinBackoff, dependencies.Time, stoppingToken), .. _running.Select(attempt => attempt.Error)])
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private void Load()
+    {
+        _new.Clear();
+        _retries.Clear();
+        _running.Clear();
+        (_webhook, _position) = (_store.Read(), dependencies.Feed.Locate(_store.ReadCursor()));
+        foreach (var queued in _store.ListQueued())
+        {
+            if (queued.Failures == 0)
+                _new.Enqueue(queued.Id);
+            else
+                _retries.Enqueue(queued, dependencies.Time.GetUtcNow());
+        }
+    }
+
+    private void Read()
+    {
+        if (!CanRead || dependencies.Feed.Read(_position, _filter) is var page && page.Position == _position)
+            return;
+        _webhook.QueuedCount += page.Items.Count;
+        _store.Enqueue(_webhook, page);
+        _position = page.Position;
+        page.Items.ForEach(item => _new.Enqueue(item.Event.Id));
+    }
+
+    private void Send(CancellationToken cancellationToken)
+    {
+        while (CanRetry && _retries.TryPeek(out var retry, out var due) && due <= dependencies.Time.GetUtcNow())
+            Begin(_retries.Dequeue().Id, retry.Failures);
+        while (_running.Count < MaxRunning && _new.TryDequeue(out var id))
+            Begin(id, 0);
+
+        void Begin(string id, int failures)
+        {
+            var message = _store.ReadQueued(id);
+            _running.Add((dependencies.Sender.SendAsync(_webhook, message, cancellationToken), message, failures));
+        }
+    }
+
+    private void Collect()
+    {
+        foreach (var attempt in _running.FindAll(attempt => attempt.Error.IsCompleted))
+        {
+            _running.Remove(attempt);
+            var (error, failures) = (attempt.Error.GetAwaiter().GetResult(), attempt.Failures + 1);
+            var isRepeated = error is not null && failures < MaxAttempts;
+            if (error is null)
+            {
+                _webhook.DeliveredCount++;
+            }
+            else if (isRepeated)
+            {
+                var seconds = Math.Min(MinBackoff.TotalSeconds * Math.Pow(2, attempt.Failures), MaxBackoff.TotalSeconds);
+                var due = dependencies.Time.GetUtcNow().AddSeconds(seconds * (1 + (Random.Shared.NextDouble() / 10)));
+                _retries.Enqueue((attempt.Event.Id, failures), due);
+                if (_webhook.LastError.Length == 0)
+                    EventsLog.DeliveryFailed(_logger, _webhook.Name, error);
+            }
+            else
+            {
+                _webhook.AbandonedCount++;
+                EventsLog.DeliveryAbandoned(_logger, attempt.Event.Id, _webhook.Name, error);
+            }
+
+            _webhook.QueuedCount -= isRepeated ? 0 : 1;
+            _webhook.LastError = error ?? (_webhook.QueuedCount == 0 ? string.Empty : _webhook.LastError);
+            _store.Update(_webhook, attempt.Event, isRepeated ? failures : null);
+        }
+    }
+
+    private async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var delay = CanRetry && _retries.TryPeek(out _, out var due)
+            ? TimeSpan.FromMilliseconds(Math.Clamp((due - dependencies.Time.GetUtcNow()).TotalMilliseconds, 1, int.MaxValue))
+            : Timeout.InfiniteTimeSpan;
+        List<Task> signals = [Task.Delay(delay, dependencies.Time, ended.Token), .. _running.Select(attempt => attempt.Error)];
+        if (CanRead)
+            signals.Add(dependencies.State.Journal.WaitAsync(_position, ended.Token));
+        await Task.WhenAny(signals);
+        await ended.CancelAsync();
+    }
+}

@@ -1,0 +1,87 @@
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi.Events;
+
+/// <summary>Relays <c>EventService</c> to consensus, which selects what the caller may see.</summary>
+internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceBase
+{
+    private const int MaxWatchesPerUser = 256;
+
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The events of a client that takes longer for a message wait in the journal, not in the buffers of the gateway.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, int> _watches = [];
+
+    public ApiService Service => new(EventService.Descriptor, binder => EventService.BindService(binder, this), new()
+    {
+        [nameof(WatchEvents)] = Permission.ReadOwnPins,
+        [nameof(ListEvents)] = Permission.ReadOwnPins,
+    });
+
+    public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context) => peer.UnaryAsync(
+        nameof(ListEvents), call => peer.Events.ListEventsAsync(request, call), ServiceClients.CallDeadline, context.CancellationToken);
+
+    public override async Task WatchEvents(
+        WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responseStream, ServerCallContext context)
+    {
+        var user = CurrentCaller.Value?.User ?? string.Empty;
+        try
+        {
+            if (Count(user, 1) > MaxWatchesPerUser)
+                throw ApiStatus.Create(StatusCode.ResourceExhausted, "TOO_MANY_WATCHES", $"a user has at most {MaxWatchesPerUser} watches");
+            for (; ; await Task.Delay(ReconnectDelay, peer.Time, context.CancellationToken))
+                await RelayAsync(request, responseStream, context.CancellationToken);
+        }
+        finally
+        {
+            Count(user, -1);
+        }
+    }
+
+    /// <summary>Relays one call and moves the request's cursor. Returns if another call can continue there.</summary>
+    private async Task RelayAsync(
+        WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responses, CancellationToken cancellationToken)
+    {
+        using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, peer.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stalled.Token, cancellationToken);
+        var (call, hasMessage) = await peer.OpenAsync(
+            nameof(WatchEvents), options => peer.Events.WatchEvents(request, options), ServiceClients.ListDeadline, ended.Token);
+        using (call)
+        {
+            while (hasMessage)
+            {
+                var message = call.ResponseStream.Current;
+                request.Cursor = message.Cursor;
+                stalled.CancelAfter(WriteTimeout);
+                await responses.WriteAsync(message, cancellationToken);
+                stalled.CancelAfter(Timeout.InfiniteTimeSpan);
+                try
+                {
+                    hasMessage = await call.ResponseStream.MoveNext(ended.Token);
+                }
+                catch (Exception error) when (ended.IsCancellationRequested || (error is RpcException status && IsInterruption(status)))
+                {
+                    return;
+                }
+            }
+        }
+
+        static bool IsInterruption(RpcException error) =>
+            error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded || ServiceClients.IsConnectionError(error);
+    }
+
+    private int Count(string user, int change)
+    {
+        lock (_lock)
+        {
+            _watches.Remove(user, out var count);
+            return count + change == 0 ? 0 : _watches[user] = count + change;
+        }
+    }
+}

@@ -1,0 +1,171 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Events;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Tests.Placement;
+using Cluster.Contracts;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
+using Cluster.Storage;
+using static Cluster.Consensus.Tests.TestPeer;
+
+namespace Cluster.Consensus.Tests.Events;
+
+public sealed class ObserverTests : IAsyncLifetime
+{
+    private readonly MoveFixture _cluster = new(MoveFixture.Manual, 1, 2, 3);
+
+    private TestPeer Peer => _cluster.Peer;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task A_pin_fails_reaches_its_copies_degrades_and_recovers_with_one_event_each()
+    {
+        var copies = ObserveCopies();
+        _cluster.Set(2, CopyState.Waiting);
+        await _cluster.PinAsync([1, 2]);
+        Assert.Empty(await StepAsync(copies));
+        foreach (var (state, expected) in new[]
+        {
+            (CopyState.Failed, "pin.failed p2"), (CopyState.Waiting, ""), (CopyState.Failed, ""), (CopyState.Good, "pin.replicated"),
+            (CopyState.Unknown, ""), (CopyState.Good, ""), (CopyState.Damaged, "pin.degraded p2"), (CopyState.Absent, ""),
+            (CopyState.Good, "pin.replicated"),
+        })
+        {
+            // A new observer each time, as after a restart.
+            copies = ObserveCopies();
+            _cluster.Set(2, state);
+            _cluster.Pass(TimeSpan.FromMinutes(1));
+            Assert.Equal(expected, string.Concat(await StepAsync(copies)));
+        }
+    }
+
+    [Fact]
+    public async Task Copies_are_counted_only_for_readers_and_a_returning_one_misses_nothing()
+    {
+        var demand = new CopyDemand(Peer.State, Peer.Clock);
+        var copies = new CopyObserver(Peer.Placement, demand);
+        await _cluster.PinAsync([1]);
+        Assert.Empty(await StepAsync(copies));
+        var idle = copies.WaitAsync(default);
+        Assert.False(idle.IsCompleted);
+        demand.Hold().Dispose();
+        await idle;
+        await _cluster.PinAsync([1]);
+        Assert.Single(await StepAsync(copies));
+
+        _cluster.Pass(TimeSpan.FromHours(1));
+        await _cluster.PinAsync([1], count: 600);
+        Assert.Empty(await StepAsync(copies));
+        using var reader = demand.Hold();
+        Assert.Equal(600, (await StepAsync(copies)).Length);
+    }
+
+    [Fact]
+    public async Task Many_waiting_pins_all_get_their_event_and_leave_no_rows()
+    {
+        var copies = ObserveCopies();
+        _cluster.Set(1, CopyState.Waiting);
+        await _cluster.PinAsync([1], count: 600);
+        Assert.Empty(await StepAsync(copies));
+        await Peer.UnpinAsync(7);
+        _cluster.Set(1, CopyState.Good);
+        Assert.Equal(599, (await StepAsync(copies)).Length);
+        Assert.Empty(Peer.Database.ReadRows(ObserverKeys.ShortPins, 1));
+    }
+
+    [Fact]
+    public async Task Users_with_the_same_content_see_only_their_own_events_and_names()
+    {
+        var copies = ObserveCopies();
+        var ids = new PinningRequestIds(Peer.Clock);
+        var anna = new PinningRequest { Id = ids.Next(), Cid = Cid(1), Owner = "anna", Name = "hers" };
+        await Peer.ForceAsync(anna.ToPin(), Request(1, Factors(1, 1) with { Name = "shared" }) with { Allocations = [Id(1)] });
+        await StepAsync(copies);
+        _cluster.Pass(TimeSpan.FromMinutes(1));
+        var ben = anna with { Id = ids.Next(), Owner = "ben", Name = "his" };
+        await Peer.ForceAsync(ben.ToPin());
+        await StepAsync(copies);
+        Assert.Equal(["pin.added hers", "pin.replicated hers"], Read("anna"));
+        Assert.Equal(["pin.added his", "pin.replicated his"], Read("ben"));
+
+        await Peer.ForceAsync((ben with { Failure = "over quota" }).ToPin());
+        using (var transaction = Peer.State.Begin())
+        {
+            transaction.Remove(anna.ToPin().Cid);
+            transaction.Commit(Durability.Buffered);
+        }
+
+        Assert.Equal(("pin.removed hers", "pin.failed his"), (Read("anna")[^1], Read("ben")[^1]));
+        Assert.Equal(["request.added his", "request.failed his", "request.removed hers"], Read(null)[^3..]);
+        Assert.Empty(Read("cleo"));
+
+        List<string> Read(string? owner) => Peer.State.ReadEvents(new(EventTypes.Select([]), owner)).ConvertAll(e => $"{e.Type} {e.Name}");
+    }
+
+    [Fact]
+    public async Task A_peer_is_away_once_and_back_also_after_a_restart()
+    {
+        var peers = new PeerObserver(Peer.Placement);
+        _cluster.Kill(2);
+        peers.OnAlert(Id(1));
+        peers.OnAlert(Id(2));
+        Assert.Equal(["peer.away p2 its pings have stopped"], await StepAsync(peers));
+        peers = new(Peer.Placement);
+        peers.OnAlert(Id(2));
+        Assert.Empty(await StepAsync(peers));
+        Peer.HaveFreeSpace(1, 2);
+        Assert.Equal(["peer.back p2"], await StepAsync(peers));
+    }
+
+    [Fact]
+    public async Task Jobs_end_with_one_event_when_their_last_copy_has_arrived()
+    {
+        var scrub = new Contracts.V1.ScrubResponse { Remaining = 1, Damaged = 2 };
+        var jobs = new JobObserver(Peer.Placement, (_, _, _) => Task.FromResult(scrub));
+        await _cluster.PinAsync([1]);
+        await _cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        Assert.Empty(await StepAsync(jobs));
+        await _cluster.Commands.CancelAsync(MarkType.Drain, Id(1), default);
+        Assert.Equal(["job.ended drain p1 it was withdrawn"], await StepAsync(jobs));
+
+        Peer.Copies.Confirms = false;
+        await _cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await _cluster.RunAsync();
+        Assert.Empty(await StepAsync(jobs));
+        Peer.Copies.Confirms = true;
+        await _cluster.RunAsync();
+        Assert.Equal(["job.ended drain p1"], await StepAsync(jobs));
+        await _cluster.Commands.CancelAsync(MarkType.Drain, Id(1), default);
+        await _cluster.Commands.StartAsync(MarkType.Repair, default, default);
+        jobs.OnScrubStarted(Id(2), default);
+        Assert.Empty(await StepAsync(jobs));
+        await _cluster.RunAsync();
+        scrub.Remaining = 0;
+        Assert.Equal(["job.ended repair", "job.ended scrub p2 2 copies are damaged"], await StepAsync(jobs));
+
+        var cursor = Peer.State.Journal.End.ToString();
+        jobs.OnCompleted(new(JobKind.Expiry), default);
+        jobs.OnCompleted(new(JobKind.Expiry), new() { Changed = 1 });
+        Assert.Equal("expiry", Assert.Single(Peer.State.ReadEvents(new(EventTypes.Select([])), cursor)).Job);
+    }
+
+    private CopyObserver ObserveCopies()
+    {
+        var demand = new CopyDemand(Peer.State, Peer.Clock);
+        demand.Hold().Dispose();
+        return new(Peer.Placement, demand);
+    }
+
+    /// <summary>Makes more steps than any test needs, and returns their events.</summary>
+    private async Task<string[]> StepAsync(IEventObserver observer)
+    {
+        var cursor = Peer.State.Journal.End.ToString();
+        for (var i = 0; i < 8; i++)
+            await observer.StepAsync(default);
+        var events = Peer.State.ReadEvents(new(EventTypes.Select([])), cursor);
+        return [.. events.Select(e => string.Join(' ', new[] { e.Type, e.Job, e.PeerName, e.Reason }.Where(text => text != "")))];
+    }
+}
