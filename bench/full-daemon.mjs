@@ -1,6 +1,7 @@
 // Stands in for an IPFS daemon that has many pins already. Kubo would need longer to pin a million than all benchmarks take.
 //   node full-daemon.mjs serve COUNT PORT
 //   node full-daemon.mjs export COUNT PEER_ID      the same pins, for `state import`
+//   node full-daemon.mjs requests COUNT OWNER      a request of the Pinning Service API for each, one a millisecond
 import { createServer } from 'node:http'
 import { pipeline } from 'node:stream'
 
@@ -10,7 +11,7 @@ const [command, count, argument] = process.argv.slice(2)
 function * lines (describe) {
   for (let first = 0; first < count; first += 1000) {
     const numbers = Array.from({ length: Math.min(1000, count - first) }, (_, i) => first + i)
-    yield numbers.map((n) => JSON.stringify(describe('f01550020' + n.toString(16).padStart(64, '0'))) + '\n').join('')
+    yield numbers.map((n) => JSON.stringify(describe('f01550020' + n.toString(16).padStart(64, '0'), n)) + '\n').join('')
   }
 }
 
@@ -37,6 +38,14 @@ function respond (request, response) {
 
 if (command === 'serve') {
   createServer(respond).listen(Number(argument), '127.0.0.1')
+} else if (command === 'requests') {
+  const describe = (cid, n) => {
+    const time = (Date.UTC(2024, 0) + n).toString(16).padStart(12, '0')
+    const entry = Buffer.from(`pinning-request/${time.slice(0, 8)}-${time.slice(8)}-7000-8000-000000000000`).toString('hex')
+    const metadata = { cid, owner: argument, min: '1', max: '1', size: '32' }
+    return { cid: 'f01550034' + entry, type: 'meta-pin', name: `file-${n}`, metadata }
+  }
+  pipeline(lines(describe), process.stdout, (error) => { if (error) throw error })
 } else {
   // A peer hashes the pins that were submitted before its start and that it completes after it.
   const timestamp = new Date(Date.now() + 3600_000).toISOString()

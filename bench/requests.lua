@@ -1,5 +1,6 @@
 -- Requests for wrk: POST or GET /pins/<cid>, each with another CID that holds its data, so that pinning needs no network.
 --   wrk ... -s bench/requests.lua URL -- METHOD SEED [COUNT]      after COUNT CIDs the first comes again
+-- The METHOD "ASK" posts the CID to the Pinning Service API. KEY in the environment is sent as the bearer token.
 local bit = require("bit")
 local alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
@@ -21,13 +22,16 @@ local method, seed, count, sent = "GET", "00", 1e9, 0
 
 function init(arguments)
   method, seed, count = arguments[1], arguments[2], tonumber(arguments[3] or 1e9)
+  if (os.getenv("KEY") or "") ~= "" then wrk.headers["Authorization"] = "Bearer " .. os.getenv("KEY") end
 end
 
 function request()
   local data = string.format("%s%010d", seed, sent % count)
   sent = sent + 1
   -- CIDv1, raw, identity hash
-  return wrk.format(method, "/pins/b" .. base32("\1\85\0" .. string.char(#data) .. data))
+  local cid = "b" .. base32("\1\85\0" .. string.char(#data) .. data)
+  if method == "ASK" then return wrk.format("POST", "/pins", nil, '{"cid":"' .. cid .. '"}') end
+  return wrk.format(method, "/pins/" .. cid)
 end
 
 function done(summary, latency)

@@ -39,6 +39,7 @@ public static class CtlProgram
             ScrubCommand.Command,
             EventsCommand.Command,
             WebhookCommands.Group,
+            UserCommands.Group, KeyCommands.Group,
             new("commands", "Print every command, one a line")
             {
                 Arguments = " ",
@@ -66,6 +67,7 @@ public static class CtlProgram
                 Option.Text(
                     "Log in as USER:PASSWORD; turns TLS on unless --force-http is given",
                     "basic-auth") with { Environment = "CLUSTER_CREDENTIALS" },
+                Option.Text("Log in with a key; turns TLS on for other machines unless --force-http is given", "key") with { Environment = "CLUSTER_API_KEY" },
                 Option.Boolean("Send the credentials without TLS", "force-http", "f"),
             ],
             Commands = commands,
@@ -89,9 +91,16 @@ public static class CtlProgram
             return await CtlContext.FailAsync(invocation, string.Empty, "unsupported encoding", ExitCodes.Failure);
 
         var credentials = Credentials(invocation.Text("basic-auth"));
+        // A key that was read from a file may have a byte order mark and a line end.
+        var key = invocation.Text("key").Trim().TrimStart('\uFEFF');
+        if (key.AsSpan().ContainsAnyExceptInRange('!', '~'))
+            return await CtlContext.FailAsync(invocation, "parsing key", "a key is one word of ASCII, as 'keys create' prints it", ExitCodes.Failure);
+        if (key.Length > 0 && credentials is not null)
+            return await CtlContext.FailAsync(invocation, "parsing key", "give --key (CLUSTER_API_KEY) or --basic-auth (CLUSTER_CREDENTIALS), not both", ExitCodes.Failure);
+        var sendsSecret = credentials is not null || (key.Length > 0 && !invocation.Text("host").Split(',').All(IsLocal));
         var endpointOptions = new EndpointOptions
         {
-            Https = invocation.Boolean("https") || (credentials is not null && !invocation.Boolean("force-http")),
+            Https = invocation.Boolean("https") || (sendsSecret && !invocation.Boolean("force-http")),
             SkipCertificateCheck = invocation.Boolean("no-check-certificate"),
             Environment = invocation.Channels.Environment,
         };
@@ -124,6 +133,7 @@ public static class CtlProgram
         var client = new ClusterClient(endpoints, new ClusterClientOptions
         {
             Credentials = credentials,
+            Key = key,
             Timeout = timeout > 0 ? TimeSpan.FromSeconds(timeout) : null,
             Log = (isError, text) =>
             {
@@ -144,6 +154,9 @@ public static class CtlProgram
         var protocol = parsed.HostNameType switch { UriHostNameType.IPv4 => "ip4", UriHostNameType.IPv6 => "ip6", _ => "dns" };
         return $". Use --host /{protocol}/{parsed.DnsSafeHost}/tcp/{parsed.Port}{(parsed.Scheme == Uri.UriSchemeHttps ? " --https" : string.Empty)}";
     }
+
+    private static bool IsLocal(string host) => host.StartsWith("/ip4/127.", StringComparison.Ordinal)
+        || host.Split('/') is [_, "unix", ..] or [_, "ip6", "::1", ..] or [_, "dns" or "dns4" or "dns6", "localhost", ..];
 
     private static (string User, string Password)? Credentials(string text)
     {

@@ -13,6 +13,9 @@ public sealed record ClusterClientOptions
     /// <summary>User and password; null for none.</summary>
     public (string User, string Password)? Credentials { get; init; }
 
+    /// <summary>A bearer token, which is sent if there are no credentials; empty for none.</summary>
+    public string Key { get; init; } = string.Empty;
+
     /// <summary>For a whole request; null for none.</summary>
     public TimeSpan? Timeout { get; init; }
 
@@ -238,7 +241,7 @@ public sealed partial class ClusterClient
     {
         var headers = _options.Credentials is { User.Length: > 0 } credentials
             ? new[] { ("Authorization", "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{credentials.User}:{credentials.Password}"))) }
-            : [];
+            : _options.Key.Length > 0 ? [("Authorization", "Bearer " + _options.Key)] : [];
         try
         {
             return await HttpSender.SendAsync(endpoint, request with { Headers = headers }, elsewhere: null, cancel);

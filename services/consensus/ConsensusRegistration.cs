@@ -17,6 +17,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Undo;
+using Cluster.Consensus.Users;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Lifetime;
@@ -127,6 +128,7 @@ internal static class ConsensusRegistration
         mode.AddHostedServices(parts);
         service.AddPlacement(identity.Id);
         service.AddEvents(identity);
+        service.AddUsers(consensus, network.Host);
         parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());
         parts.AddHostedService(p => new IdleFlushWorker(consensus.State, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new MetricRelayWorker(

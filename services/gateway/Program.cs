@@ -14,6 +14,7 @@ public static class Program
         service.Services.AddSingleton(provider => new BatchedClusterClient(new Contracts.V1.Cluster.ClusterClient(service.Context.Channels.For(ServiceName.Consensus))));
         service.Services.AddSingleton(provider => GatewayRegistration.Create(service.Context, TimeProvider.System, provider.GetRequiredService<BatchedClusterClient>()));
         PublicApi.PublicApiRegistration.Add(service);
+        Access.AccessRegistration.Add(service);
         service.Services.AddSingleton<RestApiHostedService>();
         service.Services.AddHostedService(provider => provider.GetRequiredService<RestApiHostedService>());
         service.Services.AddHostedService<IpfsProxyHostedService>();

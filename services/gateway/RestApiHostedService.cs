@@ -10,7 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Gateway;
 
 /// <summary>The REST API of the peer from start to stop. Not there when the configuration has no section for it.</summary>
-internal sealed class RestApiHostedService(ServiceContext context, ServiceClients peer, PublicApi.PublicApiRouter publicApi, TimeProvider time) : IHostedService, IAsyncDisposable
+internal sealed class RestApiHostedService(ServiceContext context, ServiceClients peer, KeyRing keys, PublicApi.PublicApiRouter publicApi, TimeProvider time) : IHostedService, IAsyncDisposable
 {
     private ApiServer? face;
 
@@ -27,7 +27,7 @@ internal sealed class RestApiHostedService(ServiceContext context, ServiceClient
             options = options with { Extension = publicApi, Hosts = section.Console.Hosts };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("restapilog"), time) : new AccessLog(context.Logger("restapilog"), time);
             var api = new RestApi(peer, context.Loggers);
-            face = new ApiServer(options, new Router(api.Routes), log, context.Loggers, time);
+            face = new ApiServer(options with { Keys = keys }, new Router(api.Routes), log, context.Loggers, time);
             await face.StartAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Security.Cryptography.CryptographicException or InvalidOperationException)

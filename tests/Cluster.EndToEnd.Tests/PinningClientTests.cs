@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Users;
 using Cluster.Testing.LocalIpfs;
 using Xunit.Abstractions;
 
@@ -48,9 +49,11 @@ public sealed class PinningClientTests(ITestOutputHelper output) : IAsyncLifetim
         output.WriteLine(client.Text);
         Assert.True(client.ExitCode == 0, $"{client.Text}\n{Peer.Log}");
 
+        Assert.Contains("passwords protect api.pinsvcapi, but everybody who can connect may pin and unpin through api.restapi and api.ipfsproxy", Peer.Log);
+        var key = await Peer.AddUserAsync(await Peer.AddUserAsync("", "--role admin root"), "--max-pins 1000 --max-bytes 1GB alice");
         var program = Path.Combine(Folder, "node_modules", "@ipfs-shipyard", "pinning-service-compliance");
         var compliance = await RunAsync(
-            "node", ["--import", "./offline.mjs", Path.Combine(program, "dist", "src", "index.js"), "--serviceAndToken", url, token]);
+            "node", ["--import", "./offline.mjs", Path.Combine(program, "dist", "src", "index.js"), "--serviceAndToken", url, key]);
         output.WriteLine(compliance.Text);
         Assert.True(compliance.ExitCode == 0, compliance.Text);
         var result = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(program, "dist", "docs", "127.0.0.1.json")))!;

@@ -29,11 +29,12 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
         var written = new List<V1.CallResult>();
         List<Activity>? spans = null;
         List<Task>? others = null;
+        var streamCaller = CallerContext.Current;
         foreach (var call in calls)
         {
             // The asynchronous parts of a call keep the caller that they began with.
-            if (!Equals(CallerContext.Current, call.Caller))
-                CallerContext.Current = call.Caller;
+            if (!Equals(CallerContext.Current, call.Caller ?? streamCaller))
+                CallerContext.Current = call.Caller ?? streamCaller;
             try
             {
                 switch (call.CallCase)

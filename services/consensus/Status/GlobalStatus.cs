@@ -26,7 +26,7 @@ public sealed class GlobalStatus(
 
     /// <summary>Status of a CID. For a <see cref="CallerContext.Owner"/> only its own pins exist.</summary>
     public ValueTask<V1.GlobalPinInfo> StatusAsync(Cid cid, bool local, CancellationToken cancellationToken) =>
-        CallerContext.Owner is { } owner ? GetOwnedAsync(owner, cid, local, cancellationToken) : GetSharedAsync(cid, local, cancellationToken);
+        CallerContext.Owner is { } owner ? GetOwnedAsync(owner, cid, local, recover: false, cancellationToken) : GetSharedAsync(cid, local, cancellationToken);
 
     /// <summary>Status of the pin that all users of a content share.</summary>
     internal ValueTask<V1.GlobalPinInfo> GetSharedAsync(Cid cid, bool local, CancellationToken cancellationToken) =>
@@ -37,6 +37,8 @@ public sealed class GlobalStatus(
     /// </summary>
     public async ValueTask<V1.GlobalPinInfo> RecoverAsync(Cid cid, bool local, CancellationToken cancellationToken)
     {
+        if (CallerContext.Owner is { } owner)
+            return await GetOwnedAsync(owner, cid, local, recover: true, cancellationToken);
         if (consensus.State.Find(cid) is { Type: PinType.Meta } sharded)
             await RecoverShardsAsync(sharded.Reference, local, cancellationToken);
         var status = await GetAsync(cid, local, recover: true, cancellationToken);
@@ -45,7 +47,7 @@ public sealed class GlobalStatus(
         return status;
     }
 
-    private async ValueTask<V1.GlobalPinInfo> GetOwnedAsync(string owner, Cid cid, bool local, CancellationToken cancellationToken)
+    private async ValueTask<V1.GlobalPinInfo> GetOwnedAsync(string owner, Cid cid, bool local, bool recover, CancellationToken cancellationToken)
     {
         PinningRequest? request;
         using (var snapshot = consensus.State.CreateSnapshot())
@@ -60,7 +62,7 @@ public sealed class GlobalStatus(
             return status;
         }
 
-        status.Peers.Add((await GetSharedAsync(cid, local, cancellationToken)).Peers);
+        status.Peers.Add((await GetAsync(cid, local, recover, cancellationToken)).Peers);
 
         // An earlier time would be that of another user's pin.
         foreach (var peer in status.Peers.Where(peer => peer.Timestamp?.Seconds < status.Created.Seconds))

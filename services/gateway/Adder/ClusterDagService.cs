@@ -4,6 +4,7 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
+using Grpc.Core;
 using Ipld;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -31,6 +32,9 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     protected AddParameters Parameters => parameters;
 
+    /// <summary>The meter of a user with the role <c>pin</c>, once the peers are allocated.</summary>
+    protected UploadMeter? Meter { get; private set; }
+
     /// <inheritdoc/>
     public abstract ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken);
 
@@ -45,10 +49,15 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// <param name="cancellationToken">Cancels the streams too.</param>
     protected async ValueTask<BlockStreamer> AllocateAsync(Cid root, CancellationToken cancellationToken)
     {
+        string? owner = CurrentCaller.Value is { Role: Role.Pin } caller ? caller.User : null;
+        // No request of the user would account for such blocks.
+        if (owner is not null && (parameters.Shard || parameters.NoPin))
+            throw new RpcException(new Status(StatusCode.PermissionDenied, $"{Denials.Forbidden}the role pin cannot add in shards or without a pin"));
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
         var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;
         BlockAllocateResponse response = await peer.UnaryAsync("BlockAllocate", o => peer.Cluster.BlockAllocateAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false);
+        if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes);
         List<ByteString> allocations = [.. response.Peers];
         // With local=true the contacted peer replaces the last allocated one, unless the user chose the peers.
         if (parameters.Local && allocations.Count > 0 && !allocations.Contains(_localPeer) && parameters.Options.UserAllocations is not { Count: > 0 })
@@ -76,7 +85,10 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     /// <summary>Commits the pins of a finished upload, and waits for their copies.</summary>
     protected Task CommitAsync(BlockStreamer upload, IReadOnlyList<Pin> pins, bool isLocal, bool isWhole, CancellationToken cancellationToken) =>
-        new UploadCommitter(peer, upload, CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum)).CommitAsync(pins, cancellationToken);
+        new UploadCommitter(peer, upload, CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum), GetSizes()).CommitAsync(pins, cancellationToken);
+
+    private Dictionary<Cid, long> GetSizes() =>
+        Meter is { } meter ? Roots.Index().DistinctBy(root => root.Item).ToDictionary(root => root.Item, root => meter.GetSize(root.Index)) : [];
 
     private ValueTask<BlockStreamer> OpenAsync(IReadOnlyList<ByteString> peers, CancellationToken cancellationToken) =>
         BlockStreamer.OpenAsync(peer, _localPeer, peers, logger, cancellationToken);
@@ -94,6 +106,9 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
     private readonly DagCompleteness? _completeness = parameters is { Car: true, NoPin: false } ? new() : null;
     private BlockStreamer? _destinations;
 
+    // The root of a file is known after its blocks, that of a CAR file before them.
+    private int CurrentRoot => Parameters.Car ? 0 : Roots.Count;
+
     // The parts of a DAG must meet on the same peers, unless the user chooses others.
     private Cid KnownRoot => Roots is [var root] && Parameters.Options.UserAllocations is not { Count: > 0 } ? root : default;
 
@@ -102,6 +117,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         ThrowIfTooManyRoots();
         _completeness?.Add(block);
         _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+        Meter?.Add(CurrentRoot, block.Data.Length);
         await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
     }
 
@@ -112,6 +128,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         {
             _completeness?.Add(block);
             _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+            Meter?.Add(CurrentRoot, block.Data.Length);
         }
         catch
         {
@@ -135,12 +152,20 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
 
         Cid[] roots = [.. Roots.Distinct()];
         bool isWhole = _completeness?.IsWhole(roots) ?? true;
+        // Any number of parts could be kept for one request.
+        if (!isWhole && Meter is { IsLimited: true })
+            throw new AddException("with a quota of bytes, a CAR file must hold a whole DAG of dag-pb, dag-cbor or raw blocks");
         await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
         Pin[] pins = [.. roots.Select(root => CreatePin(root, Parameters.Options, PinType.Data, -1, default, Allocations))];
+        Meter?.Release();
         await CommitAsync(_destinations, pins, Parameters.Local, isWhole, cancellationToken).ConfigureAwait(false);
     }
 
-    public override ValueTask DisposeAsync() => _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public override ValueTask DisposeAsync()
+    {
+        Meter?.Release();
+        return _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 
     private void ThrowIfTooManyRoots()
     {

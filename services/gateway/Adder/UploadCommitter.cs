@@ -8,7 +8,7 @@ using Ipld;
 namespace Cluster.Gateway.Adder;
 
 /// <summary>Commits the pins of a finished upload, and returns when they have their copies.</summary>
-internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload, CopyGoal goal)
+internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload, CopyGoal goal, Dictionary<Cid, long> sizes)
 {
     // Concurrent pins share one commit.
     private const int MaxConcurrentPins = 256;
@@ -39,7 +39,9 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     private async Task PinAsync(Pin pin, CancellationToken cancellationToken)
     {
         // Consensus applies the default replication factors, and ignores the allocations if the pin is on all peers.
-        await peer.CallAsync(new Call { Pin = new PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin } }, cancellationToken);
+        long size = sizes.GetValueOrDefault(pin.Cid.ToCid());
+        var request = new PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin, Size = size };
+        await peer.CallAsync(new Call { Pin = request }, cancellationToken);
 
         // Even if other roots fail: a peer that lacks this record yet would unpin all.
         upload.MarkCommitted();

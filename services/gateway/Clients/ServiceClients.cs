@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;
@@ -49,6 +50,8 @@ public sealed class ServiceClients
         Undo = new(WithCaller(channels, ServiceName.Consensus));
         Events = new(WithCaller(channels, ServiceName.Consensus));
         Webhooks = new(WithCaller(channels, ServiceName.Consensus));
+        Access = new(WithCaller(channels, ServiceName.Consensus));
+        Users = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
         _calls = calls;
@@ -95,6 +98,12 @@ public sealed class ServiceClients
     /// <summary>Client for the webhooks that consensus delivers to.</summary>
     public Contracts.Api.V1.WebhookService.WebhookServiceClient Webhooks { get; }
 
+    /// <summary>Client for the keys that the APIs accept.</summary>
+    public AccessService.AccessServiceClient Access { get; }
+
+    /// <summary>Client for the administration of users.</summary>
+    public Contracts.Api.V1.UserService.UserServiceClient Users { get; }
+
     /// <summary>Client of the connector service, for the local IPFS daemon.</summary>
     public Connector.ConnectorClient Connector { get; }
 
@@ -106,6 +115,9 @@ public sealed class ServiceClients
 
     /// <summary>The setting <c>replicas.add_requires_minimum</c>.</summary>
     public bool AddRequiresMinimum { get; init; } = true;
+
+    /// <summary>The bytes of the running uploads of users with the role <c>pin</c>.</summary>
+    internal ConcurrentDictionary<string, long> UploadedBytes { get; } = new();
 
     /// <summary>Source of the current time.</summary>
     public TimeProvider Time => _timeProvider;

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Gateway.HostedServices;
 
 /// <summary>Starts and stops the IPFS proxy, if the configuration has a section for it.</summary>
-internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClients peer, TimeProvider timeProvider) : IHostedService, IAsyncDisposable
+internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClients peer, KeyRing keys, TimeProvider timeProvider) : IHostedService, IAsyncDisposable
 {
     private IpfsProxyApi? api;
     private ApiServer? server;
@@ -27,7 +27,7 @@ internal sealed class IpfsProxyHostedService(ServiceContext context, ServiceClie
                 ForwardsTo = section.NodeAddress.ToString(),
             };
             AccessLog log = section.LogPath.Length > 0 ? new AccessLog(section.LogPath, context.Logger("ipfsproxylog"), timeProvider) : new AccessLog(context.Logger("ipfsproxylog"), timeProvider);
-            server = new ApiServer(options, new Router(section.BasicAuthCredentials is null ? api.Routes : [.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);
+            server = new ApiServer(options with { Keys = keys }, new Router(section.BasicAuthCredentials is null ? api.Routes : [.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);
             await server.StartAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException or System.Security.Cryptography.CryptographicException or InvalidOperationException)

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Gateway.HostedServices;
 
 /// <summary>Starts and stops the Pinning Service API, if the configuration has a section for it.</summary>
-internal sealed class PinningServiceHostedService(ServiceContext context, ServiceClients peer, TimeProvider timeProvider) : IHostedService, IAsyncDisposable
+internal sealed class PinningServiceHostedService(ServiceContext context, ServiceClients peer, KeyRing keys, TimeProvider timeProvider) : IHostedService, IAsyncDisposable
 {
     private ApiServer? server;
 
@@ -22,7 +22,7 @@ internal sealed class PinningServiceHostedService(ServiceContext context, Servic
             options = options with { Hosts = context.Configuration.RestApi.Console.Hosts };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("pinsvcapilog"), timeProvider) : new AccessLog(context.Logger("pinsvcapilog"), timeProvider);
             var api = new PinningServiceApi(peer);
-            server = new ApiServer(options, new Router([.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);
+            server = new ApiServer(options with { Keys = keys }, new Router([.. api.Routes, .. TokenEndpoint.Routes]), log, context.Loggers, timeProvider);
             await server.StartAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Security.Cryptography.CryptographicException or InvalidOperationException)

@@ -6,7 +6,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Cluster.Gateway.Clients;
 using Cluster.Hosting.Telemetry;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -43,6 +42,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     private readonly WebPagePolicy? publicApiPages;
     private readonly KeyValuePair<string, string>[] publicApiHeaders;
     private readonly Authentication? authentication;
+    private readonly AccessGate gate;
     private readonly int headLimit;
     private readonly bool countsRequests = HttpServerMetrics.IsEnabled;
     private readonly ServiceProvider services;
@@ -73,6 +73,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         publicApiHeaders = [.. options.ExtraHeaders.Where(static header => !header.Key.StartsWith("Access-Control-", StringComparison.OrdinalIgnoreCase))];
         authentication = options.Credentials is null ? null : new Authentication(options.Credentials, time);
         headLimit = Math.Max(options.MaxHeaderBytes + HeaderSlack, options.MaxRequestLineBytes);
+        gate = new AccessGate(authentication, options.Keys, time);
         diagnostics = new DiagnosticListener("Cluster.Gateway.Http");
         diagnostics.Subscribe(new BadRequestObserver(), name => name == BadRequestObserver.EventName);
         http2 = options.Extension is null ? null : new Http2Switch(time);
@@ -210,6 +211,10 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             if (context.HasStarted) context.Abort();
             else await context.SendErrorAsync(500, error.Message).ConfigureAwait(false);
         }
+        finally
+        {
+            await context.Revocation.DisposeAsync().ConfigureAwait(false);
+        }
 
         span?.SetTag("http.response.status_code", context.Status);
         if (context.Status >= 500) span?.SetStatus(ActivityStatusCode.Error);
@@ -247,19 +252,12 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         if (routes == router && exchange.Protocol == "HTTP/2") return exchange.SendErrorAsync(505, "this route needs HTTP/1.1");
         Router.RouteMatch match = routes.Find(exchange.Method, exchange.Path, out Route? route, out RouteParameters parameters);
         // Browsers send no credentials with a preflight.
-        Permission permission = route?.Permission ?? (exchange.Method == "OPTIONS" ? Permission.Public : Permission.Admin);
-        if (authentication is not null && permission != Permission.Public)
+        Permission permission = route?.Permission ?? (exchange.Method == "OPTIONS" ? Permission.Public : options.Fallback is null ? Permission.Authenticated : Permission.Admin);
+        if (permission != Permission.Public)
         {
-            Authentication.AuthenticationResult verdict = authentication.Authenticate(request);
-            if (verdict.Refusal is not null)
-            {
-                exchange.ResponseHeaders["Www-Authenticate"] = verdict.Challenges;
-                return exchange.SendErrorAsync(401, verdict.Refusal);
-            }
-
-            exchange.User = verdict.User;
-            // Lasts until ProcessRequestAsync returns.
-            CurrentCaller.Value = new Contracts.V1.Caller { User = verdict.User };
+            if (gate.LacksKeys(exchange)) return HandleWithKeysAsync(exchange);
+            // The caller lasts until ProcessRequestAsync returns.
+            if (gate.Admit(exchange, permission) is { } denial) return exchange.SendErrorAsync(denial.Status, denial.Message);
         }
 
         WebPagePolicy? policy = isPublicApi ? publicApiPages : pages;
@@ -289,6 +287,12 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             default:
                 return exchange.SendErrorAsync(404, "not found");
         }
+    }
+
+    private async ValueTask HandleWithKeysAsync(RequestContext exchange)
+    {
+        if (await gate.WaitForKeysAsync(exchange.Aborted).ConfigureAwait(false)) await HandleRequestAsync(exchange).ConfigureAwait(false);
+        else await exchange.SendErrorAsync(503, "a service of this peer is unavailable, try again: consensus has not sent the keys").ConfigureAwait(false);
     }
 
     private static ValueTask RefuseAsync(RequestContext exchange, int status, string text)

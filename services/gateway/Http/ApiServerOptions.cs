@@ -56,6 +56,9 @@ public sealed record ApiServerOptions
     /// <summary>Passwords by user; null if no credentials are needed.</summary>
     public IReadOnlyDictionary<string, string>? Credentials { get; init; }
 
+    /// <summary>The keys of the cluster; null if they do not apply.</summary>
+    public KeyRing? Keys { get; init; }
+
     /// <summary>Statuses and format of the errors.</summary>
     public required ApiErrors Errors { get; init; }
 

@@ -48,8 +48,13 @@ public sealed class Authentication
         return new(null, "unauthorized: no auth provided", [BearerChallenge, BasicChallenge]);
     }
 
-    /// <summary>Creates a token for an authenticated user.</summary>
-    public string TokenFor(string user) => JsonWebToken.Create(user, passwords[user]);
+    /// <summary>Creates a token for an authenticated user. It does not outlast a token that the user has authenticated with.</summary>
+    public string TokenFor(string user, TimeSpan? lifetime = null, string? authorization = null)
+    {
+        long? wanted = (time.GetUtcNow() + lifetime)?.ToUnixTimeSeconds();
+        long? present = authorization?.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase) == true ? JsonWebToken.GetExpiry(authorization[7..]) : null;
+        return JsonWebToken.Create(user, passwords[user], wanted is null || present < wanted ? present : wanted);
+    }
 
     private string? PasswordOf(string user) => passwords.TryGetValue(user, out string? password) ? password : null;
 

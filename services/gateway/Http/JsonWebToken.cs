@@ -11,12 +11,21 @@ public static class JsonWebToken
     /// <summary>Maximum length of a token in characters.</summary>
     public const int MaxLength = 8192;
 
-    /// <summary>A token that never expires and names its issuer only. The same input gives the same token.</summary>
-    public static string Create(string issuer, string password)
+    /// <summary>A token that names only its issuer and its expiry, if it has one. The same input gives the same token.</summary>
+    public static string Create(string issuer, string password, long? expires = null)
     {
-        string payload = $$"""{"iss":{{JsonSerializer.Serialize(issuer, GatewayJsonContext.Default.String)}}}""";
+        string expiry = expires is null ? "" : FormattableString.Invariant($",\"exp\":{expires}");
+        string payload = $$"""{"iss":{{JsonSerializer.Serialize(issuer, GatewayJsonContext.Default.String)}}{{expiry}}}""";
         string unsigned = $"{Encode("""{"alg":"HS256","typ":"JWT"}"""u8)}.{Encode(Encoding.UTF8.GetBytes(payload))}";
         return $"{unsigned}.{Encode(HMACSHA256.HashData(Encoding.UTF8.GetBytes(password), Encoding.ASCII.GetBytes(unsigned)))}";
+    }
+
+    /// <summary>Returns the expiry of a verified token in Unix seconds; null if it has none.</summary>
+    public static long? GetExpiry(string token)
+    {
+        ArgumentNullException.ThrowIfNull(token);
+        using JsonDocument claims = JsonDocument.Parse(Base64Url.DecodeFromChars(token.Split('.')[1]));
+        return claims.RootElement.TryGetProperty("exp", out JsonElement expiry) ? (long)expiry.GetDouble() : null;
     }
 
     /// <summary>Verifies a token.</summary>

@@ -3,7 +3,7 @@ namespace Cluster.Gateway.Http;
 /// <summary>The right that a route requires. Users with a configured password have all rights.</summary>
 public enum Permission
 {
-    /// <summary>Changes peers or their work, or passes a request to the IPFS daemon. Also required for requests without a route.</summary>
+    /// <summary>Changes peers or their work, or passes a request to the IPFS daemon.</summary>
     Admin,
 
     /// <summary>Adds content, pins and unpins. Open to the role <c>pin</c>, like <see cref="ReadOwnPins"/>.</summary>

@@ -36,6 +36,9 @@ public sealed partial class RequestContext(ApiErrors errors)
     /// <summary>The errors of the API that the request belongs to.</summary>
     internal ApiErrors Errors { get; set; } = null!;
 
+    /// <summary>Aborts the request when its access ends, until it is disposed.</summary>
+    internal CancellationTokenRegistration Revocation { get; set; }
+
     /// <summary>The method, as sent.</summary>
     public string Method => request.Method;
 

@@ -28,6 +28,9 @@ public sealed class Router
             .GetAlternateLookup<ReadOnlySpan<char>>();
     }
 
+    /// <summary>All routes.</summary>
+    internal IEnumerable<Route> Routes => byFirstSegment.Dictionary.Values.SelectMany(routes => routes.Select(compiled => compiled.Route));
+
     /// <summary>Result of a lookup.</summary>
     public enum RouteMatch
     {

@@ -1,3 +1,4 @@
+using Cluster.Gateway.Clients;
 using Cluster.Model;
 
 namespace Cluster.Gateway.Http;
@@ -14,9 +15,19 @@ public static class TokenEndpoint
 
     private static ValueTask CreateAsync(RequestContext exchange)
     {
+        // Tokens are signed with a password, and a user with a key may have the name of one with a password.
+        if (CurrentCaller.Value is { Role: not Contracts.V1.Role.Unspecified }) return exchange.SendErrorAsync(400, "a key is a bearer token already: send it as it is");
         if (exchange.Authentication is not { } authentication || exchange.User is not { } user) return exchange.SendErrorAsync(401, "unauthorized");
+        TimeSpan? lifetime = null;
+        if (exchange.Query.Get("expires-in") is { Length: > 0 } text)
+        {
+            if (!GoDuration.TryParse(text, out GoDuration duration, out _) || duration.ToTimeSpan() < TimeSpan.FromSeconds(1))
+                return exchange.SendErrorAsync(400, "expires-in must be a duration of at least a second, such as 12h");
+            lifetime = duration.ToTimeSpan();
+        }
+
         PooledBufferWriter buffer = exchange.Scratch;
-        ApiJsonWriter.WriteToken(buffer, authentication.TokenFor(user));
+        ApiJsonWriter.WriteToken(buffer, authentication.TokenFor(user, lifetime, exchange.RequestHeaders.Authorization[0]));
         return exchange.AnswerJsonAsync(200, buffer);
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Contracts;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
 using Grpc.Core;
@@ -11,7 +12,7 @@ internal sealed class ProxyErrors : ApiErrors
     public override (int Status, string Message)? Map(Exception exception) => exception switch
     {
         ProxyException error => (error.Status, error.Message),
-        RpcException error => (500, RestErrors.MessageFor(error)),
+        RpcException error => (Denials.IsDenial(error.Status) ? 403 : 500, RestErrors.MessageFor(error)),
         _ => null,
     };
 

@@ -23,9 +23,9 @@ internal sealed class PinningServiceApi(ServiceClients peer)
     /// <summary>All routes but <c>/token</c>.</summary>
     public IEnumerable<Route> Routes =>
     [
-        new("GET", "/pins", Permission.ReadPins, ListAsync),
+        new("GET", "/pins", Permission.ReadOwnPins, ListAsync),
         new("POST", "/pins", Permission.WritePins, AddAsync),
-        new("GET", "/pins/{requestid}", Permission.ReadPins, GetAsync),
+        new("GET", "/pins/{requestid}", Permission.ReadOwnPins, GetAsync),
         new("POST", "/pins/{requestid}", Permission.WritePins, ReplaceAsync),
         new("DELETE", "/pins/{requestid}", Permission.WritePins, RemoveAsync),
         new("GET", "/health", Permission.Public, static x =>

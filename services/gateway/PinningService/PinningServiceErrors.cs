@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
@@ -22,6 +23,8 @@ internal sealed class PinningServiceErrors : ApiErrors
     private static int GetStatus(RpcException error) => error.StatusCode switch
     {
         _ when ServiceClients.IsConnectionError(error) => 503,
+        _ when Denials.IsQuotaExceeded(error.Status) => 409,
+        _ when Denials.IsDenial(error.Status) => 403,
         StatusCode.InvalidArgument => 400,
         StatusCode.NotFound => 404,
         _ => 500,

@@ -44,7 +44,10 @@ public static class PinningServiceJson
         {
             400 => "BAD_REQUEST",
             401 => "UNAUTHORIZED",
+            403 => "FORBIDDEN",
             404 => "NOT_FOUND",
+            409 => "INSUFFICIENT_FUNDS",
+            429 => "TOO_MANY_REQUESTS",
             503 => "UNAVAILABLE",
             _ => "INTERNAL_SERVER_ERROR",
         });

@@ -31,6 +31,7 @@ internal static class PublicApiRegistration
             new Content.ContentApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
             new Events.WebhookApi(peer).Service,
+            new Users.UserApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Pins.PinApi(peer).Service,
         ];
     }

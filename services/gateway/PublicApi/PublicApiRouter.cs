@@ -28,6 +28,9 @@ internal sealed class PublicApiRouter : IApiExtension, IDisposable
             [.. all.SelectMany(service => new ApiMethodBinder(service, logger, lifetime.ApplicationStopping).Bind())];
     }
 
+    /// <summary>The routes of JSON and gRPC.</summary>
+    public IEnumerable<Route> Routes => _json.Value.Routes.Concat(_grpc.Value.Router.Routes);
+
     public static bool IsJson(string path) => path.StartsWith(ApiJson.PathPrefix, StringComparison.Ordinal);
 
     public (Router Router, ApiErrors Errors)? Find(RequestContext context)

@@ -17,8 +17,8 @@ internal sealed class ListEndpoints(ServiceClients peer)
     public IEnumerable<Route> Routes =>
     [
         new("GET", "/peers", Permission.ReadCluster, PeersAsync),
-        new("GET", "/allocations", Permission.ReadPins, AllocationsAsync),
-        new("GET", "/pins", Permission.ReadPins, StatusesAsync),
+        new("GET", "/allocations", Permission.ReadOwnPins, AllocationsAsync),
+        new("GET", "/pins", Permission.ReadOwnPins, StatusesAsync),
         new("POST", "/pins/recover", Permission.Admin, RecoverAsync),
     ];
 

@@ -13,8 +13,8 @@ internal sealed class PinEndpoints(ServiceClients peer)
 {
     public IEnumerable<Route> Routes =>
     [
-        new("GET", "/allocations/{hash}", Permission.ReadPins, AllocationAsync),
-        new("GET", "/pins/{hash}", Permission.ReadPins, StatusAsync),
+        new("GET", "/allocations/{hash}", Permission.ReadOwnPins, AllocationAsync),
+        new("GET", "/pins/{hash}", Permission.ReadOwnPins, StatusAsync),
         new("POST", "/pins/{hash}", Permission.WritePins, PinAsync),
         new("DELETE", "/pins/{hash}", Permission.WritePins, UnpinAsync),
         new("POST", "/pins/{hash}/recover", Permission.Admin, RecoverAsync),

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Model;
@@ -12,9 +13,9 @@ public sealed class RestErrors : ApiErrors
     /// <summary>Text by which clients recognise a CID that is not in the pinset.</summary>
     public const string NotPinned = "pin is not part of the pinset";
 
-    /// <summary>Maps the error of a service to 404 if the CID is not in the pinset, otherwise to 500.</summary>
+    /// <summary>Maps the error of a service to 404 if the CID is not in the pinset, to 403 for a denial, otherwise to 500.</summary>
     public override (int Status, string Message)? Map(Exception exception) =>
-        exception is RpcException error ? (error.Status.Detail == NotPinned ? 404 : 500, MessageFor(error)) : null;
+        exception is RpcException error ? (error.Status.Detail == NotPinned ? 404 : Denials.IsDenial(error.Status) ? 403 : 500, MessageFor(error)) : null;
 
     /// <inheritdoc/>
     public override void Write(IBufferWriter<byte> output, int status, string message) => ApiJsonWriter.WriteError(output, status, message);

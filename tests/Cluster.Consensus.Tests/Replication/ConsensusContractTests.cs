@@ -47,7 +47,7 @@ public abstract class ConsensusContractTests : IAsyncLifetime
     {
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
         (StateOperation Operation, string? Name)[] cases =
-            [(Put(0, "new"), "new"), (Remove(1), null), (Settle(2), "old"), (Reallocate(3, holder: 7), "old")];
+            [(Put(0, "new"), "new"), (Remove(1), null), (Settle(2), "old"), (Reallocate(3, holder: 7), "old"), (Hold(4), "old")];
         Assert.Equal(Enum.GetValues<StateOperationKind>(), cases.Select(static each => each.Operation.Kind));
         await peers[0].CommitAsync([.. Enumerable.Range(0, cases.Length).Select(static i => Put(i, "old"))], Timeout);
         await WaitAsync(peers[1], () => peers[1].State.Totals.Count == (ulong)cases.Length);
@@ -58,6 +58,7 @@ public abstract class ConsensusContractTests : IAsyncLifetime
             await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)));
             await WaitAsync(peer, () => cases.All(each => peer.State.Find(each.Operation.Cid)?.Options.Name == each.Name));
             await WaitAsync(peer, () => peer.State.Find(TestPeer.Cid(3))!.IsAllocatedTo(TestPeer.Id(7)));
+            Assert.True(peer.State.Find(TestPeer.Cid(4))!.IsOnAllPeers);
         }
     }
 
@@ -147,6 +148,8 @@ public abstract class ConsensusContractTests : IAsyncLifetime
 
     private static StateOperation Put(int number, string name = "") =>
         StateOperation.Put(TestPeer.Request(number, new PinOptions { Name = name }));
+
+    private static StateOperation Hold(int number) => StateOperation.Hold(TestPeer.Request(number, TestPeer.Factors(-1, -1)));
 
     private static StateOperation Remove(int number) => StateOperation.Remove(TestPeer.Cid(number));
 

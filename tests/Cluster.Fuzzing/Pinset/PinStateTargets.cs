@@ -29,6 +29,11 @@ public static class PinRecordTarget
         // The fuzzer would hardly find the CID of a mark.
         if (Mark.FromPin(pin with { Cid = new Mark(MarkType.Repair).Cid, Type = PinType.Meta }) is { } mark)
             Check.That(Mark.FromPin(mark.ToPin()) == mark, "a mark changed in a round trip");
+        if (AccessRecordCodec.ReadUser(WithMetadata(new User("a", UserRole.Pin, DateTimeOffset.UnixEpoch).ToPin(), pin)) is { } user)
+            Check.That(AccessRecordCodec.ReadUser(user.ToPin()) == user, "a user changed in a round trip");
+        var valid = new ApiKey(new('a', 64), "a", DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch);
+        if (AccessRecordCodec.ReadKey(WithMetadata(valid.ToPin(), pin)) is { } key)
+            Check.That(AccessRecordCodec.ReadKey(key.ToPin()) == key, "a key changed in a round trip");
 
         var written = PinRecord.ToBytes(pin);
         var again = PinRecord.Read(written);
@@ -38,4 +43,9 @@ public static class PinRecordTarget
         Check.That(view.Replication == again.Options.Replication, "the view's factors differ from the pin's");
         Check.That(view.ShouldBePinnedBy(Somebody) == (again.Type != PinType.Meta && !again.IsRemoteFor(Somebody)), "the view's holders differ from the pin's");
     }
+
+    private static Pin WithMetadata(Pin record, Pin input) => record with
+    {
+        Options = record.Options with { Metadata = Metadata.From([.. record.Options.Metadata!, .. input.Options.Metadata ?? Metadata.Empty]) },
+    };
 }

@@ -1,0 +1,46 @@
+using System.Globalization;
+using Cluster.Contracts.Api.V1;
+using Cluster.Model;
+using Google.Protobuf.WellKnownTypes;
+
+namespace Cluster.Ctl.Output;
+
+/// <summary>Users and keys as tables.</summary>
+internal static class UserOutput
+{
+    public static string Format(IEnumerable<User> users) =>
+        FormatTable([["USER", "ROLE", "PINS", "BYTES", "MAX COPIES", "RATE", "FETCH TIMEOUT"], .. users.Select(GetCells)]);
+
+    public static string Format(IEnumerable<Key> keys, DateTimeOffset now) =>
+        FormatTable([["ID", "USER", "CREATED", "EXPIRES", "LABEL"], .. keys.Select(key => GetCells(key, now))]);
+
+    private static string[] GetCells(User user) =>
+    [
+        TerminalText.Escape(user.Name),
+        user.Role.ToString().ToLowerInvariant(),
+        $"{user.UsedPins}" + (user.Limits.MaxPins > 0 ? $" of {user.Limits.MaxPins}" : ""),
+        FormatBytes(user.UsedBytes) + (user.Limits.MaxBytes > 0 ? $" of {FormatBytes(user.Limits.MaxBytes)}" : ""),
+        user.Limits.MaxReplication > 0 ? $"{user.Limits.MaxReplication}" : "-",
+        user.Limits.MaxRequestsPerSecond > 0 ? $"{user.Limits.MaxRequestsPerSecond}/s" : "-",
+        user.Limits.FetchTimeout is { Seconds: > 0 } timeout ? GoDuration.FromTimeSpan(timeout.ToTimeSpan()).ToString() : "-",
+    ];
+
+    private static string[] GetCells(Key key, DateTimeOffset now) =>
+    [
+        TerminalText.Escape(key.Id),
+        TerminalText.Escape(key.User),
+        FormatTime(key.CreateTime),
+        key.ExpireTime is not { } end ? "never" : end.ToDateTimeOffset() <= now ? "expired" : FormatTime(end),
+        TerminalText.Escape(key.Label),
+    ];
+
+    private static string FormatBytes(long bytes) => HumanReadable.Bytes((ulong)bytes);
+
+    private static string FormatTime(Timestamp time) => time.ToDateTime().ToString("s", CultureInfo.InvariantCulture) + "Z";
+
+    private static string FormatTable(string[][] rows)
+    {
+        var widths = rows[0].Select((_, column) => rows.Max(row => row[column].Length)).ToArray();
+        return string.Concat(rows.Select(row => string.Join("  ", row.Select((cell, i) => cell.PadRight(widths[i]))).TrimEnd() + "\n"));
+    }
+}

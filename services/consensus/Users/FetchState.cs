@@ -1,0 +1,48 @@
+using Cluster.Consensus.Census;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>The progress of a content on its holders, and the rule for giving it up. No I/O.</summary>
+/// <param name="HasCopy">Whether any peer has, or has had, all of it.</param>
+/// <param name="IsCertain">Whether all holders that count have reported that they lack it.</param>
+/// <param name="Bytes">Its size if there is a copy, otherwise the furthest progress; 0 if unknown.</param>
+public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Bytes)
+{
+    // Sums of sizes must not overflow.
+    private const ulong MaxBytes = 1UL << 44;
+
+    /// <summary>Combines the reports. The numbers of untrusted peers count only without a trusted holder, and then the lowest.</summary>
+    public static FetchState FromCopies(IReadOnlyList<PeerCopy> copies, Func<PeerId, bool> isTrusted)
+    {
+        var trusted = copies.Where(copy => isTrusted(copy.Peer)).ToArray();
+        var counted = trusted.Length > 0 ? trusted : copies;
+        var hasCopy = copies.Any(copy => copy.State is CopyState.Good or CopyState.Retained or CopyState.Damaged || copy.Size > 0);
+        var sizes = counted.Select(copy => (long)Math.Min(hasCopy ? copy.Size : copy.FetchedBytes, MaxBytes)).DefaultIfEmpty();
+        var isCertain = counted.Count > 0 && counted.All(copy => copy.State is CopyState.Waiting or CopyState.Failed);
+        return new(hasCopy, isCertain, trusted.Length > 0 ? sizes.Max() : sizes.Min());
+    }
+
+    /// <summary>Returns the reason to give up a request of <see cref="SizeQueue.Fetching"/>, or null.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="size">The bytes that it counts for.</param>
+    /// <param name="user">Its owner.</param>
+    /// <param name="usedBytes">The bytes of all requests of the owner.</param>
+    /// <param name="now">The current time.</param>
+    public string? FindFailure(PinningRequest request, long size, User user, long usedBytes, DateTimeOffset now)
+    {
+        // An upload is on its peers before their trackers know it. Only what it links beyond its own blocks is fetched.
+        if (HasCopy || (request.Size > 0 && Bytes <= request.Size))
+            return null;
+        if (user.MaxBytes > 0 && usedBytes > user.MaxBytes && (IsCertain || Bytes > 0))
+            return $"{Denials.QuotaExceeded}the content does not fit into the {user.MaxBytes} bytes of {user.Name}";
+        var isLate = user.FetchTimeout > TimeSpan.Zero && now - request.Id.Created.ToDateTimeOffset() > user.FetchTimeout;
+        return isLate && IsCertain && size == 0
+            ? $"no part of the content was found within {GoDuration.FromTimeSpan(user.FetchTimeout)}"
+            : null;
+    }
+}

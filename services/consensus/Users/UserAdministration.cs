@@ -1,0 +1,188 @@
+using System.Text;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>Changes users and keys, one change at a time, and never so that no administrator can sign in. Thread-safe.</summary>
+public sealed class UserAdministration(
+    IConsensus consensus, PinOperations pins, PinPlanner planner, Func<PeerId, bool> checksKeys, TimeProvider timeProvider, ILogger logger)
+    : IDisposable
+{
+    // All keys travel in one message, and are kept in memory.
+    private const int MaxRecords = 10_000;
+    private const int MaxLabelBytes = 100;
+    private const int MaxRemovalsPerCommit = 1000;
+
+    private readonly SemaphoreSlim _lock = new(1);
+
+    private AccessList Access => consensus.State.Access.Current;
+
+    private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(timeProvider.GetUtcNow().ToUnixTimeMilliseconds());
+
+    public Task<Api.User> CreateUserAsync(Api.CreateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
+        () =>
+        {
+            var user = new User(UserMapper.CheckName(request.Name), UserRole.Pin, Now).Apply(request.Role, request.Limits);
+            if (Access.Users.ContainsKey(user.Name))
+                throw new ClusterException(ClusterErrorKind.AlreadyExists, $"the user {user.Name} exists: change it with 'users set'");
+            if (Access.Users.Count >= MaxRecords)
+                throw Rejected($"a cluster has at most {MaxRecords} users: remove some");
+            return PutAsync("added", user, cancellationToken);
+        },
+        cancellationToken);
+
+    public Task<Api.User> UpdateUserAsync(Api.UpdateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
+        () =>
+        {
+            var user = GetUser(request.Name).Apply(request.Role, request.Limits);
+            if (user.Role != UserRole.Admin)
+                ThrowIfLockedOut(key => key.User == user.Name);
+            return PutAsync("changed", user, cancellationToken);
+        },
+        cancellationToken);
+
+    public async Task<Api.DeleteUserResponse> DeleteUserAsync(Api.DeleteUserRequest request, CancellationToken cancellationToken)
+    {
+        var owned = await ChangeAsync(() => RemoveUserAsync(request, cancellationToken), cancellationToken);
+
+        // Outside the lock: a revocation must not wait for a million unpins.
+        return request.Unpin ? new() { RemovedPins = await UnpinAsync(request.Name, cancellationToken) } : new() { KeptPins = owned };
+    }
+
+    public Task<Api.CreateKeyResponse> CreateKeyAsync(Api.CreateKeyRequest request, CancellationToken cancellationToken) =>
+        ChangeAsync(() => AddKeyAsync(request, cancellationToken), cancellationToken);
+
+    public Task<Api.Key> RevokeKeyAsync(string id, CancellationToken cancellationToken) => ChangeAsync(
+        async () =>
+        {
+            // The text may be a secret, so it is not repeated.
+            var key = Access.Keys.FirstOrDefault(each => each.Id == id)
+                ?? throw new ClusterException(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
+            ThrowIfLockedOut(each => each == key);
+            await WriteAsync($"revoked the key {key.Id} of {key.User}", [StateOperation.Remove(key.ToPin().Cid)], cancellationToken);
+            return key.ToMessage();
+        },
+        cancellationToken);
+
+    /// <exception cref="ClusterException">There is no such user.</exception>
+    public User GetUser(string name) => Access.Users.GetValueOrDefault(UserMapper.CheckName(name))
+        ?? throw new ClusterException(ClusterErrorKind.NotFound, $"there is no user {name}: see 'users ls' and 'users add'");
+
+    public void Dispose() => _lock.Dispose();
+
+    private static bool CallerHasPassword() => CallerContext.Current is { Role: Contracts.V1.Role.Unspecified };
+
+    private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
+
+    private static bool IsLastingAdminKey(ApiKey key, User user) => key.Expires is null && user.Role == UserRole.Admin;
+
+    private async Task<T> ChangeAsync<T>(Func<Task<T>> change, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        await _lock.WaitAsync(cancellationToken);
+        try
+        {
+            await consensus.SynchronizeAsync(cancellationToken);
+            return await change();
+        }
+        finally
+        {
+            _lock.Release();
+        }
+    }
+
+    private async Task<Api.User> PutAsync(string verb, User user, CancellationToken cancellationToken)
+    {
+        await WriteAsync($"{verb} the user {user.Name} ({user.Role})", [StateOperation.Put(user.ToPin())], cancellationToken);
+        return user.ToMessage(consensus.State.Owners.GetUsage(user.Name));
+    }
+
+    private async Task<Api.CreateKeyResponse> AddKeyAsync(Api.CreateKeyRequest request, CancellationToken cancellationToken)
+    {
+        var (user, secret, isFirst) = (GetUser(request.User), KeySecret.Create(), !Access.IsClosed);
+        if (Encoding.UTF8.GetByteCount(request.Label) > MaxLabelBytes || request.Label.Any(char.IsControl))
+            throw UserMapper.Invalid($"a label has at most {MaxLabelBytes} bytes and no control characters");
+        if (request.Ttl is { Seconds: 0, Nanos: 0 })
+            throw UserMapper.Invalid("the lifetime of a key must be positive: give none for a key that never expires");
+        if (Access.Keys.Count >= MaxRecords)
+            throw Rejected($"a cluster has at most {MaxRecords} keys: revoke expired ones");
+        var key = new ApiKey(KeySecret.Hash(secret), user.Name, user.Created, Now)
+        {
+            Label = request.Label,
+            Expires = request.Ttl is { } ttl ? Now + UserMapper.ToWholeSeconds(ttl, "the lifetime of a key") : null,
+        };
+        if (isFirst && !CallerHasPassword() && !IsLastingAdminKey(key, user))
+        {
+            throw Rejected("the first key closes all APIs, so it must be an administrator's and must not expire: "
+                + "run 'users add --role admin NAME' and 'keys create NAME' first");
+        }
+
+        var members = await consensus.PeersAsync(cancellationToken);
+        string[] others = [.. members.Where(peer => consensus.IsTrusted(peer) && !checksKeys(peer)).Select(peer => peer.ToString())];
+        if (isFirst && others.Length > 0 && !request.Force)
+        {
+            throw Rejected("the APIs of some peers may stay open, because they are down or too old to check keys. Start or upgrade them, "
+                + $"or give them passwords and use --force: {string.Join(", ", others)}");
+        }
+
+        StateOperation[] closing = isFirst ? [StateOperation.Put(AccessRecordCodec.CreateClosingPin())] : [];
+        await WriteAsync($"created the key {key.Id} of {user.Name}", [StateOperation.Put(key.ToPin()), .. closing], cancellationToken);
+        return new() { Key = key.ToMessage(), Secret = secret, First = isFirst, UnprotectedPeers = { others } };
+    }
+
+    /// <returns>The number of the user's pins.</returns>
+    private async Task<long> RemoveUserAsync(Api.DeleteUserRequest request, CancellationToken cancellationToken)
+    {
+        if (request is { Unpin: true, KeepPins: true })
+            throw UserMapper.Invalid("give --unpin or --keep-pins, not both");
+        var owned = consensus.State.Owners.GetUsage(request.Name).Pins;
+
+        // The pins were kept, or their removal was interrupted.
+        if (request is { Unpin: true, OpenApis: false } && owned > 0 && !Access.Users.ContainsKey(request.Name))
+            return owned;
+        var user = GetUser(request.Name);
+        if (owned > 0 && request is { Unpin: false, KeepPins: false })
+            throw Rejected($"{user.Name} has {owned} pins: give --unpin to remove them (content that others pinned stays), or --keep-pins");
+        if (!request.OpenApis)
+            ThrowIfLockedOut(key => key.User == user.Name);
+        else if (Access.Users.Count > 1)
+            throw Rejected("the APIs can be opened only with the last user: remove the others first");
+        var records = Access.Keys.Where(key => key.User == user.Name).Select(key => key.ToPin()).Append(user.ToPin())
+            .Concat(request.OpenApis ? [AccessRecordCodec.CreateClosingPin()] : []);
+        await WriteAsync($"removed the user {user.Name}", [.. records.Select(pin => StateOperation.Remove(pin.Cid))], cancellationToken);
+        return owned;
+    }
+
+    private async Task<long> UnpinAsync(string owner, CancellationToken cancellationToken)
+    {
+        var removed = 0L;
+        using var snapshot = consensus.State.CreateSnapshot();
+        foreach (var page in snapshot.Owned.ListRequests(owner).Chunk(MaxRemovalsPerCommit))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            await pins.WriteAsync(page[0].Cid, pins.Owned.PlanRemoval(page), cancellationToken);
+            removed += page.Length;
+        }
+
+        return removed;
+    }
+
+    private void ThrowIfLockedOut(Func<ApiKey, bool> isLost)
+    {
+        var access = Access;
+        var lasting = access.Keys.Where(key => IsLastingAdminKey(key, access.Users[key.User])).ToArray();
+        if (lasting.Length > 0 && lasting.All(isLost) && !CallerHasPassword())
+            throw Rejected("no administrator would have a key that does not expire: create another one first");
+    }
+
+    private async Task WriteAsync(string change, StateOperation[] operations, CancellationToken cancellationToken)
+    {
+        await pins.WriteAsync(operations[0].Cid, operations, cancellationToken);
+        UsersLog.AccessChanged(logger, CallerContext.Current?.User ?? "a client without credentials", change);
+    }
+}

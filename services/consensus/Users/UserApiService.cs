@@ -1,0 +1,51 @@
+using Cluster.Contracts.Api.V1;
+using Cluster.Pinset;
+using Grpc.Core;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>The contract <c>ipfscluster.api.v1.UserService</c>. The gateway checks the caller's role and relays it.</summary>
+public sealed class UserApiService(UserAdministration users, PinStore state, ILoggerFactory loggers) : UserService.UserServiceBase
+{
+    private readonly ILogger _logger = loggers.CreateLogger("cluster");
+
+    public override Task<GetCallerResponse> GetCaller(GetCallerRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => Task.FromResult(new GetCallerResponse { User = DescribeCaller() }));
+
+    public override Task<ListUsersResponse> ListUsers(ListUsersRequest request, ServerCallContext context)
+    {
+        var access = state.Access.Current;
+        var all = access.Users.Values.OrderBy(user => user.Name, StringComparer.Ordinal)
+            .Select(user => user.ToMessage(state.Owners.GetUsage(user.Name)));
+        return Task.FromResult(new ListUsersResponse { Users = { all }, CredentialsRequired = access.IsClosed });
+    }
+
+    public override Task<User> CreateUser(CreateUserRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => users.CreateUserAsync(request, context.CancellationToken));
+
+    public override Task<User> UpdateUser(UpdateUserRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => users.UpdateUserAsync(request, context.CancellationToken));
+
+    public override Task<DeleteUserResponse> DeleteUser(DeleteUserRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => users.DeleteUserAsync(request, context.CancellationToken));
+
+    public override Task<ListKeysResponse> ListKeys(ListKeysRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => Task.FromResult(new ListKeysResponse { Keys = { GetKeys(request.User) } }));
+
+    public override Task<CreateKeyResponse> CreateKey(CreateKeyRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => users.CreateKeyAsync(request, context.CancellationToken));
+
+    public override Task<Key> RevokeKey(RevokeKeyRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(() => users.RevokeKeyAsync(request.Id, context.CancellationToken));
+
+    private User DescribeCaller() => CallerContext.Current is { Role: not Contracts.V1.Role.Unspecified } caller
+        ? users.GetUser(caller.User).ToMessage(state.Owners.GetUsage(caller.User))
+        : new User { Name = CallerContext.Current?.User ?? string.Empty, Role = UserRole.Admin, Limits = new() };
+
+    private IEnumerable<Key> GetKeys(string name)
+    {
+        var user = name.Length > 0 ? users.GetUser(name) : null;
+        return state.Access.Current.Keys.Where(key => user is null || key.User == user.Name)
+            .OrderBy(key => key.User, StringComparer.Ordinal).ThenBy(key => key.Created).Select(key => key.ToMessage());
+    }
+}

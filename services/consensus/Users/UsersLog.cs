@@ -1,0 +1,16 @@
+using Ipld;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>Log messages of users and their requests.</summary>
+internal static partial class UsersLog
+{
+    [LoggerMessage(3050, LogLevel.Information, "{Author} {Change}")]
+    internal static partial void AccessChanged(ILogger logger, string author, string change);
+
+    [LoggerMessage(3051, LogLevel.Warning, "gave up the request of {Owner} for {Cid}: {Reason}")]
+    internal static partial void RequestFailed(ILogger logger, string owner, Cid cid, string reason);
+
+    [LoggerMessage(3052, LogLevel.Warning, "could not check the sizes and expiries of users' pins, retrying: {Reason}")]
+    internal static partial void AuditFailed(ILogger logger, string reason);
+}

@@ -1,0 +1,45 @@
+using System.Collections.Concurrent;
+using Cluster.Contracts;
+using Grpc.Core;
+
+namespace Cluster.Gateway.Adder;
+
+/// <summary>Counts an upload of a user with the role <c>pin</c>, and stops it at the quota. Not thread-safe.</summary>
+/// <param name="user">The user.</param>
+/// <param name="remainingBytes">The bytes that its quota left when the upload began.</param>
+/// <param name="running">The bytes of all uploads that are not committed yet, by user.</param>
+internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDictionary<string, long> running)
+{
+    private readonly Dictionary<int, long> _sizes = [];
+    private long _reserved;
+
+    /// <summary>Whether the user has a quota of bytes.</summary>
+    public bool IsLimited => remainingBytes < long.MaxValue;
+
+    /// <summary>Counts a block of the root with this number.</summary>
+    /// <exception cref="RpcException">The running uploads of the user have passed its quota.</exception>
+    public void Add(int root, int bytes)
+    {
+        _sizes[root] = GetSize(root) + bytes;
+        if (Reserve(bytes) > remainingBytes)
+        {
+            var text = $"{Denials.QuotaExceeded}the upload does not fit into the {remainingBytes} bytes that {user} has left";
+            throw new RpcException(new Status(StatusCode.PermissionDenied, text));
+        }
+    }
+
+    public long GetSize(int root) => _sizes.GetValueOrDefault(root);
+
+    /// <summary>Stops counting the upload against others: it has failed, or consensus counts it from now on.</summary>
+    public void Release()
+    {
+        Reserve(-_reserved);
+        running.TryRemove(KeyValuePair.Create(user, 0L));
+    }
+
+    private long Reserve(long bytes)
+    {
+        _reserved += bytes;
+        return running.AddOrUpdate(user, static (_, more) => more, static (_, sum, more) => sum + more, bytes);
+    }
+}

@@ -1,0 +1,79 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Clients;
+
+namespace Cluster.Gateway.Http;
+
+/// <summary>Decides for one API who makes a request, and whether its role and rate allow it. Thread-safe.</summary>
+/// <param name="passwords">The configured passwords; null if there are none.</param>
+/// <param name="keys">The keys of the cluster; null if they do not apply.</param>
+/// <param name="timeProvider">The clock.</param>
+internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeProvider timeProvider)
+{
+    private const string Scheme = "Bearer ";
+
+    private readonly bool _hasPasswords = passwords is not null;
+    private readonly Authentication _passwords = passwords ?? new(new Dictionary<string, string>(), timeProvider);
+
+    /// <summary>Returns whether a request can be decided only after <see cref="WaitForKeysAsync"/>.</summary>
+    public bool LacksKeys(RequestContext context) =>
+        keys is { WhenKnown.IsCompleted: false } && (!_hasPasswords || ReadKey(context) is not null);
+
+    /// <summary>Waits as long as a call to consensus would, and returns whether the keys have arrived.</summary>
+    public async Task<bool> WaitForKeysAsync(CancellationToken cancellationToken)
+    {
+        await keys!.WhenKnown.WaitAsync(ServiceClients.CallDeadline, timeProvider, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return keys.WhenKnown.IsCompleted;
+    }
+
+    /// <summary>Sets the <see cref="CurrentCaller"/> and returns null, or returns the error for the client.</summary>
+    public (int Status, string Message)? Admit(RequestContext context, Permission permission)
+    {
+        if (!_hasPasswords && keys is null)
+            return null;
+
+        // A key that this peer has not received must not pass as an administrator of an open API.
+        var grant = ReadKey(context) is { } key ? keys?.Find(key) : !_hasPasswords ? keys!.OpenGrant : null;
+        if (grant is null)
+            return AdmitPassword(context);
+        if (grant.Caller is { } caller)
+        {
+            (context.User, CurrentCaller.Value) = (caller.User, caller);
+            if (!Allows(caller.Role, permission))
+                return (403, $"{Denials.Forbidden}the role {caller.Role.ToString().ToLowerInvariant()} does not allow this request");
+            if (!grant.Rate.TryTake())
+            {
+                context.ResponseHeaders.RetryAfter = "1";
+                return (429, $"too many requests: {caller.User} may send {grant.Rate.PerSecond} a second");
+            }
+        }
+
+        context.Revocation = grant.Ended.Token.UnsafeRegister(static state => ((RequestContext)state!).Abort(), context);
+        return null;
+    }
+
+    private static bool Allows(Role role, Permission permission) => role switch
+    {
+        Role.Admin => true,
+        Role.Read => permission is Permission.Authenticated or Permission.ReadOwnPins or Permission.ReadPins or Permission.ReadCluster,
+        Role.Pin => permission is Permission.Authenticated or Permission.ReadOwnPins or Permission.WritePins,
+        _ => false,
+    };
+
+    private static string? ReadKey(RequestContext context) => context.RequestHeaders.Authorization is [{ } header, ..]
+        && header.StartsWith(Scheme + KeySecret.Prefix, StringComparison.OrdinalIgnoreCase) ? header[Scheme.Length..] : null;
+
+    private (int, string)? AdmitPassword(RequestContext context)
+    {
+        var verdict = _passwords.Authenticate(context.RequestHeaders);
+        if (verdict.Refusal is not null)
+        {
+            context.ResponseHeaders["Www-Authenticate"] = verdict.Challenges;
+            return (401, ReadKey(context) is null ? verdict.Refusal : "unauthorized: the key is unknown, revoked or expired");
+        }
+
+        (context.User, CurrentCaller.Value) = (verdict.User, new Caller { User = verdict.User });
+        return null;
+    }
+}

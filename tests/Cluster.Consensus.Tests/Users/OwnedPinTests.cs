@@ -1,0 +1,128 @@
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
+using static Cluster.Consensus.Tests.Users.UserActions;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Users;
+
+public sealed class OwnedPinTests : IAsyncLifetime
+{
+    private static readonly User Root = new("root", UserRole.Admin, DateTimeOffset.UnixEpoch);
+
+    private readonly TestPeer _peer = new();
+
+    private Pin? Content => _peer.State.Find(TestPeer.Cid(1));
+
+    public async Task InitializeAsync()
+    {
+        _peer.HaveFreeSpace(0, 1, 2);
+        await _peer.ForceAsync(Alice.ToPin(), Bob.ToPin());
+    }
+
+    public async Task DisposeAsync() => await _peer.DisposeAsync();
+
+    [Fact]
+    public async Task Shared_content_has_the_most_copies_and_goes_with_its_last_request()
+    {
+        var first = await Alice.PinAsync(_peer, 1, TestPeer.Factors(1, 1) with { Name = "hers" });
+        Assert.Equal("", (await Bob.PinAsync(_peer, 1, TestPeer.Factors(2, 2))).Options.Name);
+        await Alice.PinAsync(_peer, 1, TestPeer.Factors(1, 1) with { ExpireAt = InAnHour() });
+        Assert.True(Content is { Options: { Replication: (2, 2), HasExpiry: false }, Allocations.Count: 2 });
+        Assert.Contains(first.Allocations![0], Content.Allocations);
+        Assert.Equal(1, _peer.State.Owners.GetUsage("alice").Pins);
+
+        await Alice.UnpinAsync(_peer, 1);
+        Assert.NotNull(Content);
+        await Bob.UnpinAsync(_peer, 1);
+        Assert.Null(Content);
+        Assert.Equal("bob", _peer.State.History.Find(TestPeer.Cid(1))!.Pin.RemovedBy);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_pin_of_an_administrator_is_as_before_when_a_user_has_come_and_gone(bool expires)
+    {
+        await Root.PinAsync(_peer, 1, TestPeer.Factors(2, 3) with { Name = "ours", ExpireAt = expires ? InAnHour() : default });
+        var before = Content!;
+        var forged = Metadata.From([new(RequestedContent.Key, before.Cid.ToString())]);
+        await Alice.PinAsync(_peer, 1, TestPeer.Factors(1, 1) with { Name = "hers", Metadata = forged });
+        Assert.False(Content!.Options.HasExpiry);
+        await Alice.UnpinAsync(_peer, 1);
+        Assert.Equal("root", before.Author);
+        Assert.Equal(PinProtobuf.ToBytes(before), PinProtobuf.ToBytes(Content!));
+    }
+
+    [Fact]
+    public async Task The_pins_of_others_do_not_exist_for_a_user()
+    {
+        await Alice.PinAsync(_peer, 1);
+        await Root.PinAsync(_peer, 2);
+        var request = Alice.FindRequest(_peer, 1)!;
+        var replacement = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(3) };
+        foreach (var id in new[] { $"{request.Id}", $"{TestPeer.Cid(1)}", $"{TestPeer.Cid(2)}" })
+            await AssertNotFoundAsync(Bob.RunAsync(() => _peer.GetRequests().ReplaceAsync(id, replacement, default).AsTask()));
+        foreach (var number in new[] { 1, 2 })
+        {
+            var cid = TestPeer.Cid(number);
+            await AssertNotFoundAsync(Bob.UnpinAsync(_peer, number));
+            await AssertNotFoundAsync(Bob.PinAsync(_peer, 3, new PinOptions { PinUpdate = cid }));
+            Assert.Null(await Bob.RunAsync(() => _peer.Operations.FindAsync(cid, default).AsTask()));
+            var status = await Bob.RunAsync(() => _peer.Status.StatusAsync(cid, local: false, default).AsTask());
+            Assert.True(status is { InPinset: false, Peers: [{ Status: V1.TrackerStatus.Unpinned }] });
+            Assert.Equal(status, await Bob.RunAsync(() => _peer.Status.RecoverAsync(cid, local: false, default).AsTask()));
+        }
+
+        static Task AssertNotFoundAsync(Task call) => AssertFailsAsync(ClusterErrorKind.NotFound, PinValidation.NotInPinset, call);
+    }
+
+    [Fact]
+    public async Task A_user_writes_neither_system_records_nor_the_pinset_itself()
+    {
+        await Alice.PinAsync(_peer, 1);
+        foreach (var cid in new[] { Alice.ToPin().Cid, Alice.FindRequest(_peer, 1)!.Id.ToEntryCid() })
+        {
+            var pin = Pin.WithOptions(cid, PinOptions.Default);
+            await AssertFailsAsync(ClusterErrorKind.InvalidArgument, "reserved", Bob.RunAsync(() => _peer.PinAsync(pin)));
+        }
+
+        await AssertFailsAsync(ClusterErrorKind.Denied, "direct", Bob.PinAsync(_peer, 1, new PinOptions { Mode = PinMode.Direct }));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "65536", Bob.PinAsync(_peer, 1, new PinOptions { Name = new('x', 70_000) }));
+        CallerContext.Current = new V1.Caller { User = "bob", Role = V1.Role.Pin };
+        Assert.Throws<ClusterException>(() => _peer.Operations.BeginBatch().Add(Content!.Cid, null, StateOperation.Remove(Content.Cid)));
+    }
+
+    [Fact]
+    public async Task A_replacement_fits_a_full_quota_and_goes_to_the_holders_of_the_old_version()
+    {
+        await _peer.ForceAsync((Alice with { MaxPins = 1 }).ToPin());
+        var old = await Alice.PinAsync(_peer, 2, TestPeer.Factors(2, 2));
+        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1) };
+        await Alice.RunAsync(() => _peer.GetRequests().ReplaceAsync($"{old.Cid}", request, default).AsTask());
+        Assert.Equal(old.Allocations, Content!.Allocations);
+        Assert.Equal(old.Cid, Content.Options.PinUpdate);
+        Assert.False(_peer.State.Contains(old.Cid));
+    }
+
+    [Fact]
+    public async Task Concurrent_pins_on_one_peer_fill_the_quota_exactly()
+    {
+        await _peer.ForceAsync((Alice with { MaxPins = 20 }).ToPin());
+        var calls = Enumerable.Range(0, 100).Select(i => Record.ExceptionAsync(() => Task.Run(() => Alice.PinAsync(_peer, i))));
+        Assert.Equal(80, (await Task.WhenAll(calls)).Count(error => error is ClusterException { Kind: ClusterErrorKind.Denied }));
+        Assert.Equal(20, _peer.State.Owners.GetUsage("alice").Pins);
+    }
+
+    [Fact]
+    public async Task The_highest_factor_caps_the_default_and_rejects_more()
+    {
+        await _peer.ForceAsync((Alice with { MaxReplication = 2 }).ToPin());
+        Assert.Equal(new(1, 2), (await Alice.PinAsync(_peer, 1)).Options.Replication);
+        await AssertFailsAsync(ClusterErrorKind.Denied, "is 2", Alice.PinAsync(_peer, 2, TestPeer.Factors(1, 3)));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "is 2", Alice.PinAsync(_peer, 2, TestPeer.Factors(-1, -1)));
+    }
+
+    private GoTime InAnHour() => GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddHours(1));
+}

@@ -1,0 +1,120 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Users;
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+using Microsoft.Extensions.Logging.Abstractions;
+using static Cluster.Consensus.Tests.Users.UserActions;
+
+namespace Cluster.Consensus.Tests.Users;
+
+public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
+{
+    private static readonly PeerCopy Waiting = new(TestPeer.Self, CopyState.Waiting);
+
+    private readonly TestPeer _peer = new();
+    private readonly Dictionary<Cid, PeerCopy> _copies = [];
+
+    private RequestAuditor Auditor => new(_peer.Consensus, _peer.Operations, this, NullLogger.Instance);
+
+    private OwnerUsage Usage => _peer.State.Owners.GetUsage("alice");
+
+    public async Task InitializeAsync()
+    {
+        await _peer.ForceAsync((Alice with { MaxBytes = 1000, FetchTimeout = TimeSpan.FromHours(1) }).ToPin(), Bob.ToPin());
+        await Alice.PinAsync(_peer, 1);
+    }
+
+    public async Task DisposeAsync() => await _peer.DisposeAsync();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_fetch_stops_at_the_quota_unless_another_user_needs_it(bool isShared)
+    {
+        await Alice.PinAsync(_peer, 2);
+        await Bob.PinAsync(_peer, isShared ? 1 : 3);
+        Assert.Empty(await ReportAsync(Waiting with { FetchedBytes = 1000 }));
+        Assert.StartsWith("quota exceeded", await ReportAsync(Waiting with { FetchedBytes = 1001 }));
+        Assert.Equal(isShared, _peer.State.Contains(TestPeer.Cid(1)));
+        Assert.Empty(Alice.FindRequest(_peer, 2)!.Failure);
+        Assert.Equal(new(2, 0), Usage);
+
+        await Alice.PinAsync(_peer, 1);
+        Assert.Empty(await ReportAsync(Waiting));
+        Assert.Equal(new(2, 0), Usage);
+    }
+
+    [Fact]
+    public async Task Whole_content_stays_beyond_the_quota_and_blocks_further_pins()
+    {
+        Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Good, Size = 5000 }));
+        Assert.Empty(await ReportAsync(Waiting, hours: 2));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "5000 of 1000 bytes", Alice.PinAsync(_peer, 2));
+        await Alice.PinAsync(_peer, 1, new PinOptions { Name = "renamed" });
+        Assert.Equal(new(1, 5000), Usage);
+        await Alice.UnpinAsync(_peer, 1);
+        Assert.Equal(default, Usage);
+    }
+
+    [Fact]
+    public async Task Content_that_nobody_has_fails_after_the_timeout_if_all_holders_say_so()
+    {
+        Assert.Empty(await ReportAsync(Waiting));
+        Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Absent }, hours: 2));
+        Assert.Equal("no part of the content was found within 1h0m0s", await ReportAsync(Waiting));
+        Assert.False(_peer.State.Contains(TestPeer.Cid(1)));
+    }
+
+    [Fact]
+    public async Task An_upload_counts_at_once_and_is_not_given_up()
+    {
+        await _peer.Operations.WriteAsync(_peer.Operations.Owned.PlanPin("alice", TestPeer.Request(1), 700), default);
+        Assert.Empty(await ReportAsync(Waiting, hours: 2));
+        var second = _peer.Operations.Owned.PlanPin("alice", TestPeer.Request(2), 301);
+        await AssertFailsAsync(ClusterErrorKind.Denied, "700 of 1000", _peer.Operations.WriteAsync(second, default).AsTask());
+    }
+
+    [Fact]
+    public async Task An_imported_state_has_its_users_and_is_measured_but_never_given_up()
+    {
+        var export = CrdtReplication.CrdtTestPeer.Export(_peer.State);
+        await _peer.Consensus.ImportAsync(new MemoryStream(System.Text.Encoding.UTF8.GetBytes(export)), new(), default);
+        Assert.Equal(1000, _peer.State.Access.Current.Users["alice"].MaxBytes);
+        Assert.Empty(await ReportAsync(Waiting with { FetchedBytes = 5000 }, hours: 2));
+        Assert.Equal(new(1, 5000), Usage);
+    }
+
+    [Fact]
+    public async Task An_expiry_ends_only_the_request_that_has_it()
+    {
+        var end = _peer.Clock.GetUtcNow().AddHours(1);
+        await Bob.PinAsync(_peer, 1, new PinOptions { ExpireAt = GoTime.FromDateTimeOffset(end) });
+        Assert.True(await Auditor.ExpireAsync(end, default));
+        Assert.False(await Auditor.ExpireAsync(end.AddSeconds(1), default));
+        Assert.Null(Bob.FindRequest(_peer, 1));
+        Assert.True(_peer.State.Contains(TestPeer.Cid(1)));
+    }
+
+    [Fact]
+    public void A_follower_cannot_inflate_a_size()
+    {
+        PeerCopy[] copies = [Waiting with { FetchedBytes = 5 }, Waiting with { Peer = TestPeer.Id(1), FetchedBytes = ulong.MaxValue }];
+        Assert.Equal(5, FetchState.FromCopies(copies, peer => peer == TestPeer.Self).Bytes);
+        Assert.Equal(5, FetchState.FromCopies(copies, _ => false).Bytes);
+    }
+
+    Task<CensusSummary> ICopyCensus.TakeAsync(
+        CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken) => _peer.Copies.TakeAsync(
+            query, counted => visit!(counted with { Copies = [_copies.GetValueOrDefault(counted.Pin.Cid, Waiting)] }), cancellationToken);
+
+    /// <summary>Reports the copy of the first content, and returns the failure of Alice's request for it.</summary>
+    private async Task<string> ReportAsync(PeerCopy copy, int hours = 0)
+    {
+        _copies[TestPeer.Cid(1)] = copy;
+        _peer.Clock.Advance(TimeSpan.FromHours(hours));
+        await Auditor.MeasureAsync(SizeQueue.Fetching, _peer.Clock.GetUtcNow(), default);
+        await Auditor.MeasureAsync(SizeQueue.Unmeasured, _peer.Clock.GetUtcNow(), default);
+        return Alice.FindRequest(_peer, 1)!.Failure;
+    }
+}

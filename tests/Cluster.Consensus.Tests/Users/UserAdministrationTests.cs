@@ -1,0 +1,104 @@
+using Cluster.Consensus.Tests.CrdtReplication;
+using Cluster.Consensus.Users;
+using Cluster.Pinset.SystemRecords;
+using Microsoft.Extensions.Logging.Abstractions;
+using static Cluster.Consensus.Tests.Users.UserActions;
+using Api = Cluster.Contracts.Api.V1;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Users;
+
+public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
+{
+    private readonly TestPeer _peer = new();
+    private readonly UserAdministration _users;
+    private bool _checksKeys = true;
+
+    public UserAdministrationTests() =>
+        _users = new(_peer.Consensus, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
+
+    private AccessList Access => _peer.State.Access.Current;
+
+    public async Task InitializeAsync()
+    {
+        await _users.CreateUserAsync(new() { Name = "root", Role = Api.UserRole.Admin }, default);
+        await _users.CreateUserAsync(new() { Name = "alice", Limits = new() { MaxPins = 5 } }, default);
+    }
+
+    public async Task DisposeAsync() => await _peer.DisposeAsync();
+
+    public void Dispose() => _users.Dispose();
+
+    [Fact]
+    public async Task The_first_key_is_a_lasting_one_of_an_administrator_and_names_open_peers()
+    {
+        await RejectAsync("first key", _users.CreateKeyAsync(new() { User = "alice" }, default));
+        await RejectAsync("first key", _users.CreateKeyAsync(new() { User = "root", Ttl = new() { Seconds = 60 } }, default));
+        _checksKeys = false;
+        await RejectAsync($"{TestPeer.Self}", _users.CreateKeyAsync(new() { User = "root" }, default));
+        Assert.False(Access.IsClosed);
+
+        var created = await _users.CreateKeyAsync(new() { User = "root", Force = true }, default);
+        Assert.True(Access.IsClosed && created is { First: true, UnprotectedPeers.Count: 1 });
+        Assert.Contains(created.Key.Id, CrdtTestPeer.Export(_peer.State));
+        Assert.DoesNotContain(created.Secret[4..], CrdtTestPeer.Export(_peer.State));
+        Assert.Equal(0UL, _peer.State.Totals.Count);
+    }
+
+    [Fact]
+    public async Task The_last_key_goes_only_with_a_password_and_leaves_the_apis_closed()
+    {
+        var id = (await _users.CreateKeyAsync(new() { User = "root" }, default)).Key.Id;
+        await RejectAsync("no administrator", _users.RevokeKeyAsync(id, default));
+        await RejectAsync("no administrator", _users.UpdateUserAsync(new() { Name = "root", Role = Api.UserRole.Read }, default));
+        await RejectAsync("no administrator", _users.DeleteUserAsync(new() { Name = "root" }, default));
+        await RejectAsync("last user", _users.DeleteUserAsync(new() { Name = "root", OpenApis = true }, default));
+
+        CallerContext.Current = new V1.Caller { User = "operator" };
+        await _users.RevokeKeyAsync(id, default);
+        await _users.DeleteUserAsync(new() { Name = "alice" }, default);
+        Assert.True(Access is { IsClosed: true, Keys: [] });
+        await _users.DeleteUserAsync(new() { Name = "root", OpenApis = true }, default);
+        Assert.False(Access.IsClosed);
+    }
+
+    [Fact]
+    public async Task Removing_a_user_needs_a_decision_and_spares_shared_content()
+    {
+        await _peer.PinAsync(TestPeer.Request(1));
+        await Alice.PinAsync(_peer, 1);
+        await Alice.PinAsync(_peer, 2);
+        await RejectAsync("has 2 pins", _users.DeleteUserAsync(new() { Name = "alice" }, default));
+        Assert.Equal(2, (await _users.DeleteUserAsync(new() { Name = "alice", KeepPins = true }, default)).KeptPins);
+        Assert.True(_peer.State.Contains(TestPeer.Cid(2)));
+        Assert.Equal(2, (await _users.DeleteUserAsync(new() { Name = "alice", Unpin = true }, default)).RemovedPins);
+        Assert.Equal((true, false), (_peer.State.Contains(TestPeer.Cid(1)), _peer.State.Contains(TestPeer.Cid(2))));
+    }
+
+    [Fact]
+    public async Task A_key_of_an_earlier_user_of_the_same_name_is_void()
+    {
+        await _peer.ForceAsync(new ApiKey(new('a', 64), "root", DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch).ToPin());
+        Assert.Empty(Access.Keys);
+    }
+
+    [Fact]
+    public async Task A_change_keeps_the_limits_that_are_not_given_and_rejects_wrong_ones()
+    {
+        var user = await _users.UpdateUserAsync(new() { Name = "alice", Limits = new() { MaxBytes = 9 } }, default);
+        Assert.True(user is { Role: Api.UserRole.Pin, Limits: { MaxPins: 5, MaxBytes: 9 } });
+        await AssertFailsAsync(ClusterErrorKind.AlreadyExists, "exists", _users.CreateUserAsync(new() { Name = "alice" }, default));
+        (Api.CreateUserRequest Request, string Text)[] cases =
+        [
+            (new() { Name = "a\nb" }, "ASCII"),
+            (new(), "ASCII"),
+            (new() { Name = "a", Role = (Api.UserRole)9 }, "role"),
+            (new() { Name = "a", Limits = new() { MaxPins = -1 } }, "negative"),
+            (new() { Name = "a", Role = Api.UserRole.Admin, Limits = new() { MaxPins = 1 } }, "only the role pin"),
+        ];
+        foreach (var (request, text) in cases)
+            await AssertFailsAsync(ClusterErrorKind.InvalidArgument, text, _users.CreateUserAsync(request, default));
+    }
+
+    private static Task RejectAsync(string text, Task call) => AssertFailsAsync(ClusterErrorKind.FailedPrecondition, text, call);
+}

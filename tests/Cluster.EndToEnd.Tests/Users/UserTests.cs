@@ -1,0 +1,154 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.EndToEnd.Tests.Content;
+using Cluster.Testing;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.EndToEnd.Tests.Users;
+
+[Trait("Category", "Slow")]
+public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture>
+{
+    private const string Unavailable = "bafkreicz44ewevuc3ds2k4ncwep2is2uyojynhz2jg5wppvbqax4ne3zoi";
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+
+    private PeerProcess First => fixture.Cluster.Members[0].Peer;
+
+    private PeerProcess Second => fixture.Cluster.Members[1].Peer;
+
+    private IpfsDaemon Ipfs => fixture.Cluster.Members[0].Ipfs;
+
+    private string Root => fixture.AdminKey;
+
+    [KuboFact]
+    public async Task Two_users_of_ipfs_pin_remote_neither_see_nor_harm_each_other()
+    {
+        var (alice, bob) = (await AddUserAsync("alice"), await AddUserAsync("bob"));
+        var (shared, own) = (await AddBlocksAsync(), await AddBlocksAsync());
+        await RemoteAsync($"service add alice {First.PinningService} {alice}");
+        await RemoteAsync($"service add bob {Second.PinningService} {bob}");
+        await Task.WhenAll(
+            RemoteAsync($"add --service=alice --name=hers {shared}"),
+            RemoteAsync($"add --service=alice --name=hers {own}"),
+            RemoteAsync($"add --service=bob --name=his {shared}"));
+        await WaitAsync(Root, $"{Second.PinningService}pins?name=hers", "\"count\":2");
+        Assert.Equal($"{shared}\tpinned\this\n", await RemoteAsync("ls --service=bob"));
+
+        string[] lists = ["pins", "pins?local=true", "allocations", $"pins/{shared}", $"allocations/{shared}", "api/v1/pins"];
+        foreach (var url in lists.Select(path => Second.Rest + path).Append($"{Second.Proxy}api/v0/pin/ls?names=true"))
+        {
+            var list = await SendAsync(bob, "GET", url);
+            Assert.Contains(shared, list);
+            Assert.DoesNotMatch($"\"hers|\"alice|{own}", list);
+        }
+
+        Assert.StartsWith("404", await SendAsync(bob, "DELETE", $"{Second.Rest}pins/{own}"));
+        Assert.StartsWith("404", await SendAsync(bob, "DELETE", $"{Second.PinningService}pins/{own}"));
+        Assert.StartsWith("403", await SendAsync(bob, "POST", $"{Second.Proxy}api/v0/refs/local"));
+        await RemoteAsync("rm --service=bob --force");
+        await WaitAsync(Root, $"{First.PinningService}pins?name=his", "\"count\":0");
+        Assert.Contains($"{shared}\tpinned\thers\n", await RemoteAsync("ls --service=alice"));
+        await WaitAsync(alice, $"{Second.Rest}api/v1/caller", "usedBytes\": ?\"120\\d{4}\"");
+
+        Assert.Contains("Pins removed: 2", await First.RunAsAsync(Root, "users rm --unpin alice"));
+        await WaitAsync(Root, $"{Second.Rest}allocations/{shared}", "^404");
+    }
+
+    [KuboFact]
+    public async Task Uploads_count_and_stop_at_the_quota()
+    {
+        var key = await AddUserAsync("--max-bytes 1MB --max-pins 2 --max-replication 1 carol");
+        var file = Path.Combine(First.Folder, "upload");
+        await File.WriteAllBytesAsync(file, IpfsContent.CreateFile());
+        var cid = await First.RunAsAsync(key, $"add -Q {file}");
+        Assert.Single(JsonNode.Parse(await First.RunAsAsync(Root, $"--enc json pin ls {cid}"))!["allocations"]!.AsArray());
+        await File.WriteAllBytesAsync(file, IpfsContent.CreateFile(3_000_000));
+        Assert.Contains("the upload does not fit", await First.RunAsAsync(key, $"add {file}", fails: true));
+        using var export = await First.Http.PostAsync(new Uri(Ipfs.ApiUri, $"dag/export?arg={await AddBlocksAsync()}"), null);
+        var car = await export.Content.ReadAsByteArrayAsync();
+        var header = car[0] + 1;
+        Assert.True(Ipld.Varint.TryRead(car.AsSpan(header), out var rootBlock, out var prefix, out _));
+        await File.WriteAllBytesAsync(file, car[..(header + prefix + (int)rootBlock)]);
+        Assert.Contains("whole DAG", await First.RunAsAsync(key, $"add --format car {file}", fails: true));
+        Assert.Contains("in shards", await SendFileAsync(key, "shard=true"));
+        Assert.Matches("carol +pin +1 of 2 +600 kB of 1.0 MB +1", await First.RunAsAsync(Root, "users ls"));
+
+        Assert.StartsWith("200", await SendAsync(key, "POST", $"{First.Rest}pins/{InlineCids.Create(30, 1)}"));
+        Assert.StartsWith("403", await SendAsync(key, "POST", $"{First.Rest}pins/{Unavailable}"));
+        Assert.Matches("^409.*INSUFFICIENT_FUNDS", await RequestAsync(key, Unavailable));
+    }
+
+    [KuboFact]
+    public async Task A_fetch_fails_past_the_quota_or_when_nobody_has_the_content()
+    {
+        // Without its last block the fetch cannot complete before it is measured.
+        var large = await AddBlocksAsync();
+        var blocks = await KuboCommand.RunAsync(Ipfs.Repository, ["refs", large]);
+        await Ipfs.CallAsync($"block/rm?arg={blocks.Output.Trim().Split('\n')[^1]}");
+        var (dave, erin) = (await AddUserAsync("--max-bytes 100kB dave"), await AddUserAsync("--fetch-timeout 1s erin"));
+        Assert.StartsWith("202", await RequestAsync(dave, large));
+        Assert.StartsWith("202", await RequestAsync(erin, Unavailable));
+        await WaitAsync(dave, $"{Second.PinningService}pins?status=failed", "quota exceeded");
+        await WaitAsync(erin, $"{Second.Rest}pins?filter=pin_error", "no part of the content was found within 1s");
+        await WaitAsync(Root, $"{Second.Rest}allocations/{large}", "^404");
+    }
+
+    [Fact]
+    public async Task A_revocation_reaches_every_api_and_an_open_stream_of_another_peer()
+    {
+        var key = await AddUserAsync("--role read frank");
+        using var client = Second.NewClient();
+        client.DefaultRequestHeaders.Authorization = new("Bearer", key);
+        await using var events = await client.GetStreamAsync(new Uri(Second.Rest, "api/v1/events"));
+        var id = (await First.RunAsAsync(Root, "keys ls frank")).Split('\n')[1].Split(' ')[0];
+        await First.RunAsAsync(Root, $"keys revoke {id}");
+        await Assert.ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null).WaitAsync(Limit));
+        foreach (var url in new[] { $"{Second.Rest}pins", $"{Second.PinningService}pins", $"{Second.Proxy}api/v0/pin/ls" })
+        {
+            Assert.StartsWith("401", await SendAsync(key, "GET", url));
+            Assert.StartsWith("401", await SendAsync(null, "GET", url));
+        }
+    }
+
+    private Task<string> AddBlocksAsync() => Ipfs.AddFileAsync(IpfsContent.CreateFile(), "pin=false");
+
+    private async Task<string> AddUserAsync(string arguments)
+    {
+        var key = await First.AddUserAsync(Root, arguments);
+        await WaitAsync(key, $"{Second.Rest}version", "^200");
+        return key;
+    }
+
+    private async Task<string> RemoteAsync(string command)
+    {
+        var result = await KuboCommand.RunAsync(Ipfs.Repository, ["pin", "remote", .. command.Split(' ')]);
+        Assert.True(result.ExitCode == 0, result.Errors);
+        return result.Output;
+    }
+
+    private async Task<string> SendFileAsync(string key, string query)
+    {
+        using var client = First.NewClient();
+        client.DefaultRequestHeaders.Authorization = new("Bearer", key);
+        using var form = new MultipartFormDataContent { { new StringContent("text"), "file", "file" } };
+        using var response = await client.PostAsync(new Uri(First.Rest, $"add?stream-channels=false&{query}"), form);
+        return await response.Content.ReadAsStringAsync();
+    }
+
+    private Task<string> RequestAsync(string key, string cid) =>
+        SendAsync(key, "POST", $"{First.PinningService}pins", $$"""{"cid":"{{cid}}"}""");
+
+    private Task WaitAsync(string key, string url, string pattern) => Eventually.HoldsAsync(
+        Limit, async () => await SendAsync(key, "GET", url) is var response && Regex.IsMatch(response, pattern) ? null : response);
+
+    /// <summary>Returns the status and the body.</summary>
+    private async Task<string> SendAsync(string? key, string method, string url, string? body = null)
+    {
+        using var request = new HttpRequestMessage(new(method), url) { Content = body is null ? null : new StringContent(body) };
+        request.Headers.Authorization = key is null ? null : new("Bearer", key);
+        using var response = await First.Http.SendAsync(request);
+        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+    }
+}

@@ -1,0 +1,153 @@
+using System.Text.Json.Nodes;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Adder;
+using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Users;
+using Cluster.Gateway.Tests.Http;
+using Cluster.Gateway.Tests.PublicApi;
+using Cluster.Gateway.Tests.Rest;
+using Cluster.Testing;
+using Grpc.Core;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Gateway.Tests.Access;
+
+public sealed class KeyTests : IDisposable
+{
+    private const string Secret = "cmk_1";
+    private const string WithKey = $"Authorization: Bearer {Secret}";
+    private const string WithPassword = "Authorization: Basic YW5uOnB3";
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+
+    private readonly RecordingTimeProvider _timeProvider = new();
+    private readonly TaskCompletionSource<CancellationToken> _streaming = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly KeyRing _keys;
+
+    public KeyTests() => _keys = new(_timeProvider);
+
+    public void Dispose() => _keys.Dispose();
+
+    [Theory]
+    [InlineData("revocation", 401)]
+    [InlineData("expiry", 401)]
+    [InlineData("other role", 403)]
+    [InlineData("first key", 401)]
+    public async Task A_running_request_ends_with_its_access(string cause, int status)
+    {
+        await using var server = await StartAsync();
+        var (before, header) = cause == "first key" ? (new V1.WatchAccessResponse(), "A: b") : (CreateAccess(), WithKey);
+        _keys.Apply(before);
+        using var client = new RawHttp(server.Endpoint);
+        client.Send($"GET /stream HTTP/1.1\r\nHost: localhost\r\n{header}\r\n\r\n");
+        var aborted = await _streaming.Task.WaitAsync(Limit);
+        _keys.Apply(before);
+        Assert.Equal(200, server.Get("/version", header).Status);
+        Assert.False(aborted.IsCancellationRequested);
+
+        if (cause == "expiry")
+            _timeProvider.Advance(TimeSpan.FromHours(1));
+        else
+            _keys.Apply(cause == "revocation" ? new() { Closed = true } : CreateAccess(V1.Role.Pin));
+        await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Limit, aborted));
+        Assert.Equal(status, server.Get("/version", header).Status);
+    }
+
+    [Fact]
+    public async Task Nothing_is_open_before_the_keys_are_known_nor_to_an_unknown_key()
+    {
+        await using var server = await StartAsync();
+        Assert.Equal(204, server.Get("/health").Status);
+        var waiting = Task.Run(() => server.Get("/version"));
+        await _timeProvider.PassUntilAsync(waiting, TimeSpan.FromMinutes(1));
+        Assert.Equal(503, (await waiting).Status);
+
+        _keys.Apply(new() { Version = 2 });
+        _keys.Apply(CreateAccess());
+        Assert.Equal((200, 401), (server.Get("/version").Status, server.Get("/version", WithKey).Status));
+    }
+
+    [Fact]
+    public async Task A_rate_outlasts_other_changes_and_recovers_with_time()
+    {
+        await using var server = await StartAsync();
+        _keys.Apply(CreateAccess(rate: 2));
+        Assert.Equal([200, 200, 429], Send(3));
+        _keys.Apply(CreateAccess(rate: 2));
+        Assert.Equal("1", server.Get("/version", WithKey)["Retry-After"]);
+        _timeProvider.Advance(TimeSpan.FromSeconds(0.5));
+        Assert.Equal([200, 429], Send(2));
+
+        List<int> Send(int count) => [.. Enumerable.Range(0, count).Select(_ => server.Get("/version", WithKey).Status)];
+    }
+
+    [Fact]
+    public async Task A_token_expires_cannot_be_prolonged_and_is_not_given_for_a_key()
+    {
+        await using var server = await StartAsync(new() { ["ann"] = "pw" });
+        _keys.Apply(CreateAccess(V1.Role.Pin));
+        Assert.Equal(400, server.Request("POST", "/token", WithKey).Status);
+        Assert.Equal(400, server.Request("POST", "/token?expires-in=-1h", WithPassword).Status);
+        var brief = GetToken("?expires-in=12h", WithPassword);
+        string[] headers = [WithPassword, GetToken("", WithPassword), brief, GetToken("", brief), GetToken("?expires-in=99h", brief)];
+        Assert.All(headers, header => Assert.Equal(200, server.Get("/version", header).Status));
+        _timeProvider.Advance(TimeSpan.FromHours(12));
+        Assert.Equal([200, 200, 401, 401, 401], headers.Select(header => server.Get("/version", header).Status));
+
+        string GetToken(string query, string header) =>
+            $"Authorization: Bearer {JsonNode.Parse(server.Request("POST", "/token" + query, header).Body)!["token"]}";
+    }
+
+    [Theory]
+    [InlineData(Secret, StatusCode.PermissionDenied)]
+    [InlineData("cmk_2", StatusCode.Unauthenticated)]
+    public async Task A_grpc_client_gets_a_rejection_as_a_status(string key, StatusCode code)
+    {
+        _keys.Apply(CreateAccess(V1.Role.Read));
+        await using var peer = await FakePeer.StartAsync();
+        await using var api = await PublicApiFixture.StartAsync([new UserApi(peer.Client, _keys).Service], o => o with { Keys = _keys });
+        using var call = new UserService.UserServiceClient(api.Channel).ListKeysAsync(new(), [new("authorization", $"Bearer {key}")]);
+        Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
+    }
+
+    [Fact]
+    public void Concurrent_uploads_share_the_quota()
+    {
+        var running = new System.Collections.Concurrent.ConcurrentDictionary<string, long>();
+        UploadMeter first = new("ann", 100, running), second = new("ann", 100, running);
+        first.Add(0, 60);
+        Assert.True(Denials.IsQuotaExceeded(Assert.Throws<RpcException>(() => second.Add(0, 41)).Status));
+        second.Release();
+        first.Add(1, 40);
+        first.Release();
+        Assert.Equal((60, 40, 0), (first.GetSize(0), first.GetSize(1), running.Count));
+    }
+
+    private V1.WatchAccessResponse CreateAccess(V1.Role role = V1.Role.Admin, int rate = 0) => new()
+    {
+        Closed = true,
+        Grants =
+        {
+            new V1.WatchAccessResponse.Types.Grant
+            {
+                Hash = KeySecret.Hash(Secret),
+                Caller = new() { User = "ann", Role = role },
+                Expires = _timeProvider.Start.AddHours(1).ToMessage(),
+                MaxRequestsPerSecond = rate,
+            },
+        },
+    };
+
+    private Task<TestApiServer> StartAsync(Dictionary<string, string>? passwords = null) => TestApiServer.StartAsync(
+        _timeProvider,
+        options => options with { Keys = _keys, Credentials = passwords },
+        null,
+        [new("GET", "/stream", Permission.Admin, StreamAsync), .. TokenEndpoint.Routes]);
+
+    private async ValueTask StreamAsync(RequestContext context)
+    {
+        _streaming.SetResult(context.Aborted);
+        await Task.Delay(Timeout.Infinite, context.Aborted);
+    }
+}

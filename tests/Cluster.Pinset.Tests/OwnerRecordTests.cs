@@ -1,0 +1,53 @@
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
+using Cluster.Storage;
+
+namespace Cluster.Pinset.Tests;
+
+public sealed class OwnerRecordTests
+{
+    [Fact]
+    public void Requests_that_an_older_version_has_replicated_get_their_owner_at_the_start()
+    {
+        using var fixture = new StoreFixture();
+        fixture.Put(new PinningRequest { Id = PinningRequestId.Create(1), Cid = StoreFixture.Cid(1), Owner = "alice", Size = 7 }.ToPin());
+        using (var older = new WriteBatch())
+        {
+            byte[] totals = [0x10, (byte)'Q'];
+            older.DeletePrefix([0x10, (byte)'Y']);
+            older.Put(totals, fixture.Database.GetBytes(totals).AsSpan(0, 24));
+            fixture.Database.Write(older, Durability.Synced);
+        }
+
+        Assert.Equal(default, fixture.Store.Owners.GetUsage("alice"));
+        fixture.Reopen();
+        Assert.Equal(new(1, 7), fixture.Store.Owners.GetUsage("alice"));
+    }
+
+    [Fact]
+    public void Users_and_keys_survive_replication_and_grant_nothing_with_a_damaged_number()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 200; i++)
+        {
+            var time = DateTimeOffset.FromUnixTimeMilliseconds(random.NextInt64(1, 1L << 44));
+            var user = new User($"u{i}", (UserRole)random.Next(1, 4), time)
+            {
+                MaxPins = random.NextInt64(),
+                MaxBytes = random.NextInt64(),
+                MaxReplication = random.Next(),
+                MaxRequestsPerSecond = random.Next(),
+                FetchTimeout = TimeSpan.FromSeconds(random.Next()),
+            };
+            var key = new ApiKey(random.GetHexString(64), user.Name, time, time) { Label = "ü", Expires = i % 2 == 0 ? null : time };
+            Assert.Equal(user, AccessRecordCodec.ReadUser(PinProtobuf.Parse(PinProtobuf.ToBytes(user.ToPin()))));
+            Assert.Equal(key, AccessRecordCodec.ReadKey(PinProtobuf.Parse(PinProtobuf.ToBytes(key.ToPin()))));
+
+            var options = user.ToPin().Options;
+            var field = options.Metadata!.Keys.ElementAt(random.Next(options.Metadata.Count));
+            var damaged = Metadata.From([.. options.Metadata, new(field, random.GetItems(["", "-1", "x", new string('9', 30)], 1)[0])]);
+            Assert.Null(AccessRecordCodec.ReadUser(user.ToPin() with { Options = options with { Metadata = damaged } }));
+        }
+    }
+}
