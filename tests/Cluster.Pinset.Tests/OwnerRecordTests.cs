@@ -26,6 +26,24 @@ public sealed class OwnerRecordTests
     }
 
     [Fact]
+    public void A_key_that_an_older_version_has_stored_as_a_pin_is_revoked_for_good()
+    {
+        using var fixture = new StoreFixture(new PinStoreOptions { HistoryTtl = TimeSpan.FromDays(1) });
+        var time = DateTimeOffset.UnixEpoch;
+        var key = new ApiKey(new('a', 64), "alice", time, time).ToPin();
+        fixture.Put(new User("alice", UserRole.Pin, time).ToPin(), key with { Cid = StoreFixture.Cid(1) });
+        fixture.Database.Put([0x10, (byte)'p', .. key.Cid.Bytes], [.. new byte[8], .. Records.PinRecord.ToBytes(key)], Durability.Synced);
+        fixture.Reopen();
+        Assert.Single(fixture.Store.Access.Current.Keys);
+
+        using var transaction = fixture.Store.Begin();
+        transaction.Remove(key.Cid);
+        transaction.Commit(Durability.Buffered);
+        Assert.Empty(fixture.Store.Access.Current.Keys);
+        Assert.Null(fixture.Store.History.Find(key.Cid));
+    }
+
+    [Fact]
     public void Users_and_keys_survive_replication_and_grant_nothing_with_a_damaged_number()
     {
         var random = new Random(1);

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 
@@ -84,7 +85,8 @@ public sealed class UnpinHistory
     /// <summary>Adds a record to the batch that removes it. Reads nothing: the time key of an earlier removal stays until a trim.</summary>
     internal void Add(WriteBatch batch, ReadOnlySpan<byte> cid, ReadOnlySpan<byte> record, DateTimeOffset removedAt)
     {
-        if (_store.Options.HistoryTtl <= TimeSpan.Zero)
+        // An older version has stored system records as pins. A restore must not bring back a revoked key.
+        if (_store.Options.HistoryTtl <= TimeSpan.Zero || SystemRecordKinds.IsRecord(cid))
             return;
         var timeKey = GetTimeKey(removedAt.UtcTicks, cid);
         batch.Put(timeKey, default);

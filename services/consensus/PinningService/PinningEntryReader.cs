@@ -57,10 +57,11 @@ internal sealed class PinningEntryReader(
             yield return other.Current;
     }
 
-    /// <summary>Reads the entries whose content is in the pinset. While all peers report, only the unfinished ones are not pinned.</summary>
+    /// <summary>Reads the entries whose content is in the pinset. If all peers report, all but the unfinished are pinned.</summary>
     private (IEnumerable<PinningEntry> Entries, long Count) ReadPresent()
     {
-        var unfinished = states.Unfinished.Where(cid => snapshot.Find(cid) is { Type: PinType.Data }).SelectMany(ReadHolding).Where(Matches);
+        var unfinished = states.Unfinished.Where(cid => snapshot.Find(cid) is { Type: PinType.Data })
+            .SelectMany(ReadHolding).Where(Matches);
         if (states.IsComplete && !filter.Wants(V1.PinningState.Pinned) && states.Unfinished.Count <= MaxSampledRows)
             return Sort(unfinished.Where(HasWantedState));
         var (all, count) = ReadIndex(isInPinset: true);
