@@ -49,6 +49,39 @@ public sealed class EventTests
     }
 
     [KuboFact]
+    public async Task A_key_of_the_role_pin_shows_only_its_own_events_and_no_webhooks()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var peer = cluster.Members[0].Peer;
+        await CtlAsync(peer, "users", "add", "--role", "admin", "root");
+        var root = await CreateKeyAsync("root");
+        await CtlAsync(peer, "--key", root, "users", "add", "--role", "pin", "anna");
+        var anna = await CreateKeyAsync("anna", "--key", root);
+        peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", anna);
+        await using var watch = await WatchAsync(peer);
+
+        var (foreign, own) = (InlineCids.Create(32, 0), InlineCids.Create(32, 1));
+        await CtlAsync(peer, "--key", root, "pin", "add", "--no-status", foreign);
+        await CtlAsync(peer, "--key", root, "pin", "rm", "--no-status", foreign);
+        await CtlAsync(peer, "--key", anna, "pin", "add", "--no-status", own);
+        Assert.Equal(own, (string?)(await UntilAsync(watch, "pin.added"))["cid"]);
+        await UntilAsync(watch, "pin.replicated");
+        await CtlAsync(peer, "--key", anna, "pin", "rm", "--no-status", own);
+        await UntilAsync(watch, "pin.removed");
+        Assert.DoesNotContain(foreign, await CtlAsync(peer, "--key", anna, "events", "--last", "20"));
+        var all = await CtlAsync(peer, "--key", root, "events", "--last", "20");
+        Assert.Contains($"pin.added | {foreign} | by root", all);
+        Assert.Contains($"pin.removed | {foreign} | by root", all);
+        Assert.Contains($"request.removed | {own} | by anna", all);
+        using var webhooks = await peer.Http.GetAsync(new Uri(peer.Rest, "api/v1/webhooks"));
+        Assert.Equal(HttpStatusCode.Forbidden, webhooks.StatusCode);
+
+        // The key is the one line that is no sentence.
+        async Task<string> CreateKeyAsync(string user, params string[] flags) =>
+            (await CtlAsync(peer, [.. flags, "keys", "create", user])).Split('\n').Single(line => line != "" && !line.Contains(' '));
+    }
+
+    [KuboFact]
     [Trait("Category", "Long")]
     public async Task Failed_pins_lost_peers_and_their_return_are_events()
     {
