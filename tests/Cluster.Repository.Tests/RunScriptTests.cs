@@ -9,6 +9,7 @@ public sealed class RunScriptTests
     [Theory]
     [InlineData("ipfs-cluster-ctl.dll", "--quick")]
     [InlineData("ipfs-cluster-ctl", "")]
+    [InlineData("no-build", "--quick")]
     public async Task A_run_keeps_the_kind_of_the_last_build(string program, string options)
     {
         var folder = Directory.CreateTempSubdirectory("run-script-").FullName;
@@ -22,7 +23,7 @@ public sealed class RunScriptTests
             File.SetUnixFileMode(Path.Combine(folder, "build"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
 
             using var timeout = new CancellationTokenSource(limit);
-            using var run = Process.Start(new ProcessStartInfo("bash", [Path.Combine(folder, "run")]) { RedirectStandardOutput = true })!;
+            using var run = Process.Start(new ProcessStartInfo("env", ["-u", "CLUSTER_OUT", "bash", Path.Combine(folder, "run")]) { RedirectStandardOutput = true })!;
             Assert.Equal($"options: {options}\n", await run.StandardOutput.ReadToEndAsync(timeout.Token));
             await run.WaitForExitAsync(timeout.Token);
         }
