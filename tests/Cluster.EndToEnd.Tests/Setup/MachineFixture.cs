@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.Testing.LocalIpfs;
+using Libp2p.Tests.Networks;
+
+namespace Cluster.EndToEnd.Tests.Setup;
+
+/// <summary>A machine with its own name, network and empty home directory, on which a user types commands.</summary>
+internal sealed class MachineFixture(Network network, string name, string programs) : IAsyncDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+
+    private readonly ConcurrentQueue<string> _log = new();
+    private readonly string _home = Directory.CreateTempSubdirectory("machine-").FullName;
+    private Process? _daemon;
+
+    public string Log => string.Join('\n', _log);
+
+    /// <summary>The process that <see cref="StartAsync"/> started; it leads its process group.</summary>
+    public int ProcessId => _daemon!.Id;
+
+    /// <summary>Creates machines on one switch, from 10.7.0.1 on.</summary>
+    public static Task<Network> CreateNetworkAsync(params string[] names) => Network.CreateAsync(
+        "switch lan\n" + string.Concat(names.Select((name, i) => $"machine {name}; cable {name} 10.7.0.{i + 1}/24 lan eth0\n")));
+
+    public async Task StartAsync(string command, string ready = "** IPFS Cluster is READY **")
+    {
+        _daemon?.Dispose();
+        _log.Clear();
+        _daemon = PublishedPrograms.Start("setsid", Wrap("sh", "-c", "exec env " + command), _log.Enqueue, _log.Enqueue, _home);
+        await Eventually.HoldsAsync(Timeout, () => Task.FromResult(_daemon.HasExited || Log.Contains(ready) ? null : Log));
+        Assert.False(_daemon.HasExited, Log);
+    }
+
+    /// <summary>Runs commands on a terminal and returns what it shows.</summary>
+    public async Task<string> RunAsync(string commands, int exitCode = 0)
+    {
+        var result = await TryRunAsync(commands);
+        Assert.True(result.ExitCode == exitCode, $"{commands} ended with {result.ExitCode}:\n{result.Output}\n{Log}");
+        return result.Output;
+    }
+
+    /// <summary>Repeats a command that only looks, until it succeeds and its output passes.</summary>
+    public Task ObserveAsync(string command, Func<string, bool> passes) => Eventually.HoldsAsync(
+        Timeout,
+        async () => await TryRunAsync(command) is var (code, output) && code == 0 && passes(output) ? null : $"{command}: {output}",
+        () => Log);
+
+    /// <summary>Sends a signal as a terminal does, and waits until all processes that write the log have ended.</summary>
+    public async Task<int> SignalAsync(string signal)
+    {
+        await RunAsync($"kill -{signal} -- -{ProcessId}");
+        await _daemon!.WaitForExitAsync().WaitAsync(Timeout);
+        return _daemon.ExitCode;
+    }
+
+    /// <summary>Kills the machine's processes and erases its files.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        using var daemon = Interlocked.Exchange(ref _daemon, null);
+        if (daemon is not null)
+        {
+            daemon.Kill(entireProcessTree: true);
+            await daemon.WaitForExitAsync().WaitAsync(Timeout);
+        }
+
+        if (Directory.Exists(_home))
+            Directory.Delete(_home, recursive: true);
+    }
+
+    private Task<(int ExitCode, string Output)> TryRunAsync(string commands) =>
+        PublishedPrograms.RunAsync("env", Wrap("script", "-qec", "set -e\n" + commands, "/dev/null"), _home);
+
+    private string[] Wrap(params string[] command) =>
+    [
+        .. network.CommandOn(name), "unshare", "--uts", "env", "--default-signal=INT", "-i", $"HOME={_home}", "SHELL=/bin/bash",
+        $"PATH={programs}:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:{Path.GetDirectoryName(KuboCommand.Executable)}",
+        "sh", "-c", "hostname \"$0\" && exec \"$@\"", name, .. command,
+    ];
+}

@@ -1,0 +1,107 @@
+using System.Text.RegularExpressions;
+
+namespace Cluster.EndToEnd.Tests.Setup;
+
+/// <summary>Tests of peers that run their own Kubo, on machines without a way out.</summary>
+[Trait("Category", "EndToEnd")]
+public sealed partial class OwnKuboTests
+{
+    private const string Daemon = "ipfs-cluster-service daemon --init --with-ipfs";
+    private const string Doctor = "ipfs-cluster-service doctor";
+    private const string Ipfs = "IPFS_PATH=~/.ipfs-cluster/ipfs ipfs";
+
+    [MachineFact]
+    public async Task Kubo_is_restarted_stops_last_and_does_not_outlive_a_killed_peer()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
+        await one.StartAsync(Daemon + " --ipfs-network local");
+        Assert.Equal("127.0.0.1", (await one.RunAsync("ss -Hlntu | awk '{ print $5 }' | cut -d: -f1 | sort -u")).Trim());
+        var link = Link().Match(await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file")).Value;
+        Assert.Matches(@"^added \w+ file\s+$", await one.RunAsync("ipfs-cluster-ctl add file | cat"));
+
+        await one.RunAsync("kill -KILL " + KuboProcess().Match(one.Log).Value);
+        await one.ObserveAsync("curl -s " + link, text => text.Trim() == "kept" && one.Log.Contains("exited with code 137, restarting"));
+
+        // A Kubo that had received Ctrl-C itself would have ended before the services.
+        Assert.Equal(0, await one.SignalAsync("INT"));
+        Assert.Matches("(?s)stopping Consensus component.*stopping the IPFS daemon", one.Log);
+        Assert.Equal(2, KuboProcess().Count(one.Log));
+
+        await one.RunAsync($"""{Ipfs} config Datastore.StorageMax 9PB; sed -i 's/"sync": true/"sync": false/' .ipfs-cluster/ipfs/config""");
+        await one.StartAsync(
+            $"CLUSTER_SECRET={new string('a', 64)} CLUSTER_DISABLEREPINNING=true "
+            + $"CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094 {Daemon}");
+        Assert.Equal(["repair", "access", "storage", "sync"], GetTopics(await one.RunAsync(Doctor, exitCode: 1)));
+        Assert.Contains("the peer runs with another secret", await one.RunAsync("ipfs-cluster-service invite", exitCode: 1));
+
+        await one.SignalAsync("KILL");
+        await one.ObserveAsync("ss -Hlnt", string.IsNullOrWhiteSpace);
+    }
+
+    [MachineFact]
+    [Trait("Category", "Long")]
+    public async Task A_Raft_peer_joins_by_a_file_and_doctor_names_a_closed_swarm_port()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one", "two");
+        await using MachineFixture one = new(network, "one", PublishedPrograms.Out), two = new(network, "two", PublishedPrograms.Out);
+        await one.RunAsync("nft 'table inet wall { chain in { type filter hook input priority 0; th dport 4001 reject; }; }'");
+        await two.RunAsync("nft 'table inet wall { chain in { type filter hook input priority 0; th dport 4001 reject; }; }'");
+        await one.StartAsync(Daemon + " --consensus raft --ipfs-network private");
+        await two.RunAsync($"echo '{await one.RunAsync("ipfs-cluster-service invite 2>/dev/null")}' >invite.txt");
+        await two.StartAsync(Daemon + " --invite-file invite.txt");
+        await two.ObserveAsync("ipfs-cluster-ctl peers ls", static list => list.Split("Sees 1 other").Length == 3);
+        await two.RunAsync("test ! -e .ipfs-cluster/joining");
+
+        var findings = await two.RunAsync(Doctor, exitCode: 1);
+        Assert.Equal(["swarm"], GetTopics(findings));
+        Assert.Contains("cannot reach that of one", findings);
+
+        await Task.WhenAll(one.RunAsync("nft delete table inet wall"), two.RunAsync("nft delete table inet wall"));
+        await two.ObserveAsync(Doctor, static text => text.Contains("no problems"));
+    }
+
+    [MachineFact]
+    [Trait("Category", "Long")]
+    public async Task The_default_network_is_public_and_its_link_works_without_the_internet()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
+        await one.StartAsync(Daemon);
+
+        var link = Link().Match(await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file")).Value;
+
+        Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
+        Assert.Contains("IPFS network: public", await one.RunAsync("ipfs-cluster-service invite"));
+    }
+
+    [MachineFact]
+    [Trait("Category", "Long")]
+    public async Task The_run_script_starts_a_cluster_whose_links_work_after_a_restart()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
+        var run = $"CLUSTER_OUT='{PublishedPrograms.Out}' RUN_FOLDER=$HOME '{RepositoryPaths.Root}/run' --peers 2 --consensus raft";
+        await one.StartAsync(run, "Ctrl-C stops");
+        var link = Link().Match(await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file")).Value;
+        await one.RunAsync("ipfs-cluster-service --config peers/2/cluster doctor; grep 'Daemon is ready' peers/2/ipfs.log");
+        Assert.Equal(0, await one.SignalAsync("INT"));
+
+        await one.StartAsync(run, "Ctrl-C stops");
+
+        Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
+        Assert.Equal(0, await one.SignalAsync("TERM"));
+        Assert.Empty((await one.RunAsync("ss -Hlnt")).Trim());
+    }
+
+    private static IEnumerable<string> GetTopics(string findings) => Topic().Matches(findings).Select(static match => match.Value);
+
+    [GeneratedRegex(@"(?<=link: )http\S+")]
+    private static partial Regex Link();
+
+    [GeneratedRegex(@"(?<=started the IPFS daemon: pid )\d+")]
+    private static partial Regex KuboProcess();
+
+    [GeneratedRegex(@"(?<=problem \[)\w+")]
+    private static partial Regex Topic();
+}
