@@ -1,44 +1,53 @@
 # One peer whose five services run in containers of their own: each can be restarted, limited and replaced alone. They call each other by gRPC over TCP, with
-# TLS and with a token that each derives from the cluster secret.
-#   ./build --image
-#   deploy/container/certificate deploy/certificate
-#   export CLUSTER_SECRET=$(od -vN32 -An -tx1 /dev/urandom | tr -d ' \n')
-#   docker compose -f deploy/compose-services.yaml up -d               (or podman-compose)
+# mutual TLS and the peer's token.
+#   docker compose -f deploy/compose-services.yaml up -d
 #   docker compose -f deploy/compose-services.yaml exec gateway ipfs-cluster-ctl id
 x-service: &service
   image: ${CLUSTER_IMAGE:-localhost/ipfs-cluster}
-  # A service that starts before the first configuration is written ends, and is started again.
+  pull_policy: never
+  depends_on:
+    configuration: {condition: service_completed_successfully}
   restart: always
   stop_grace_period: 1m
   environment:
-    CLUSTER_SECRET: ${CLUSTER_SECRET:?must be 64 hexadecimal digits}
+    # Passed on if they are set, to join a cluster.
+    CLUSTER_SECRET:
+    CLUSTER_PEERADDRESSES:
     CLUSTER_PEERNAME: ${CLUSTER_PEERNAME:-cluster}
     CLUSTER_CONSENSUS_ENDPOINT: https://consensus:9200
     CLUSTER_TRACKER_ENDPOINT: https://tracker:9200
     CLUSTER_CONNECTOR_ENDPOINT: https://connector:9200
     CLUSTER_MONITOR_ENDPOINT: https://monitor:9200
     CLUSTER_GATEWAY_ENDPOINT: https://gateway:9200
-    CLUSTER_TLS_CERT_FILE: /certificate/certificate.pem
-    CLUSTER_TLS_KEY_FILE: /certificate/key.pem
-    CLUSTER_TLS_CA_FILE: /certificate/certificate.pem
+    CLUSTER_TLS_CERT_FILE: /data/ipfs-cluster/service-certificate.pem
+    CLUSTER_TLS_KEY_FILE: /data/ipfs-cluster/service-key.pem
+    CLUSTER_TLS_CA_FILE: /data/ipfs-cluster/service-certificate.pem
+    CLUSTER_TLS_CLIENT_CA_FILE: /data/ipfs-cluster/service-certificate.pem
     CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs/tcp/5001
     CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs/tcp/5001
     CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
-  volumes:
-    - peer:/data/ipfs-cluster
-    - ${CERTIFICATE:-./certificate}:/certificate:ro
+    CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9095
+    CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9097
+    CLUSTER_DISABLEREPINNING: "false"
+  volumes: [peer:/data/ipfs-cluster]
 
 services:
   ipfs:
-    image: ${IPFS_IMAGE:-ipfs/kubo:latest}
+    image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.40.1}
     restart: unless-stopped
+    ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
     volumes: [ipfs:/data/ipfs]
 
-  # Writes configuration and identity at the first start, then ends.
+  # Builds the image for all services. Writes configuration, identity, secret, token and certificate at the first start, then ends.
   configuration:
     <<: *service
+    build:
+      context: ..
+      dockerfile: deploy/container/Dockerfile
+      args: [SDK_IMAGE, NODE_IMAGE, PROGRAMS]
+    depends_on: {}
     restart: "no"
-    command: [version]
+    command: [secure-services]
 
   consensus:
     <<: *service
@@ -57,7 +66,10 @@ services:
   gateway:
     <<: *service
     entrypoint: [cluster-gateway]
-    ports: ["${REST_LISTEN:-127.0.0.1:9094}:9094"]
+    ports:
+      - "${REST_LISTEN:-127.0.0.1:9094}:9094"
+      - "${PROXY_LISTEN:-127.0.0.1:9095}:9095"
+      - "${PINNING_LISTEN:-127.0.0.1:9097}:9097"
 
 volumes:
   ipfs:

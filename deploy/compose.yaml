@@ -1,16 +1,16 @@
-# A cluster of three peers on one machine, each with an IPFS daemon.
-#   ./build --image
-#   export CLUSTER_SECRET=$(od -vN32 -An -tx1 /dev/urandom | tr -d ' \n')
-#   docker compose -f deploy/compose.yaml up -d                        (or podman-compose)
-#   docker compose -f deploy/compose.yaml exec cluster0 ipfs-cluster-ctl peers ls
-# The REST API of the first peer is at http://127.0.0.1:9094. Keep the secret: every later start needs the same one.
+# A cluster of three peers on one machine, each with an IPFS daemon. In the root of the repository:
+#   docker compose up -d
+#   docker compose exec cluster0 ipfs-cluster-ctl peers ls
 x-ipfs: &ipfs
-  image: ${IPFS_IMAGE:-ipfs/kubo:latest}
+  image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.40.1}
   restart: unless-stopped
 
 x-environment: &environment
-  CLUSTER_SECRET: ${CLUSTER_SECRET:?must be 64 hexadecimal digits}
+  CLUSTER_SECRET_FILE: /data/shared/secret
   CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
+  CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9095
+  CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9097
+  CLUSTER_DISABLEREPINNING: "false"
   CLUSTER_MONITORPINGINTERVAL: 5s
   # The first peer, which itself ignores this.
   CLUSTER_PEERADDRESSES: /dns4/cluster0/tcp/9096
@@ -18,12 +18,27 @@ x-environment: &environment
 
 x-cluster: &cluster
   image: ${CLUSTER_IMAGE:-localhost/ipfs-cluster}
+  pull_policy: never
   restart: unless-stopped
   stop_grace_period: 1m
 
 services:
+  # Builds the image for all peers, writes their secret and ends. It reads the volume of the first peer, which may have a secret already.
+  secret:
+    <<: *cluster
+    build:
+      context: ..
+      dockerfile: deploy/container/Dockerfile
+      args: [SDK_IMAGE, NODE_IMAGE, PROGRAMS]
+    restart: "no"
+    network_mode: none
+    command: [share-secret, /data/shared/secret]
+    environment: [CLUSTER_SECRET]
+    volumes: [cluster0:/data/ipfs-cluster, shared:/data/shared]
+
   ipfs0:
     <<: *ipfs
+    ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
     volumes: [ipfs0:/data/ipfs]
   ipfs1:
     <<: *ipfs
@@ -34,31 +49,44 @@ services:
 
   cluster0:
     <<: *cluster
-    depends_on: [ipfs0]
+    depends_on:
+      secret: {condition: service_completed_successfully}
+      ipfs0: {condition: service_started}
     environment:
       <<: *environment
       CLUSTER_PEERNAME: cluster0
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs0/tcp/5001
-    ports: ["${REST_LISTEN:-127.0.0.1:9094}:9094"]
-    volumes: [cluster0:/data/ipfs-cluster]
+      CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs0/tcp/5001
+    ports:
+      - "${REST_LISTEN:-127.0.0.1:9094}:9094"
+      - "${PROXY_LISTEN:-127.0.0.1:9095}:9095"
+      - "${PINNING_LISTEN:-127.0.0.1:9097}:9097"
+    volumes: [cluster0:/data/ipfs-cluster, shared:/data/shared:ro]
   cluster1:
     <<: *cluster
-    depends_on: [ipfs1]
+    depends_on:
+      secret: {condition: service_completed_successfully}
+      ipfs1: {condition: service_started}
     environment:
       <<: *environment
       CLUSTER_PEERNAME: cluster1
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs1/tcp/5001
-    volumes: [cluster1:/data/ipfs-cluster]
+      CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs1/tcp/5001
+    volumes: [cluster1:/data/ipfs-cluster, shared:/data/shared:ro]
   cluster2:
     <<: *cluster
-    depends_on: [ipfs2]
+    depends_on:
+      secret: {condition: service_completed_successfully}
+      ipfs2: {condition: service_started}
     environment:
       <<: *environment
       CLUSTER_PEERNAME: cluster2
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: /dns4/ipfs2/tcp/5001
-    volumes: [cluster2:/data/ipfs-cluster]
+      CLUSTER_IPFSPROXY_NODEMULTIADDRESS: /dns4/ipfs2/tcp/5001
+    volumes: [cluster2:/data/ipfs-cluster, shared:/data/shared:ro]
 
 volumes:
+  shared:
   ipfs0:
   ipfs1:
   ipfs2:

@@ -1,11 +1,13 @@
 # A cluster of three peers, each with an IPFS daemon in its pod.
 #   kubectl create namespace ipfs-cluster
-#   kubectl -n ipfs-cluster create secret generic ipfs-cluster --from-literal=secret=$(od -vN32 -An -tx1 /dev/urandom | tr -d ' \n')
+#   kubectl -n ipfs-cluster create secret generic ipfs-cluster \
+#     --from-literal=secret=$(openssl rand -hex 32) --from-literal=credentials=admin:$(openssl rand -hex 16)
 #   kubectl -n ipfs-cluster apply -k deploy/kubernetes
 # The nodes need the image: push what ./build --image made to your registry, and name it here.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - network-policy.yaml
   - peers.yaml
   - services.yaml
 images:

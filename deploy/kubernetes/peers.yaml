@@ -34,7 +34,7 @@ spec:
       # A sidecar: it starts before the peer and stops after it.
       initContainers:
         - name: ipfs
-          image: ipfs/kubo:v0.40.1
+          image: docker.io/ipfs/kubo:v0.40.1
           restartPolicy: Always
           # The command of the image would open the API, which needs no password, to all pods. The peer takes new pins until Datastore.StorageMax is
           # reached, which is 10 GB unless set: keep it below the size of the volume. Setting it fails before a migration; the old value stays then.
@@ -42,7 +42,7 @@ spec:
             - sh
             - -c
             - |
-              [ -e "$IPFS_PATH/config" ] || ipfs init
+              [ -e "$IPFS_PATH/config" ] || ipfs init ${IPFS_PROFILE:+--profile="$IPFS_PROFILE"}
               ipfs config Datastore.StorageMax 95GB
               exec ipfs daemon --migrate
           ports:
@@ -65,6 +65,9 @@ spec:
             - name: CLUSTER_PEERNAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: CLUSTER_SECRET_FILE, value: /secret/secret}
+            - {name: CLUSTER_RESTAPI_BASICAUTHCREDENTIALS_FILE, value: /secret/credentials}
+            - {name: CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS_FILE, value: /secret/credentials}
+            - {name: CLUSTER_DISABLEREPINNING, value: "false"}
             # The addresses of all pods.
             - {name: CLUSTER_PEERADDRESSES, value: /dns4/peers/tcp/9096}
             - {name: CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS, value: /ip4/0.0.0.0/tcp/9094}
@@ -94,7 +97,10 @@ spec:
             - {name: secret, mountPath: /secret, readOnly: true}
       volumes:
         - name: secret
-          secret: {secretName: ipfs-cluster, optional: false}
+          secret:
+            secretName: ipfs-cluster
+            optional: false
+            items: [{key: secret, path: secret}, {key: credentials, path: credentials}]
   volumeClaimTemplates:
     - metadata: {name: ipfs}
       spec:

@@ -22,7 +22,7 @@ internal static class Command
 
     /// <summary>Runs a program to its end.</summary>
     public static async Task<(int ExitCode, string Output, string Error)> TryRunAsync(
-        string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? variables = null)
+        string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? variables = null, TimeSpan? timeout = null)
     {
         // Scripts of the repository are named relative to it, other programs are in the path.
         var path = program.Contains('/', StringComparison.Ordinal) ? Path.Combine(RepositoryPaths.Root, program) : program;
@@ -38,7 +38,7 @@ internal static class Command
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
         process.StandardInput.Close();
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(timeout ?? Limit);
         try
         {
             var error = process.StandardError.ReadToEndAsync(limit.Token);
@@ -49,7 +49,7 @@ internal static class Command
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end within {Limit}");
+            throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end within {timeout ?? Limit}");
         }
     }
 }

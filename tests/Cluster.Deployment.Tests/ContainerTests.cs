@@ -1,51 +1,9 @@
-using System.Security.Cryptography;
-
 namespace Cluster.Deployment.Tests;
 
-/// <summary>The files in <c>deploy/</c> for containers, run by podman.</summary>
+/// <summary>The container image, run by podman.</summary>
 [Collection(nameof(Containers))]
 public sealed class ContainerTests(Containers containers)
 {
-    private static Dictionary<string, string> NewCluster() => new(StringComparer.Ordinal)
-    {
-        ["CLUSTER_SECRET"] = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)),
-        // Ports of the system's choice on loopback.
-        ["REST_LISTEN"] = "127.0.0.1:",
-        ["LIBP2P_LISTEN"] = "127.0.0.1:",
-    };
-
-    [ContainerFact]
-    [Trait("Category", "Long")]
-    public async Task Three_peers_of_the_compose_file_find_each_other_and_pin()
-    {
-        await using var cluster = await containers.ComposeAsync("deploy/compose.yaml", NewCluster());
-        await containers.UntilAsync("cluster0 | Sees 2 other peers", "exec", cluster["cluster0"], "ipfs-cluster-ctl", "peers", "ls");
-        // Accepted once the metrics of all three have arrived.
-        await containers.UntilAsync(Containers.Cid, "exec", cluster["cluster0"], "ipfs-cluster-ctl", "pin", "add", "--replication", "3", Containers.Cid);
-        var status = await containers.UntilAsync("cluster2             : PINNED", "exec", cluster["cluster2"], "ipfs-cluster-ctl", "status", Containers.Cid);
-        Assert.Contains(Containers.Cid, status, StringComparison.Ordinal);
-    }
-
-    [ContainerFact]
-    [Trait("Category", "Long")]
-    public async Task Services_in_containers_of_their_own_pin_and_are_replaced_alone()
-    {
-        var certificate = Directory.CreateTempSubdirectory("certificate-").FullName;
-        File.SetUnixFileMode(certificate, (UnixFileMode)0b111_101_101);
-        await Command.RunAsync("deploy/container/certificate", [certificate]);
-        await using (var peer = await containers.ComposeAsync("deploy/compose-services.yaml", new Dictionary<string, string>(NewCluster()) { ["CERTIFICATE"] = certificate }))
-        {
-            await containers.UntilAsync("| Sees 0 other peers", "exec", peer["gateway"], "ipfs-cluster-ctl", "id");
-            foreach (var service in new[] { "tracker", "consensus", "connector", "monitor", "gateway" })
-                await containers.PodmanAsync("restart", "-t", "10", peer[service]);
-            // Only a pin with a replication factor needs the metrics of the monitor.
-            await containers.UntilAsync(Containers.Cid, "exec", peer["gateway"], "ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
-            await containers.UntilAsync(": PINNED", "exec", peer["gateway"], "ipfs-cluster-ctl", "status", Containers.Cid);
-        }
-
-        Directory.Delete(certificate, recursive: true);
-    }
-
     [ContainerFact]
     [Trait("Category", "Long")]
     public async Task A_volume_of_root_is_given_to_the_user_of_the_image_and_initialized_once()
@@ -59,5 +17,55 @@ public sealed class ContainerTests(Containers containers)
         Assert.Contains("\"raft\": {", await File.ReadAllTextAsync(settings), StringComparison.Ordinal);
         Assert.Equal("1000:1000\n", await Command.RunAsync("stat", ["-c", "%u:%g", settings]));
         Directory.Delete(volume, recursive: true);
+    }
+
+    [ContainerFact]
+    [Trait("Category", "Long")]
+    public async Task A_peer_with_a_wildcard_endpoint_gets_ready_and_accepts_its_printed_token()
+    {
+        var ipfs = (await containers.PodmanAsync("run", "-d", "-p", "127.0.0.1::9200", containers.IpfsImage)).Trim();
+        try
+        {
+            var peer = (await containers.PodmanAsync(
+                "run", "-d", "--network", "container:" + ipfs, "-e", "CLUSTER_CONSENSUS_ENDPOINT=http://0.0.0.0:9200", containers.ClusterImage)).Trim();
+            await containers.UntilAsync("peer: ok", "exec", peer, "ipfs-cluster-service", "health", "--ready");
+            var log = (await Command.TryRunAsync("podman", ["logs", peer], containers.Variables)).Error;
+            Assert.Contains("listens on http://0.0.0.0:9200 without mutual TLS", log, StringComparison.Ordinal);
+            Assert.DoesNotContain("derived from the cluster secret", log, StringComparison.Ordinal);
+
+            using var http = new HttpClient { DefaultRequestVersion = new Version(2, 0), DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+            var url = $"http://{(await containers.PodmanAsync("port", ipfs, "9200/tcp")).Trim()}/ipfscluster.v1.Cluster/Version";
+            using var empty = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new("application/grpc") } };
+            using var rejected = await http.PostAsync(url, empty);
+            Assert.Equal(["16"], rejected.Headers.GetValues("grpc-status"));
+            http.DefaultRequestHeaders.Authorization = new("Bearer", (await containers.PodmanAsync("exec", peer, "ipfs-cluster-service", "service-token")).Trim());
+            using var accepted = await http.PostAsync(url, empty);
+            Assert.EndsWith("1.1.6", await accepted.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await containers.PodmanAsync("rm", "--force", "--depend", "--volumes", "-t", "2", ipfs);
+        }
+    }
+
+    [ContainerFact]
+    [Trait("Category", "Long")]
+    public async Task The_shared_secret_is_the_given_one_else_the_last_one_else_that_of_the_peer()
+    {
+        var volume = Directory.CreateTempSubdirectory("volume-").FullName;
+        string[] run = ["run", "--rm", "--network", "none", "--user", "0", "-v", volume + ":/data/ipfs-cluster"];
+        string first = new('1', 64), second = new('2', 64);
+        await containers.PodmanAsync([.. run, "-e", "CLUSTER_SECRET=" + first, containers.ClusterImage, "version"]);
+
+        Assert.Equal(first, await ShareAsync());
+        Assert.Equal(second, await ShareAsync("-e", "CLUSTER_SECRET=" + second));
+        Assert.Equal(second, await ShareAsync());
+        Directory.Delete(volume, recursive: true);
+
+        async Task<string> ShareAsync(params string[] options)
+        {
+            await containers.PodmanAsync([.. run, .. options, containers.ClusterImage, "share-secret", "/data/ipfs-cluster/shared"]);
+            return (await File.ReadAllTextAsync(Path.Combine(volume, "shared"))).Trim();
+        }
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Deployment.Tests;
 
@@ -20,10 +19,10 @@ public sealed class Containers : IAsyncLifetime
     /// <summary>The image of the programs.</summary>
     public string ClusterImage { get; } = $"localhost/ipfs-cluster-{unique}";
 
-    /// <summary>An image that takes the place of Kubo's: the local IPFS daemon.</summary>
+    /// <summary>An image that takes the place of Kubo's, with the installed program.</summary>
     public string IpfsImage { get; } = $"localhost/ipfs-{unique}";
 
-    /// <summary>Variables for podman and podman-compose: runs with either version of control groups, and with limits that need no right to raise them.</summary>
+    /// <summary>Variables for podman: runs with either version of control groups, and with limits that need no right to raise them.</summary>
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
 
     public async Task InitializeAsync()
@@ -38,9 +37,6 @@ public sealed class Containers : IAsyncLifetime
             events_logger = "file"
             """);
         Variables["CONTAINERS_CONF"] = settings;
-        Variables["CLUSTER_IMAGE"] = ClusterImage;
-        Variables["IPFS_IMAGE"] = IpfsImage;
-        await NpmInstaller.EnsureAsync();
         await Task.WhenAll(
             Command.RunAsync("deploy/container/build", [Command.Programs, ClusterImage], Variables),
             Command.RunAsync("tests/Cluster.Deployment.Tests/ipfs-image", [IpfsImage], Variables));
@@ -67,53 +63,5 @@ public sealed class Containers : IAsyncLifetime
             Assert.False(limit.IsCancellationRequested, $"podman {string.Join(' ', arguments)} does not print \"{expected}\" but\n{output}{error}");
             await Task.Delay(200);
         }
-    }
-
-    /// <summary>Starts the services of a compose file.</summary>
-    public async Task<Composition> ComposeAsync(string file, IReadOnlyDictionary<string, string>? variables = null)
-    {
-        var composition = new Composition(this, file, variables ?? new Dictionary<string, string>());
-        try
-        {
-            await composition.RunAsync("up", "-d");
-            return composition;
-        }
-        catch
-        {
-            await composition.DisposeAsync();
-            throw;
-        }
-    }
-}
-
-/// <summary>Running services of a compose file; removed with their volumes and networks.</summary>
-public sealed class Composition : IAsyncDisposable
-{
-    private static int count;
-
-    private readonly Containers containers;
-    private readonly string file;
-    private readonly string name = string.Create(CultureInfo.InvariantCulture, $"test{Environment.ProcessId}x{Interlocked.Increment(ref count)}");
-    private readonly Dictionary<string, string> variables;
-
-    internal Composition(Containers containers, string file, IReadOnlyDictionary<string, string> variables)
-    {
-        this.containers = containers;
-        this.file = file;
-        this.variables = new(containers.Variables, StringComparer.Ordinal);
-        foreach (var (key, value) in variables)
-            this.variables[key] = value;
-    }
-
-    /// <summary>Name of the container of a service.</summary>
-    public string this[string service] => $"{name}_{service}_1";
-
-    public Task RunAsync(params string[] arguments) => Command.RunAsync("podman-compose", ["-p", name, "-f", file, .. arguments], variables);
-
-    public async ValueTask DisposeAsync()
-    {
-        await RunAsync("down", "-v", "-t", "5");
-        // podman-compose leaves it.
-        await containers.PodmanAsync("network", "rm", "--force", name + "_default");
     }
 }

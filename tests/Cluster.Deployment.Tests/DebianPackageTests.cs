@@ -36,15 +36,19 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     {
         var package = "/packages/" + Path.GetFileName(Assert.Single(Directory.GetFiles(packages, "*.deb")));
         await RunAsync($"apt-get install -q -y {package}");
-        await RunAsync("systemctl start ipfs-cluster");
+        await RunAsync("dpkg --compare-versions $(dpkg-query -W -f '${Version}' ipfs-cluster) gt 1.1.6");
+        await RunAsync("install -d -o ipfs-cluster /mnt/disk2/cluster && echo CLUSTER_PEBBLE_FOLDER=/mnt/disk2/cluster >>/etc/default/ipfs-cluster");
+        await RunAsync("systemctl start ipfs-cluster && ls /mnt/disk2/cluster/consensus/CURRENT");
+        await CheckFilesAsync("/usr");
         await containers.UntilAsync(Containers.Cid, "exec", machine, "ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
         await containers.UntilAsync(": PINNED", "exec", machine, "ipfs-cluster-ctl", "status", Containers.Cid);
         Assert.Equal("ipfs-cluster", (await RunAsync("ps -o user:20= -C ipfs-cluster-service || ps -o user:20= $(systemctl show -P MainPID ipfs-cluster)")).Trim());
 
         // An upgrade restarts the peer with what the user configured.
-        await RunAsync("echo CLUSTER_PEERNAME=renamed >>/etc/default/ipfs-cluster");
+        await RunAsync("echo CLUSTER_PEERNAME=renamed >>/etc/default/ipfs-cluster && chmod 644 /etc/default/ipfs-cluster");
         var before = await RunAsync("systemctl show -P MainPID ipfs-cluster");
         await RunAsync($"dpkg -i {package} && systemctl restart ipfs-cluster");
+        await CheckFilesAsync("/usr");
         Assert.NotEqual(before, await RunAsync("systemctl show -P MainPID ipfs-cluster"));
         Assert.Contains("renamed", await RunAsync("ipfs-cluster-ctl id"), StringComparison.Ordinal);
         Assert.Contains(Containers.Cid, await RunAsync("ipfs-cluster-ctl pin ls"), StringComparison.Ordinal);
@@ -91,6 +95,27 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
             settings.ToHashSet());
         Assert.Contains("| installed |", await RunAsync("ipfs-cluster-ctl --force-http --basic-auth me:secret id"), StringComparison.Ordinal);
         Assert.Contains("changed=0", await RunAsync(playbook), StringComparison.Ordinal);
+    }
+
+    [ContainerFact]
+    public async Task The_archive_installs_the_user_and_the_paths_that_its_unit_names()
+    {
+        await RunAsync("tar -xzf /packages/*.tar.gz -C /opt && /opt/ipfs-cluster-*/install && systemctl enable --now ipfs-cluster");
+        await containers.UntilAsync(Containers.Cid, "exec", machine, "ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
+
+        // An upgrade, while the peer runs.
+        await RunAsync("echo CLUSTER_PEERNAME=renamed >>/etc/default/ipfs-cluster && /opt/ipfs-cluster-*/install && rm -r /opt/ipfs-cluster-*");
+        await containers.UntilAsync("renamed              : PINNED", "exec", machine, "ipfs-cluster-ctl", "status", Containers.Cid);
+        await CheckFilesAsync("/usr/local");
+        await RunAsync("ls /usr/local/share/doc/ipfs-cluster/licenses/libssl3*");
+    }
+
+    /// <summary>Checks that the secrets are private, and that contracts, manual and licences are installed.</summary>
+    private async Task CheckFilesAsync(string prefix)
+    {
+        Assert.Equal("600\n600\n", await RunAsync("stat -c %a /etc/default/ipfs-cluster /var/lib/ipfs-cluster/service-token"));
+        await RunAsync($"cd {prefix}/share && ls ipfs-cluster/protos/ipfscluster/v1/types.proto "
+            + "doc/ipfs-cluster/{docs/installing.md,licenses/THIRD-PARTY-NOTICES,licenses/Microsoft.NETCore.App.txt}");
     }
 
     /// <summary>Each shell completes the last word of a line with what the package brought for it.</summary>

@@ -12,6 +12,11 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
     /// <summary>The pods, as kubectl names them.</summary>
     public static IReadOnlyList<string> Pods { get; } = ["pod/ipfs-cluster-0", "pod/ipfs-cluster-1", "pod/ipfs-cluster-2"];
 
+    private const string Credentials = "admin:password";
+
+    /// <summary>The options with which <c>ipfs-cluster-ctl</c> is let in.</summary>
+    public static IReadOnlyList<string> Login { get; } = ["--force-http", "--basic-auth", Credentials];
+
     private Process? process;
     private string enter = "";
 
@@ -33,7 +38,8 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
         await KubectlAsync("create", "namespace", "ipfs-cluster");
         // The strictest of the levels that a server can enforce.
         await KubectlAsync("label", "namespace", "ipfs-cluster", "pod-security.kubernetes.io/enforce=restricted");
-        await KubectlAsync("create", "secret", "generic", "ipfs-cluster", "--from-literal=secret=" + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)));
+        await KubectlAsync("create", "secret", "generic", "ipfs-cluster", "--from-literal=secret=" + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)),
+            "--from-literal=credentials=" + Credentials);
         await KubectlAsync("apply", "--validate=strict", "-k", "deploy/kubernetes");
         await UntilReadyAsync();
     }

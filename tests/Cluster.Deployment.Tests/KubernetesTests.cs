@@ -14,6 +14,15 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     }
 
     [ContainerFact]
+    public async Task The_REST_API_rejects_a_client_without_the_password()
+    {
+        await kubernetes.UntilReadyAsync();
+        var (code, output, error) = await kubernetes.RunAsync(Path.Combine(Command.Programs, "ipfs-cluster-ctl"), "--host", await ServiceAsync(), "id");
+        Assert.NotEqual(0, code);
+        Assert.Contains("401", output + error, StringComparison.Ordinal);
+    }
+
+    [ContainerFact]
     public async Task The_peers_offer_the_space_of_their_volumes()
     {
         await kubernetes.UntilReadyAsync();
@@ -39,8 +48,8 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         foreach (var pod in KubernetesCluster.Pods)
             await UntilAsync(pod, static metrics => metrics.Split("| freespace: ", StringSplitOptions.None).Length == 4, "health", "metrics", "freespace");
         var (code, added, error) = await kubernetes.RunAsync(
-            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), "--host", await ServiceAsync(), "add", "--wait", "--replication", "3",
-            Path.Combine(RepositoryPaths.Root, "README.md"));
+            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), [.. KubernetesCluster.Login, "--host", await ServiceAsync(), "add", "--wait", "--rmin", "3", "--rmax", "3",
+            Path.Combine(RepositoryPaths.Root, "README.md")]);
         Assert.True(code == 0, added + error);
         var cid = added.Split(' ')[1];
         var peer = await IdAsync();
@@ -52,7 +61,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         // By the name of the service, from a pod.
         await UntilAsync(static status => status.Split(": PINNED", StringSplitOptions.None).Length == 4, "--host", "/dns4/ipfs-cluster/tcp/9094", "status", cid);
 
-        async Task<string> IdAsync() => (await kubernetes.KubectlAsync("exec", "ipfs-cluster-1", "-c", "cluster", "--", "ipfs-cluster-ctl", "id")).Split(' ')[0];
+        async Task<string> IdAsync() => (await kubernetes.KubectlAsync(["exec", "ipfs-cluster-1", "-c", "cluster", "--", "ipfs-cluster-ctl", .. KubernetesCluster.Login, "id"])).Split(' ')[0];
     }
 
     [ContainerFact]
@@ -65,7 +74,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         var requests = 0;
         for (; !update.IsCompleted; requests++)
         {
-            var (code, output, error) = await kubernetes.RunAsync(Path.Combine(Command.Programs, "ipfs-cluster-ctl"), "--host", service, "id");
+            var (code, output, error) = await kubernetes.RunAsync(Path.Combine(Command.Programs, "ipfs-cluster-ctl"), [.. KubernetesCluster.Login, "--host", service, "id"]);
             Assert.True(code == 0, $"request {requests} failed:\n{output}{error}");
         }
 
@@ -124,7 +133,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         while (true)
         {
-            var output = await kubernetes.KubectlAsync(["exec", pod, "-c", "cluster", "--", "ipfs-cluster-ctl", .. arguments]);
+            var output = await kubernetes.KubectlAsync(["exec", pod, "-c", "cluster", "--", "ipfs-cluster-ctl", .. KubernetesCluster.Login, .. arguments]);
             if (expected(output))
                 return;
             Assert.False(limit.IsCancellationRequested, output);

@@ -99,12 +99,11 @@ public sealed class ConsulTests
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await InitialiseAsync(ipfs, consul);
 
-        // The services speak TLS to each other, too, with another certificate.
-        var folder = Path.Combine(peer.Folder, "certificate");
-        var (code, output) = await PublishedPrograms.RunAsync(Path.Combine(PublishedPrograms.Repository, "deploy", "container", "certificate"), [folder]);
+        // The services speak mutual TLS to each other, with another certificate.
+        var (code, output) = await PublishedPrograms.RunAsync(Path.Combine(RepositoryPaths.Programs, "ipfs-cluster-service"), ["--config", peer.Folder, "secure-services"]);
         Assert.True(code == 0, output);
-        peer.Variables["CLUSTER_TLS_KEY_FILE"] = Path.Combine(folder, "key.pem");
-        peer.Variables["CLUSTER_TLS_CERT_FILE"] = peer.Variables["CLUSTER_TLS_CA_FILE"] = Path.Combine(folder, "certificate.pem");
+        foreach (var variable in output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split('=', 2)))
+            peer.Variables[variable[0]] = variable[1];
         await peer.StartDaemonAsync();
         await AllPassAsync(consul);
         await PinAsync(peer, null);

@@ -1,0 +1,3 @@
+# "docker compose up" starts three peers: see docs/containers.md.
+include:
+  - deploy/compose.yaml
