@@ -185,12 +185,39 @@ public sealed class AncestorTests
     }
 
     [Fact]
-    public async Task An_untrusted_peer_gets_no_ancestors()
+    public async Task A_follower_reads_a_long_chain_in_one_stream()
     {
-        await using var wary = await new ReplicatingTestPeer(pins: 50, settings: new CrdtOptions { TrustAll = false }).StartAsync();
-        await using var stranger = await new ReplicatingTestPeer().StartAsync();
-        var connection = await stranger.DialAsync(wary);
-        Assert.Null(await AskAsync(connection, wary));
+        await using var source = await new ReplicatingTestPeer(pins: 500, settings: new CrdtOptions { TrustAll = false }).StartAsync();
+        await using var follower = await new ReplicatingTestPeer(clock: new FakeTimeProvider()).StartAsync();
+        var connection = await follower.DialAsync(source);
+        await connection.Identified.WaitAsync(_limit);
+        await follower.CatchUpAsync(source);
+        Assert.Equal(1, follower.Asked.Streams);
+        Assert.InRange(follower.Asked.Fetches, 1, FewFetches);
+    }
+
+    [Fact]
+    public async Task Followers_are_served_a_few_at_once_and_leave_room_for_trusted_peers()
+    {
+        var wary = new CrdtOptions { TrustAll = false };
+        await using var source = await new ReplicatingTestPeer(pins: 5, clock: new FakeTimeProvider(), settings: wary).StartAsync();
+        await using var first = await new ReplicatingTestPeer(settings: wary).StartAsync();
+        await using var second = await new ReplicatingTestPeer(settings: wary).StartAsync();
+        await using var third = await new ReplicatingTestPeer(settings: wary).StartAsync();
+        PeerConnection[] connections = [await first.DialAsync(source), await second.DialAsync(source)];
+        for (var i = 0; i < AncestorProtocol.MaxUntrustedStreams; i++)
+        {
+            // A request of which only the length arrives keeps its stream open, because the source's clock stands still.
+            var stream = await connections[i % 2].NewStreamAsync(AncestorProtocol.Protocol, _limit);
+            await stream.Output.WriteAsync(new byte[] { 1 }, _limit);
+        }
+
+        await UntilAsync(() => source.Protocols.Ancestors.ActiveStreams == AncestorProtocol.MaxUntrustedStreams);
+        var connection = await third.DialAsync(source);
+        Assert.Null(await AskAsync(connection, source));
+        source.Consensus.Trust(third.Id);
+        await using var served = await AskAsync(connection, source);
+        Assert.NotNull(served);
     }
 
     [Fact]

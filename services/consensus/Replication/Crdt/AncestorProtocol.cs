@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>
-/// Client and server of <c>/cluster-micro/ancestors/1.0.0</c>: sends trusted peers DAG nodes with all their ancestors as one stream. v1.1.6 has only bitswap,
+/// Client and server of <c>/cluster-micro/ancestors/1.0.0</c>: sends DAG nodes with all their ancestors as one stream. v1.1.6 has only bitswap,
 /// which costs one round trip per node of a chain. The request is a heads broadcast with the first nodes; the response contains the length-prefixed blocks in the
 /// order of <see cref="AncestorTraversal"/>. The client resets the stream when it has enough.
 /// </summary>
@@ -15,8 +15,11 @@ internal sealed class AncestorProtocol : IDisposable
     /// <summary>Name of the protocol, spoken by peers of this program.</summary>
     internal const string Protocol = "/cluster-micro/ancestors/1.0.0";
 
-    /// <summary>Maximum number of served streams.</summary>
+    /// <summary>Maximum number of streams served to trusted peers.</summary>
     internal const int MaxStreams = 8;
+
+    /// <summary>Maximum number of streams served to other peers. They are counted apart, so that they never displace trusted ones.</summary>
+    internal const int MaxUntrustedStreams = 4;
 
     /// <summary>Maximum number of served streams per peer: a second one may start before the end of the first is noticed.</summary>
     private const int MaxStreamsPerPeer = 2;
@@ -43,7 +46,8 @@ internal sealed class AncestorProtocol : IDisposable
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
     private readonly Dictionary<PeerId, DateTimeOffset> _avoided = [];
-    private int _told;
+    private int _trustedStreams;
+    private int _untrustedStreams;
 
     internal AncestorProtocol(Libp2pHost host, ICrdtReplica replica, ILogger logger)
     {
@@ -54,7 +58,7 @@ internal sealed class AncestorProtocol : IDisposable
     }
 
     /// <summary>Number of served streams.</summary>
-    internal int ActiveStreams => Volatile.Read(ref _told);
+    internal int ActiveStreams => Volatile.Read(ref _trustedStreams) + Volatile.Read(ref _untrustedStreams);
 
     /// <inheritdoc cref="ICrdtNetwork.ReadAncestors"/>
     internal IAncestorReader? Read(IReadOnlyCollection<BlockId> blocks, PeerId? announcedBy)
@@ -102,16 +106,12 @@ internal sealed class AncestorProtocol : IDisposable
 
     private async Task HandleStreamAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        if (!_replica.IsTrusted(stream.RemotePeer))
-        {
-            stream.Reset();
-            return;
-        }
-
-        var told = Interlocked.Increment(ref _told);
+        // Bitswap gives every connected peer the same blocks, at a much higher cost.
+        var isTrusted = _replica.IsTrusted(stream.RemotePeer);
+        var streams = Interlocked.Increment(ref isTrusted ? ref _trustedStreams : ref _untrustedStreams);
         try
         {
-            if (told > MaxStreams)
+            if (streams > (isTrusted ? MaxStreams : MaxUntrustedStreams))
                 stream.Reset(StreamErrorCode.ResourceLimitExceeded);
             else
                 await SendAncestorsAsync(stream, cancellationToken);
@@ -123,7 +123,7 @@ internal sealed class AncestorProtocol : IDisposable
         }
         finally
         {
-            Interlocked.Decrement(ref _told);
+            Interlocked.Decrement(ref isTrusted ? ref _trustedStreams : ref _untrustedStreams);
         }
     }
 
