@@ -11,7 +11,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Figures;
 
 /// <summary>The contract <c>FiguresService</c>.</summary>
-public sealed class FiguresApiService(PlacementContext placement, PeerFiguresReader reader, PinPlanner planner, PeersetService peerset)
+public sealed class FiguresApiService(
+    PlacementContext placement, PeerFiguresReader reader, PinPlanner planner, PinOperations pins, PeersetService peerset)
     : V1.FiguresService.FiguresServiceBase
 {
     /// <inheritdoc/>
@@ -27,7 +28,8 @@ public sealed class FiguresApiService(PlacementContext placement, PeerFiguresRea
     public override Task<V1.PreviewAllocationResponse> PreviewAllocation(V1.PreviewAllocationRequest request, ServerCallContext context) =>
         placement.Logger.WithErrorHandlingAsync(() =>
         {
-            var options = planner.CompleteOptions(request.Options.ToModel());
+            var pin = Pin.WithOptions(default, request.Options.ToModel());
+            var options = planner.CompleteOptions(CallerContext.Owner is { } owner ? pins.Owned.PlanUpload(owner, pin).Pin : pin);
             var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
             return Task.FromResult(new V1.PreviewAllocationResponse
             {

@@ -119,10 +119,10 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
 
     /// <summary>Returns the options that a new pin would get.</summary>
     /// <exception cref="ClusterException">They are invalid, or this peer follows only.</exception>
-    public PinOptions CompleteOptions(PinOptions requested)
+    public PinOptions CompleteOptions(Pin requested)
     {
         ThrowIfFollower();
-        var pin = WithDefaults(Pin.WithOptions(default, requested));
+        var pin = WithDefaults(requested);
         return CheckWithoutCid(pin, GoTime.Now(clock)) is { } wrong ? throw new ClusterException(ClusterErrorKind.InvalidArgument, wrong) : pin.Options;
     }
 

@@ -346,5 +346,7 @@ paths:
     post:
       operationId: RestCreateToken
       description: Returns a bearer token to a user with a configured password.
+      parameters:
+        - {name: expires-in, in: query, schema: {type: string}, description: 'A duration such as 12h. By default it never expires.'}
       responses:
         200: {description: Success., content: {application/json: {schema: {type: object, properties: {token: *text}}}}}

@@ -11,7 +11,7 @@ public sealed class CopyReportTests(ThreePeerFixture peers)
     public Task Every_peer_reports_its_copies() => Eventually.HoldsAsync(TimeSpan.FromMinutes(1), async () =>
     {
         var summary = await peers.First.Peer.Http.GetStringAsync(new Uri(peers.First.Peer.Rest, "api/v1/copies:count"));
-        var present = JsonNode.Parse(summary)!["peers"]!.AsArray().Count(peer => peer!["state"]!.GetValue<string>() == "PEER_STATE_PRESENT");
+        var present = JsonNode.Parse(summary)!["peers"]!.AsArray().Count(peer => (string?)peer!["state"] == "PEER_STATE_PRESENT");
         return present == peers.Cluster.Members.Count ? null : summary;
     }, peers.Cluster.Logs);
 }

@@ -49,9 +49,9 @@ public sealed class ScrubTests
         Assert.Equal(2, await new[] { first.Ipfs, second.Ipfs }.CountCopiesAsync(cid, file));
 
         Assert.Contains("does not sync its blocks", first.Peer.Log);
-        Assert.Equal(HttpStatusCode.NotFound, await PostAsync($"scrub?cid={block}"));
-        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("scrub?cid=x"));
-        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("scrub?peer=x"));
+        Assert.Equal(HttpStatusCode.NotFound, await PostAsync($"api/v1/scrub?cid={block}"));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("api/v1/scrub?cid=x"));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("api/v1/scrub?peer=x"));
 
         Task UntilWholeAsync() => Eventually.HoldsAsync(TimeSpan.FromMinutes(2), FindMissingAsync, cluster.Logs);
 
@@ -60,7 +60,7 @@ public sealed class ScrubTests
 
         async Task<HttpStatusCode> PostAsync(string target)
         {
-            using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, $"api/v1/{target}"), null);
+            using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, target), null);
             return response.StatusCode;
         }
 

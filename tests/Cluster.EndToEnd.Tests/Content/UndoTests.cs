@@ -40,7 +40,8 @@ public sealed class UndoTests
         Assert.DoesNotContain(cid, await second.Peer.Http.GetStringAsync(new Uri(second.Peer.Rest, "api/v1/removedPins")));
         Assert.Contains("has no removed pin", await RunAsync(false, "pin", "restore", cid));
         Assert.Contains("give a CID", await RunAsync(false, "pin", "restore"));
-        string[] invalid = [":restore", ":restore?maxAge=-60s", ":restore?maxAge=x", "/x:restore", $"/{cid}:restore?maxAge=60s", "/x:purge"];
+        string[] invalid =
+            [":restore", ":restore?maxAge=-60s", ":restore?maxAge=x", "/x:restore", $"/{cid}:restore?maxAge=60s", "/x:purge"];
         foreach (var target in invalid)
         {
             using var response = await first.Peer.Http.PostAsync(new Uri(first.Peer.Rest, $"api/v1/removedPins{target}"), null);

@@ -9,13 +9,14 @@ const authorization = `Basic ${btoa(`${peer.username}:${peer.password}`)}`;
 
 // Clients must tolerate unknown members. Here they mean that the file is incomplete.
 const close = (_, value) => (value?.type === 'object' && value.properties ? { additionalProperties: false, ...value } : value);
-const { paths, components } = JSON.parse(await (await fetch(`${peer.origin}/api/v1/openapi.json`)).text(), close);
+const file = await (await fetch(`${peer.origin}/api/v1/openapi.json`)).text();
+const { paths, components } = JSON.parse(file.replaceAll('"#/', '"openapi.json#/'), close);
 const operations = Object.entries(paths).flatMap(([path, item]) => Object.entries(item).map(([verb, rest]) => ({ path, verb, ...rest })));
 const uncalled = new Set(operations.map((operation) => operation.operationId));
-const ajv = addFormats(new Ajv({ strict: false, validateSchema: false }));
+const ajv = addFormats(new Ajv({ strict: false, validateSchema: false })).addSchema({ components }, 'openapi.json');
 
 function check(schema, value, id) {
-  assert.ok(ajv.validate({ ...schema, components }, value), `${id}: ${JSON.stringify(ajv.errors)} in ${JSON.stringify(value)}`);
+  assert.ok(ajv.validate(schema, value), `${id}: ${JSON.stringify(ajv.errors)} in ${JSON.stringify(value)}`);
 }
 
 function send(operation, fields) {

@@ -10,13 +10,14 @@ export async function callAll(call) {
     for (const id of ids.split(' ')) await call(id, ...rest);
   };
   const peer = (await call('RestGetId')).id;
+  const cid = await callPins(call, each);
+  await callRest(call, each, peer);
+  await callCopies(call, each, cid, peer);
+  await call('DeletePin', { cid });
   await call('StartMaintenance', { peer, duration: '60s' });
   await each('ListJobs ListPeers ListPeerNames');
   await each('CancelMaintenance GetPeer', { peer });
   await each('RemovePeer RestRemovePeer', { peer }, FAILS);
-  const cid = await callPins(call, each);
-  await callCopies(call, each, cid, peer);
-  await callRest(call, each, peer);
   await callEvents(call);
   await callUsers(call, each);
 }
@@ -24,7 +25,7 @@ export async function callAll(call) {
 async function callPins(call, each) {
   const [options, wait] = [{ name: 'notes', metadata: { team: 'a' }, minCopies: 1, maxCopies: 1 }, { copies: 1 }];
 
-  // The peer publishes its free space again a moment after a maintenance.
+  // The peer publishes its free space a moment after its start.
   for (let left = 300; left > 0 && !(await call('PlanPin', { minCopies: 1, maxCopies: 1 })).possible; left--) await setTimeout(200);
   const [{ cid }] = (await call('Add', { options: { pin: options, wait }, path: 'notes/a.txt', data: btoa('text') })).roots;
   await call('ReadContent', { cid, path: 'a.txt' });

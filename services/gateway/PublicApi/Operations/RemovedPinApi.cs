@@ -63,8 +63,13 @@ internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.
 
     private static V1.RemovedSelection Select(string cid) => new() { Cid = ApiFields.ParseCid(cid, "cid") };
 
-    private static IEnumerable<RemovedPin> ToMessages(V1.RemovedPins page) => page.Items.Select(item =>
-        new RemovedPin { Pin = ApiPinMapper.ToApi(item.Pin), RemoveTime = item.RemovedAt.ToApi(), SkipReason = item.Skipped });
+    private static IEnumerable<RemovedPin> ToMessages(V1.RemovedPins page) => page.Items.Select(item => new RemovedPin
+    {
+        Pin = ApiPinMapper.ToApi(item.Pin),
+        RemoveTime = item.RemovedAt.ToApi(),
+        SkipReason = item.Skipped,
+        Remover = item.Pin.RemovedBy,
+    });
 
     private static string FormatToken(RemovedPin last) =>
         string.Create(CultureInfo.InvariantCulture, $"{last.RemoveTime.Seconds}.{last.RemoveTime.Nanos}.{last.Pin.Cid}");

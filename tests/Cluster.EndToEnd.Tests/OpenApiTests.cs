@@ -1,0 +1,29 @@
+using System.Text.Json.Nodes;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.EndToEnd.Tests;
+
+[Trait("Category", "Slow")]
+public sealed class OpenApiTests
+{
+    [Fact]
+    public Task The_OpenAPI_file_and_the_reference_are_not_stale() => RunAsync("--check");
+
+    [KuboFact]
+    public async Task Every_operation_responds_as_the_served_OpenAPI_file_says()
+    {
+        await using var ipfs = await IpfsDaemon.StartAsync();
+        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, json =>
+        {
+            json["api"]!["restapi"]!["basic_auth_credentials"] = new JsonObject { ["user"] = "password" };
+        });
+        await RunAsync("--against", $"http://user:password@{peer.Rest.Authority}");
+    }
+
+    private static async Task RunAsync(params string[] arguments)
+    {
+        var tool = Path.Combine(RepositoryPaths.Root, "tests/tools/api-reference");
+        var (exitCode, output) = await PublishedPrograms.RunAsync(tool, arguments);
+        Assert.True(exitCode == 0, output);
+    }
+}
