@@ -20,6 +20,8 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
     private const string OriginCheck = "v1.1.6 does not apply the IPFS daemon's check of origins (marked as its fault)";
     private const string ErrorType = "v1.1.6 passes text errors on as JSON (marked as its fault)";
     private const string OnlyHash = "v1.1.6 adds in spite of the error (marked as its fault)";
+    private const string AddOptions = "v1.1.6 ignores options of add, and gives another result than Kubo without a word";
+    private const string Spelling = "v1.1.6 ignores short names and other spellings of flags";
     private const string Crash = "the handler of v1.1.6 crashes (marked as its fault)";
     private const string SecondArgument = "the CID is pinned: it was the second argument of an earlier pin/add";
     private const string FirstRemoval = "the removal before it is not recorded";
@@ -28,6 +30,15 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
     private static readonly Dictionary<(string File, string Case), string> Exceptions = new()
     {
         [("add.json", "add --only-hash")] = OnlyHash,
+        [("add.json", "add --to-files")] = AddOptions,
+        [("add.json", "add --nocopy")] = AddOptions,
+        [("add.json", "add --preserve-mode --preserve-mtime")] = AddOptions,
+        [("add.json", "add dir with directory-hamt options")] = AddOptions,
+        [("curl-add.json", "add nocopy")] = AddOptions,
+        [("curl-add.json", "add only-hash=1")] = Spelling,
+        [("curl-add.json", "add w")] = Spelling,
+        [("curl-pin.json", "pin/ls stream=1")] = Spelling,
+        [("other.json", "dag import")] = "v1.1.6 forwards it, so that only one IPFS daemon pins the roots",
         [("curl-add.json", "add no parts")] = Crash,
         [("curl-add.json", "add truncated")] = "v1.1.6 reports a file whose upload broke off as added, before the error",
         [("curl-block-dag.json", "block/put pin=true GET")] = ErrorType,

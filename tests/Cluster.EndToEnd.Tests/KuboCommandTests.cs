@@ -84,7 +84,6 @@ public sealed class KuboCommandTests : IAsyncLifetime
         Assert.Equal("a block of this test", await RunAsync("block", "get", block));
         Assert.Equal("""{"hello":"world"}""", await RunAsync("dag", "get", node));
 
-        // An import concerns the IPFS daemon of the peer.
         var archive = Path.Combine(_folder, "node.car");
         using (var export = await _peer.Http.PostAsync(new Uri(_peer.Proxy, $"api/v0/dag/export?arg={node}"), null))
             await File.WriteAllBytesAsync(archive, await export.Content.ReadAsByteArrayAsync());

@@ -38,6 +38,7 @@ public sealed class CarReader : IDisposable
     private const int FirstRead = 64 * 1024;
 
     private readonly Stream _source;
+    private readonly Action<long>? _onSectionBytes;
     private readonly byte[] _input = ArrayPool<byte>.Shared.Rent(FirstRead);
     private byte[] _section = ArrayPool<byte>.Shared.Rent(FirstRead);
     private int _inputStart;
@@ -46,7 +47,7 @@ public sealed class CarReader : IDisposable
     private bool _ended;
     private bool _disposed;
 
-    private CarReader(Stream source) => _source = source;
+    private CarReader(Stream source, Action<long>? onSectionBytes) => (_source, _onSectionBytes) = (source, onSectionBytes);
 
     /// <summary>The roots of the header; may be empty.</summary>
     public IReadOnlyList<Cid> Roots { get; private set; } = [];
@@ -59,9 +60,13 @@ public sealed class CarReader : IDisposable
     /// <param name="acceptVersion2">Whether CARv2 is accepted; v1.1.6 rejects it.</param>
     /// <param name="cancellationToken">Cancels reading.</param>
     /// <exception cref="CarException"><c>EOF</c> for no bytes at all, <c>unexpected EOF</c>, <c>invalid car version: n</c>, …</exception>
-    public static async ValueTask<CarReader> OpenAsync(Stream source, bool acceptVersion2, CancellationToken cancellationToken)
+    public static ValueTask<CarReader> OpenAsync(Stream source, bool acceptVersion2, CancellationToken cancellationToken) =>
+        OpenAsync(source, acceptVersion2, null, cancellationToken);
+
+    /// <summary>Reads the header, for a caller that bounds the memory of many readers as with <see cref="ImportOptions.OnSectionBytes"/>.</summary>
+    public static async ValueTask<CarReader> OpenAsync(Stream source, bool acceptVersion2, Action<long>? onSectionBytes, CancellationToken cancellationToken)
     {
-        var reader = new CarReader(source);
+        var reader = new CarReader(source, onSectionBytes);
         try
         {
             await reader.ReadHeaderAsync(acceptVersion2, cancellationToken).ConfigureAwait(false);
@@ -249,6 +254,7 @@ public sealed class CarReader : IDisposable
             }
 
             var take = Math.Min(length - filled, _inputEnd - _inputStart);
+            _onSectionBytes?.Invoke(filled + take);
             Reserve(filled + take, filled);
             _input.AsSpan(_inputStart, take).CopyTo(_section.AsSpan(filled));
             _inputStart += take;

@@ -3,11 +3,11 @@ using System.Globalization;
 namespace Ipld;
 
 /// <summary>Imports the blocks of a CAR unchanged.</summary>
-internal sealed class CarImporter(IBlockSink blocks, IImportOutput output, List<Cid> roots)
+internal sealed class CarImporter(IBlockSink blocks, IImportOutput output, List<Cid> roots, Action<long>? onSectionBytes)
 {
     public async ValueTask<Cid> AddAsync(string name, Stream content, CancellationToken cancellationToken)
     {
-        using var car = await CarReader.OpenAsync(content, acceptVersion2: false, cancellationToken).ConfigureAwait(false);
+        using var car = await CarReader.OpenAsync(content, acceptVersion2: false, onSectionBytes, cancellationToken).ConfigureAwait(false);
         switch (car.Roots.Count)
         {
             case 0:

@@ -73,7 +73,7 @@ public sealed class Importer(ImportOptions options, IBlockSink blocks, IImportOu
         }
 
         return entries.Node is { Directory: null, Part: { Kind: ImportPartKind.File } part }
-            ? await new CarImporter(sink, output, _roots).AddAsync(entries.Name, part.Content, cancellationToken).ConfigureAwait(false)
+            ? await new CarImporter(sink, output, _roots, options.OnSectionBytes).AddAsync(entries.Name, part.Content, cancellationToken).ConfigureAwait(false)
             : throw new ImportException("expected CAR file is not of type file");
     }
 }

@@ -53,7 +53,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
             try
             {
                 using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary);
-                var importer = new Importer(Options(parameters), session, new Outputs(session, response));
+                var importer = new Importer(Options(parameters) with { OnSectionBytes = exchange.ReserveMessage }, session, new Outputs(session, response));
                 session.Roots = importer.Roots;
                 await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken).ConfigureAwait(false);
                 await session.FinishAsync(cancellationToken).ConfigureAwait(false);
@@ -63,6 +63,10 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
             catch (Exception error) when (!cancellationToken.IsCancellationRequested && GetErrorMessage(error) is not null)
             {
                 return GetErrorMessage(error);
+            }
+            catch (LimitException error) when (exchange.HasStarted)
+            {
+                return error.Message;
             }
         }
     }

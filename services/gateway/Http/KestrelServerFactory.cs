@@ -34,8 +34,8 @@ internal sealed class KestrelServerFactory : IWebHostBuilder
         builder.services.AddSingleton<IHostEnvironment>(new HostingEnvironment { ApplicationName = "cluster-gateway", EnvironmentName = Environments.Production, ContentRootPath = AppContext.BaseDirectory });
         builder.services.AddOptions();
         builder.UseKestrelCore().UseKestrelHttpsConfiguration();
-        // The default lets each connection whose request is queued hold 1 MiB.
-        builder.services.Configure<SocketTransportOptions>(static sockets => sockets.MaxReadBufferSize = 256 * 1024);
+        // The default lets each connection hold 1 MiB before any budget is asked.
+        builder.services.Configure<SocketTransportOptions>(static sockets => sockets.MaxReadBufferSize = 64 * 1024);
         // Added to the socket transport; the server asks each transport which endpoints it supports.
         foreach (StreamTransport transport in transports) builder.services.AddSingleton<IConnectionListenerFactory>(transport);
         builder.services.AddSingleton<IMemoryPoolFactory<byte>>(ConnectionMemoryPool.Shared);

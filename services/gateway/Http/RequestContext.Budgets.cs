@@ -17,6 +17,9 @@ public sealed partial class RequestContext
     /// <inheritdoc cref="BudgetLease.ReserveMessage"/>
     internal void ReserveMessage(long length) => Lease.ReserveMessage(length);
 
+    /// <summary>Reserves the announced length of a body that is read whole, so that a rejection comes before its bytes.</summary>
+    internal void ReserveBody(int maxLength) => ReserveMessage(Math.Min(RequestHeaders.ContentLength ?? 0, maxLength));
+
     /// <summary>Waits until this request may run as one of the concurrent lists.</summary>
     /// <exception cref="LimitException">The peer stays busy.</exception>
     internal ValueTask BeginListAsync() => Lease.EnterAsync(Budgets.Lists, Aborted);

@@ -6,7 +6,7 @@ using Ipld;
 namespace Cluster.Gateway.IpfsProxy;
 
 /// <summary>A multipart upload of CAR files that is passed on unchanged, while the roots in their headers are collected.</summary>
-internal sealed class CarFilesContent(Stream body, string boundary) : HttpContent
+internal sealed class CarFilesContent(Stream body, string boundary, Action<long> reserve) : HttpContent
 {
     /// <summary>The roots, once the content is sent.</summary>
     public HashSet<Cid> Roots { get; } = [];
@@ -20,7 +20,7 @@ internal sealed class CarFilesContent(Stream body, string boundary) : HttpConten
         using var reader = new MultipartReader(copying, boundary);
         while (await reader.NextAsync(cancellationToken) is { } part)
         {
-            using CarReader car = await CarReader.OpenAsync(part.Body, acceptVersion2: true, cancellationToken);
+            using CarReader car = await CarReader.OpenAsync(part.Body, acceptVersion2: true, reserve, cancellationToken);
             Roots.UnionWith(car.Roots);
             if (Roots.Count > UploadClaims.MaxRoots)
                 throw new CarException($"a request can pin at most {UploadClaims.MaxRoots} roots: split it, or use pin-roots=false");

@@ -94,6 +94,7 @@ internal sealed class PinningServiceApi(ServiceClients peer)
 
     private static async ValueTask<RequestedPin> ReadPinAsync(RequestContext context)
     {
+        context.ReserveBody(MaxBodyBytes);
         PipeReader body = context.Body;
         while (true)
         {

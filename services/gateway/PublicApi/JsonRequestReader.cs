@@ -16,6 +16,8 @@ internal sealed class JsonRequestReader(RequestContext context, MethodDescriptor
 
     public async Task<bool> MoveNext(CancellationToken cancellationToken)
     {
+        if (!method.IsClientStreaming)
+            context.ReserveBody(ApiMethod.MaxMessageSize);
         using var body = new PooledBufferWriter();
         do
         {

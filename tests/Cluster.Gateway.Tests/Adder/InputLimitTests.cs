@@ -45,6 +45,16 @@ public sealed class InputLimitTests
     }
 
     [Fact]
+    public async Task Concurrent_large_pins_do_not_share_a_message()
+    {
+        await using var peer = await FakePeer.StartAsync();
+        var options = new Contracts.V1.PinOptions { Name = new string('a', 900_000) };
+        await Task.WhenAll(Enumerable.Range(0, 48).Select(i =>
+            peer.Client.CallAsync(new() { Pin = new() { Cid = FakeConnector.Resolve($"{i}"), Options = options } }, default).AsTask()));
+        Assert.Equal(48, peer.Cluster.Pins.Count);
+    }
+
+    [Fact]
     public void Deep_JSON_is_an_error_even_on_a_small_stack()
     {
         string? error = null;

@@ -1,8 +1,11 @@
 using System.Net;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Http;
+using Cluster.Gateway.PinningService;
 using Cluster.Gateway.PublicApi;
+using Cluster.Gateway.Rest;
 using Cluster.Gateway.Tests.PublicApi;
+using Cluster.Gateway.Tests.Rest;
 using Grpc.Core;
 
 namespace Cluster.Gateway.Tests.Http;
@@ -118,6 +121,35 @@ public sealed class BudgetTests
         }
 
         Assert.Equal(large.Cid, (await client.GetPinAsync(large)).Cid);
+    }
+
+    [Fact]
+    public async Task A_large_section_of_a_CAR_file_needs_the_budget()
+    {
+        await using var peer = await FakePeer.StartAsync();
+        Route[] routes = [.. new RestApi(peer.Client, peer.Log).Routes];
+        await using var server = await TestApiServer.StartAsync(options => options with { Budgets = _budgets }, null, routes);
+        using BudgetLease other = CreateLease();
+        other.Reserve(Capacity);
+        // The varint announces 4 MiB.
+        string body = $"--b\r\nContent-Disposition: form-data\r\n\r\n\u0080\u0080\u0080\u0002{new string('a', 1_750_000)}\r\n--b--";
+        string headers = $"Host: x\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: {body.Length}";
+
+        RawAnswer response = RawHttp.Once(server.Endpoint, $"POST /add?format=car HTTP/1.1\r\n{headers}\r\n\r\n{body}");
+
+        Assert.StartsWith("this peer is busy", Assert.Single(response.Trailers).Value, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_large_pinning_request_is_rejected_before_its_body_arrives()
+    {
+        await using var peer = await FakePeer.StartAsync();
+        Route[] routes = [.. new PinningServiceApi(peer.Client).Routes];
+        await using var server = await TestApiServer.StartAsync(options => options with { Budgets = _budgets }, null, routes);
+        using BudgetLease other = CreateLease();
+        other.Reserve(Capacity);
+
+        Assert.Equal(503, server.Request("POST", "/pins", "Content-Length: 900000").Status);
     }
 
     private BudgetLease CreateLease() => new(_budgets, _timeProvider, () => _aborts++);

@@ -30,7 +30,7 @@ internal sealed class ContentApi(ServiceClients peer, ILogger logger) : ContentS
         if (!await requestStream.MoveNext(cancellationToken))
             throw ApiStatus.InvalidArgument("path", "there is nothing to add");
         var options = requestStream.Current.Options ?? new();
-        var roots = await ImportAsync(requestStream, ToParameters(options), cancellationToken);
+        var roots = await ImportAsync(requestStream, ToParameters(options), context.GetRequest().ReserveMessage, cancellationToken);
         if (options.Wait is { } wait)
         {
             var statuses = await new PinStatusReader(peer).ReadAsync(roots.Select(root => root.Cid), wait, cancellationToken);
@@ -104,14 +104,14 @@ internal sealed class ContentApi(ServiceClients peer, ILogger logger) : ContentS
     }
 
     private async Task<AddedRoot[]> ImportAsync(
-        IAsyncStreamReader<AddRequest> requests, AddParameters parameters, CancellationToken cancellationToken)
+        IAsyncStreamReader<AddRequest> requests, AddParameters parameters, Action<long> reserve, CancellationToken cancellationToken)
     {
         await using var reader = new AddRequestReader(requests);
         await using var session = new SingleDagService(peer, parameters, logger);
         var output = new RootCollector(session);
         try
         {
-            var importer = new Importer(AddEndpoint.Options(parameters), session, output);
+            var importer = new Importer(AddEndpoint.Options(parameters) with { OnSectionBytes = reserve }, session, output);
             session.Roots = importer.Roots;
             await importer.RunAsync(reader.ReadPartsAsync(cancellationToken), cancellationToken);
             await reader.CompleteAsync(cancellationToken);
