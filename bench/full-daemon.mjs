@@ -2,6 +2,7 @@
 //   node full-daemon.mjs serve COUNT PORT
 //   node full-daemon.mjs export COUNT PEER_ID      the same pins, for `state import`
 //   node full-daemon.mjs requests COUNT OWNER      a request of the Pinning Service API for each, one a millisecond
+//   node full-daemon.mjs export-named COUNT PEER_ID      with names and times, in an order unrelated to that of the CIDs
 import { createServer } from 'node:http'
 import { pipeline } from 'node:stream'
 
@@ -50,5 +51,7 @@ if (command === 'serve') {
   // A peer hashes the pins that were submitted before its start and that it completes after it.
   const timestamp = new Date(Date.now() + 3600_000).toISOString()
   const pin = { type: 'pin', max_depth: -1, replication_factor_min: 1, replication_factor_max: 1, allocations: [argument], timestamp }
-  pipeline(lines((cid) => ({ cid, ...pin })), process.stdout, (error) => { if (error) throw error })
+  const label = (rank) => ({ name: 'item ' + String(rank).padStart(9, '0'), timestamp: new Date(Date.parse(timestamp) + rank * 1000) })
+  const describe = (cid, n) => ({ cid, ...pin, ...(command === 'export-named' && label(n * 7919 % count)) })
+  pipeline(lines(describe), process.stdout, (error) => { if (error) throw error })
 }

@@ -47,9 +47,9 @@ internal static class AddComparison
         return true;
     }
 
-    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
+    public static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
 
-    private static async Task<double?> UploadAsync(HttpClient client, Uri url, byte[] content, CancellationToken cancellationToken)
+    public static async Task<double?> UploadAsync(HttpClient client, Uri url, byte[] content, CancellationToken cancellationToken)
     {
         // Each block of each upload is new, so that nothing is stored already.
         for (var at = 0; at < content.Length; at += 64 * 1024)

@@ -68,6 +68,12 @@ Add("await", "Wait until a member, perhaps one that starts just now, has all pin
 Add("adds", "Add files to an IPFS daemon and through its peer in turn, and compare the times.", [ipfs, size, rounds, query, folder],
     (p, _, cancellation) => AddComparison.RunAsync(
         p.GetValue(url)!, p.GetValue(ipfs)!, p.GetValue(query)!, p.GetValue(size), p.GetValue(rounds), p.GetValue(folder), cancellation));
+Add("api-pin", "Pin singly, then in batches of the public API, and compare the rates.", [seed, count, connections],
+    (p, _, cancellation) => PublicApiWorkloads.PinAsync(p.GetValue(url)!, p.GetValue(seed), p.GetValue(count), p.GetValue(connections), cancellation));
+Add("api-add", "Add files with POST /add and with the public API in turn, and compare the times.", [size, rounds],
+    (p, _, cancellation) => PublicApiWorkloads.AddAsync(p.GetValue(url)!, p.GetValue(size), p.GetValue(rounds), cancellation));
+Add("api-search", "Search the pins that bench/api has imported.", [pinned],
+    (p, _, cancellation) => PublicApiWorkloads.SearchAsync(p.GetValue(url)!, p.GetValue(pinned), cancellation));
 Add("all", "Post pins, then list them three ways, then ask for single ones.", [seed, count, connections], async (p, target, cancellation) =>
 {
     var (s, n, c) = (p.GetValue(seed), p.GetValue(count), p.GetValue(connections));

@@ -19,6 +19,7 @@ public sealed class NuGetPackageTests : IDisposable
         Assert.Equal(5, Directory.GetFiles(feed, "Cluster.Micro.*.nupkg").Length);
         var pin = await BuildAsync("pin", feed);
         var ping = await BuildAsync("ping", feed);
+        Assert.True(File.Exists(await BuildAsync("csharp", feed)));
 
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
