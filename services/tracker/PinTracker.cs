@@ -205,13 +205,6 @@ public sealed partial class PinTracker : IDisposable
             return _core.GetRunningPins();
     }
 
-    /// <inheritdoc cref="OperationTracker.GetFetchedBytes"/>
-    public long GetFetchedBytes(Cid cid)
-    {
-        lock (_lock)
-            return _core.GetFetchedBytes(cid);
-    }
-
     /// <summary>The IPFS daemon is away.</summary>
     public void ReportDaemonLost() => ApplyInput(_core.DaemonLost);
 

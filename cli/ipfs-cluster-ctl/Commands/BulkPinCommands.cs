@@ -112,8 +112,8 @@ internal static class BulkPinCommands
                 default:
                     failed++;
                     bar.Clear();
-                    var reason = $"{item.Target}: {result.Error.Message}".Select(letter => char.IsControl(letter) ? ' ' : letter);
-                    await invocation.Error.WriteAsync($"line {item.Line}: {string.Concat(reason)}\n");
+                    var reason = TerminalText.Escape($"{item.Target}: {result.Error.Message}");
+                    await invocation.Error.WriteAsync($"line {item.Line}: {reason}\n");
                     break;
             }
         }
@@ -166,7 +166,9 @@ internal static class BulkPinCommands
                 content.Write(buffer, 0, read);
             }
 
-            return PinListParser.Parse(content.GetBuffer().AsSpan(0, (int)content.Length));
+            // An empty file is a failed export, while a pipe may have nothing to pass on.
+            var items = PinListParser.Parse(content.GetBuffer().AsSpan(0, (int)content.Length));
+            return items.Count > 0 || file is null ? items : throw new FormatException("the file has no CIDs");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {

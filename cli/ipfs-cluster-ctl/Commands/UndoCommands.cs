@@ -13,7 +13,7 @@ internal static class UndoCommands
     public static Option[] ListOptions { get; } =
     [
         Option.Boolean("list the unpinned items that 'pin restore' can bring back", "removed"),
-        Option.Text("with --removed: only those unpinned within this time, such as 10m", "since"),
+        Option.Text("only pins made within this time, such as 10m; with --removed, those unpinned", "since"),
     ];
 
     public static Command Restore { get; } = new("restore", "Undo the unpin of an item, or all recent unpins")
@@ -51,8 +51,6 @@ internal static class UndoCommands
 
     public static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        if (!invocation.Boolean("removed"))
-            throw new CommandException("parsing arguments", "--since needs --removed");
         var types = PinTypes.TryParseFilter(invocation.Text("filter"), out var filter) ? filter : Model.PinType.All;
         var (cid, maxAge) = ParseSelection(invocation);
         if (cid is not null)

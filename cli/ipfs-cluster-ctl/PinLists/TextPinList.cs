@@ -102,10 +102,11 @@ internal sealed class TextPinList(string text)
             var fields = ReadFields(separator).SkipWhile(field => field.Length == 0).ToList();
             name = fields.ElementAtOrDefault(1) ?? "";
 
-            // Our own "pin ls" prints CID | name | PIN | ...
-            if (fields.Skip(2).Any(field => field.Length > 0) && (separator, fields[2]) is not ('|', "PIN"))
+            // In the text of our own "pin ls", a user's name with a line end could pass for a further CID.
+            if (separator == '|' && fields is [_, _, "PIN", ..])
+                throw PinListItem.CreateError(line, "this is the text form of 'pin ls'; list with --enc json instead");
+            if (fields.Skip(2).Any(field => field.Length > 0))
                 throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\"");
-            item = item with { IsDirect = fields.Skip(3).Contains("Direct") };
         }
 
         if (name.Length > 0 && (item.Target[0] == '/' || HasTarget(name)))

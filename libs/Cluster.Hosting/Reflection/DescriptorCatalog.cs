@@ -47,7 +47,8 @@ public sealed class DescriptorCatalog
         }
     }
 
-    private void Add(FileDescriptor file)
+    /// <summary>Adds a file with all imports.</summary>
+    public void Add(FileDescriptor file)
     {
         if (!files.TryAdd(file.Name, file))
             return;

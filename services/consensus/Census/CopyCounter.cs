@@ -103,7 +103,7 @@ public sealed class CopyCounter
             Error = holder.Report.Current?.Error ?? holder.Report.Error,
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.Report.Current?.Size ?? 0,
-            FetchedBytes = holder.Report.Current?.FetchedBytes ?? 0,
+            FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? 0),
             CheckedAt = ToTime(holder.Report.Current?.CheckedAt),
             IsVerified = holder.Report.Current?.Verified ?? false,
             Attempts = holder.Report.Current?.Attempts ?? 0,

@@ -1,4 +1,6 @@
+using System.Text;
 using Cluster.Contracts;
+using Cluster.Model;
 using Google.Protobuf;
 using Ipld;
 using Libp2p;
@@ -17,5 +19,5 @@ internal static class ApiFields
 
     public static string FormatCid(ByteString cid) => cid.IsEmpty ? "" : cid.ToCid().ToString();
 
-    public static string FormatPeer(ByteString peer) => peer.IsEmpty ? "" : peer.ToPeerId().ToString();
+    public static string FormatPeer(ByteString peer) => peer.IsEmpty ? "" : Encoding.ASCII.GetString(PeerIdTextCache.GetText(peer.Span));
 }

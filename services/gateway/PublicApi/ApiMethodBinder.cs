@@ -80,6 +80,10 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             {
                 throw ApiStatus.WithDetails(error);
             }
+            catch (IOException error)
+            {
+                throw ApiStatus.Create(StatusCode.Aborted, "REQUEST_BROKEN", $"could not read the request: {error.Message}");
+            }
             catch (Exception error)
             {
                 GatewayLog.HandlerFailed(logger, "call", method.FullName, error);

@@ -17,6 +17,8 @@ internal static class StandardServices
     {
         var health = new ServiceHealth();
         var catalog = new DescriptorCatalog();
+        // For clients that decode the details of errors.
+        catalog.Add(Google.Rpc.ErrorDetailsReflection.Descriptor);
         var reflection = new ReflectionService(catalog);
         ApiService[] all =
         [

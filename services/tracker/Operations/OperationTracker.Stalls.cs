@@ -32,9 +32,6 @@ public sealed partial class OperationTracker
         _runningOf[(int)OperationType.Pin]++;
     }
 
-    /// <summary>Returns the progress of a running pin; otherwise 0.</summary>
-    public long GetFetchedBytes(Cid cid) => _byCid.TryGetValue(cid, out var operation) ? operation.Bytes : 0;
-
     private void ScheduleStallCheck(DateTimeOffset now) =>
         _nextStallCheck = QueuedOf(OperationType.Pin) > 0 && _runningOf[(int)OperationType.Pin] > 0 && !IsDaemonAway && !_collectingGarbage
             ? _nextStallCheck ?? now + settings.StallDelay / 2

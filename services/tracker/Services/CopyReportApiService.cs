@@ -38,8 +38,6 @@ public sealed class CopyReportApiService(
         {
             if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now, running.GetValueOrDefault(row.Cid)) is not { } copy)
                 continue;
-            if (cids.Length > 0 && copy.State == CopyState.Waiting)
-                copy.FetchedBytes = (ulong)tracker.GetFetchedBytes(row.Cid);
             page.Copies.Add(copy);
             bytes += copy.CalculateSize();
             if (bytes < MaxPageBytes)

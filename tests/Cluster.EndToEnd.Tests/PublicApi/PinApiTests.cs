@@ -107,7 +107,7 @@ public sealed class PinApiTests(KeyedClusterFixture peers)
             ctl pin ls --meta batch --peer peer1 | wc -l
             ctl pin ls --meta batch=1 --limit 5 | wc -l
             diff <(ctl --enc json pin ls --name 'list 1') <(ctl --enc json pin ls {InlineCids.Create(32, 1)})
-            ctl pin ls --name 'list 1*' | ctl pin rm --from - --wait
+            ctl --enc json pin ls --name 'list 1*' | ctl pin rm --from - --wait
             ctl pin rm --from $FOLDER/list.csv
             """);
 

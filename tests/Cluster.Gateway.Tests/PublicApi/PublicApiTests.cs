@@ -86,6 +86,9 @@ public sealed class PublicApiTests
         await call.RequestStream.WriteAsync(new() { ListServices = "" });
         Assert.True(await call.ResponseStream.MoveNext());
         Assert.Contains(PinService.Descriptor.FullName, call.ResponseStream.Current.ListServicesResponse.Service.Select(s => s.Name));
+        await call.RequestStream.WriteAsync(new() { FileContainingSymbol = ErrorInfo.Descriptor.FullName });
+        Assert.True(await call.ResponseStream.MoveNext());
+        Assert.NotNull(call.ResponseStream.Current.FileDescriptorResponse);
         api.Lifetime.StopApplication();
         Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext())).StatusCode);
     }
