@@ -148,10 +148,6 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     private async Task<ByteString> RetryAsync(string text, CancellationToken cancellationToken)
     {
         var cid = ApiFields.ParseCid(text, "cid");
-
-        // Fails for the pin of another user.
-        if (CurrentCaller.Value is { Role: V1.Role.Pin })
-            await peer.CallAsync(new() { Allocation = new() { Cid = cid } }, cancellationToken);
         var status = (await peer.CallAsync(new() { Recover = new() { Cid = cid } }, cancellationToken)).Status;
         return status.InPinset || status.Peers.Any(info => info.Status != V1.TrackerStatus.Unpinned) ? cid : throw CreateNotFound();
     }
