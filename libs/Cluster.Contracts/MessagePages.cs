@@ -8,9 +8,6 @@ public static class MessagePages
     /// <summary>Bytes from which on a message of a stream takes no further item.</summary>
     public const int PageBytes = 128 << 10;
 
-    /// <summary>Maximum bytes of the items of a response that is not streamed.</summary>
-    public const int MaxUnaryBytes = 3 << 20;
-
     /// <summary>Returns the items in order, in pages that pass <see cref="PageBytes"/> by less than one item. No page is empty.</summary>
     public static IEnumerable<IReadOnlyList<T>> Split<T>(IEnumerable<T> items)
         where T : IMessage

@@ -51,7 +51,7 @@ await check('add with progress', async () => {
   const progress = []
   await ipfs.add({ path: 'big', content: new Uint8Array(1500000) }, { progress: (bytes, path) => progress.push([bytes, path]) })
   return progress
-}, recorded.get('add 1.5 MB with progress')?.progress)
+}, recorded.get('add 1.5 MB with progress')?.progress.map(([bytes]) => [bytes, 'big'])) // v1.1.6 omits the name
 await check('addAll(directory, {wrapWithDirectory, hashAlg, chunker, trickle})', async () => (await all(ipfs.addAll(
   [{ path: 'top/a.txt', content: 'js a' }, { path: 'top/sub/b.txt', content: 'js b' }], { wrapWithDirectory: true, chunker: 'size-2', trickle: true }))).map(added))
 await check('add with mode and mtime', async () => added(await ipfs.add({ path: 'm', content: 'mm', mode: 0o644, mtime: { secs: 1700000000, nsecs: 5 } })))
