@@ -14,20 +14,21 @@ public sealed class TcpEndpointTests : IAsyncLifetime
 
     private readonly IPEndPoint _address = TestPeer.FreeEndPoint();
     private readonly Dictionary<string, string> _variables = [];
-    private readonly TestPeer _peer;
     private readonly ConfigurationFolder _folder;
 
     public TcpEndpointTests()
     {
-        _peer = new TestPeer(_variables);
-        _folder = new ConfigurationFolder(_peer.Folder);
+        Peer = new TestPeer(_variables);
+        _folder = new ConfigurationFolder(Peer.Folder);
     }
 
-    private string Log => Encoding.UTF8.GetString(_peer.LogText.ToArray());
+    private TestPeer Peer { get; }
+
+    private string Log => Encoding.UTF8.GetString(Peer.LogText.ToArray());
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync() => await _peer.DisposeAsync();
+    public async Task DisposeAsync() => await Peer.DisposeAsync();
 
     [Fact]
     public async Task A_random_token_replaces_the_one_that_followers_can_derive()
@@ -36,7 +37,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
         await StartAsync($"http://{_address}");
 
         await CallAsync(_variables);
-        var error = await Assert.ThrowsAsync<RpcException>(() => CallAsync(_peer.Channels));
+        var error = await Assert.ThrowsAsync<RpcException>(() => CallAsync(Peer.Channels));
         Assert.Equal(StatusCode.Unauthenticated, error.StatusCode);
         Assert.Contains("ipfs-cluster-service service-token", error.Status.Detail);
         Assert.DoesNotContain("WARN", Log);
@@ -47,7 +48,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     {
         await StartAsync($"http://{_address}");
 
-        await CallAsync(_peer.Channels);
+        await CallAsync(Peer.Channels);
         Assert.Contains(ServiceToken.DerivedWarning, Log);
     }
 
@@ -83,7 +84,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     {
         Secure();
         await StartAsync($"https://{_address}");
-        var foreign = new ServiceCertificate(new ConfigurationFolder(Directory.CreateDirectory(_peer.Folder + "/foreign").FullName));
+        var foreign = new ServiceCertificate(new ConfigurationFolder(Directory.CreateDirectory(Peer.Folder + "/foreign").FullName));
         foreign.Write([], TimeProvider.System);
 
         await CallAsync(_variables);
@@ -123,10 +124,10 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     [Fact]
     public async Task A_folder_that_cannot_hold_the_socket_leaves_the_port_working()
     {
-        await File.WriteAllTextAsync(_peer.Endpoints.SocketFolder, "");
+        await File.WriteAllTextAsync(Peer.Endpoints.SocketFolder, "");
         await StartAsync($"http://{_address}");
 
-        await CallAsync(_peer.Channels);
+        await CallAsync(Peer.Channels);
         Assert.Contains("listening on TCP only", Log);
     }
 
@@ -138,7 +139,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
         await StartAsync($"http://{_address}");
 
         _variables[ServiceName.Tracker.EndpointVariable] = endpoint;
-        Assert.Equal(_peer.Endpoints.GetSocket(ServiceName.Tracker), _peer.Endpoints.GetTarget(ServiceName.Tracker));
+        Assert.Equal(Peer.Endpoints.GetSocket(ServiceName.Tracker), Peer.Endpoints.GetTarget(ServiceName.Tracker));
         await CallAsync(_variables);
     }
 
@@ -151,7 +152,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     private async Task CallAsync(Dictionary<string, string> variables)
     {
         using var channels = new ServiceChannels(
-            new ServiceEndpoints(_peer.Folder, variables.GetValueOrDefault),
+            new ServiceEndpoints(Peer.Folder, variables.GetValueOrDefault),
             ServiceToken.Load(_folder, variables.GetValueOrDefault, []),
             ServiceTls.FromEnvironment(variables.GetValueOrDefault));
         await CallAsync(channels);
@@ -175,6 +176,6 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     private Task StartAsync(string endpoint)
     {
         _variables[ServiceName.Tracker.EndpointVariable] = endpoint;
-        return _peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        return Peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
     }
 }

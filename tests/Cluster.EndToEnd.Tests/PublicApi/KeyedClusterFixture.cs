@@ -10,7 +10,7 @@ using Grpc.Net.Client;
 namespace Cluster.EndToEnd.Tests.PublicApi;
 
 /// <summary>Two peers with an administrator and two users of the role pin. The first peer has TLS.</summary>
-public sealed class KeyedClusterFixture : IAsyncLifetime
+public sealed class KeyedClusterFixture : IAsyncLifetime, IDisposable
 {
     private readonly Dictionary<string, string> _keys = [];
     private HttpClient? _http;
@@ -66,10 +66,14 @@ public sealed class KeyedClusterFixture : IAsyncLifetime
         return result.Output;
     }
 
-    public async Task DisposeAsync()
+    public void Dispose()
     {
         _channel?.Dispose();
         _http?.Dispose();
+    }
+
+    public async Task DisposeAsync()
+    {
         if (Cluster is not null)
             await Cluster.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
