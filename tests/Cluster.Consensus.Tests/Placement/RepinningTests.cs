@@ -108,11 +108,13 @@ public sealed class RepinningTests : IAsyncLifetime
     [InlineData(JobKind.Expiry)]
     public async Task A_job_of_several_steps_examines_each_pin_once_although_some_fail(JobKind kind)
     {
-        // A shard cannot be unpinned alone, and no peer can take a pin with invalid factors: the odd pins stay in the index.
+        // A shard that a root needs cannot be unpinned, and no peer can take a pin with invalid factors: the odd pins stay in the index.
         var expiry = kind == JobKind.Expiry ? GoTime.FromUnix(1000) : GoTime.Zero;
         var good = Request(0, Factors(1, 1) with { ExpireAt = expiry }) with { Allocations = [Id(4)] };
         var bad = good with { Type = PinType.Shard, MaxDepth = 1, Options = Factors(5, 4) with { ExpireAt = expiry } };
         await _peer.ForceAsync([.. Enumerable.Range(10, 1200).Select(number => (number % 2 == 0 ? good : bad) with { Cid = Cid(number) })]);
+        await _peer.ForceAsync(Request(1) with { Type = PinType.Meta, Reference = Cid(2), MaxDepth = 0 });
+        _peer.Daemon.Dags[Cid(2)] = [.. Enumerable.Range(10, 1200).Where(number => number % 2 == 1).Select(number => Cid(number))];
 
         var progress = await _peer.Jobs.RunAsync(new JobKey(kind, kind == JobKind.Expiry ? default : Id(4)), default).WaitAsync(Timeout);
 
