@@ -1,7 +1,5 @@
 using Cluster.Contracts.V1;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Monitor.Series;
 

@@ -5,7 +5,6 @@ using Cluster.Testing.Services;
 using Grpc.Core;
 using Libp2p;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using StandardWebhooks;
 using static Cluster.Consensus.Tests.TestPeer;
 

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
-using Cluster.Testing;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Users;

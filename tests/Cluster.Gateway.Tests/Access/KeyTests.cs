@@ -7,7 +7,6 @@ using Cluster.Gateway.PublicApi.Users;
 using Cluster.Gateway.Tests.Http;
 using Cluster.Gateway.Tests.PublicApi;
 using Cluster.Gateway.Tests.Rest;
-using Cluster.Testing;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
 

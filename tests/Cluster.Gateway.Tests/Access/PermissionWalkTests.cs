@@ -10,7 +10,6 @@ using Cluster.Gateway.Tests.Http;
 using Cluster.Gateway.Tests.Rest;
 using Cluster.Hosting;
 using Cluster.Model.Configuration;
-using Cluster.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Internal;

@@ -28,7 +28,8 @@ public readonly struct RequestReader(StateSnapshot snapshot)
     }
 
     /// <summary>Returns a request, or null.</summary>
-    public PinningRequest? FindRequest(PinningRequestId id) => Find(id) is { } entry && PinningRequest.TryFromPin(entry, out var request) ? request : null;
+    public PinningRequest? FindRequest(PinningRequestId id) =>
+        Find(id) is { } entry && PinningRequest.TryFromPin(entry, out var request) ? request : null;
 
     /// <summary>Number of requests for a content.</summary>
     public long CountFor(ReadOnlySpan<byte> content)

@@ -32,7 +32,8 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
         _heads = new HeadsProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
 
         // Other peers receive a reallocation or a hold as a pin with a field that they may skip.
-        Capabilities = new PeerCapabilities(network.Host, kinds with { Assumed = [.. kinds.Assumed, StateOperationKind.Reallocate, StateOperationKind.Hold] });
+        Capabilities = new PeerCapabilities(
+            network.Host, kinds with { Assumed = [.. kinds.Assumed, StateOperationKind.Reallocate, StateOperationKind.Hold] });
         _observing = network.Host.Observe(this);
         _reading = ReadBroadcastsAsync();
         network.Attach(this);
