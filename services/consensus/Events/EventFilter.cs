@@ -71,7 +71,7 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
         if (!message.Type.StartsWith("pin.", StringComparison.Ordinal))
             return null;
 
-        // Labels and earlier events of the shared pin would tell of other users.
+        // Labels and earlier events of the shared pin would reveal other users.
         using var snapshot = state.CreateSnapshot();
         message.Owner = Owner;
         return snapshot.Owned.Find(Owner, Cid.Parse(message.Cid)) is { } own

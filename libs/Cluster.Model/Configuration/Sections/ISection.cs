@@ -23,7 +23,7 @@ internal sealed class LoadingContext(ConfigurationContext context)
 {
     public ConfigurationContext Context { get; } = context;
 
-    /// <summary>Whether the settings come from a URL, and so from somebody else than the operator of this machine.</summary>
+    /// <summary>Whether the settings come from a URL, which the operator of this machine may not control.</summary>
     public bool IsFetched { get; init; }
 
     public List<ConfigurationLogLine> Log { get; } = [];
