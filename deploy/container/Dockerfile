@@ -4,7 +4,7 @@
 # Debian or Ubuntu with the .NET 10 SDK and git.
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0-noble
 # Node.js 20 with npm in /usr/local.
-ARG NODE_IMAGE=docker.io/library/node:20-bookworm-slim
+ARG NODE_IMAGE=node:20-bookworm-slim
 
 FROM ${NODE_IMAGE} AS node
 
