@@ -20,6 +20,10 @@ internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAge
     {
         var started = clock.GetTimestamp();
         var pause = MinRetryDelay;
+
+        // The first failed connection makes the runtime build its tables for stack traces, 2 MB that it never frees.
+        while (endpoint is ServiceEndpoint.Socket unix && !File.Exists(unix.SocketPath) && clock.GetElapsedTime(started) < ConnectTimeout)
+            await PauseAsync();
         while (true)
         {
             try
@@ -28,9 +32,14 @@ internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAge
             }
             catch (SocketException error) when (IsTransient(error) && clock.GetElapsedTime(started) < ConnectTimeout)
             {
-                await Task.Delay(pause, clock, cancellationToken);
-                pause = pause * 2 > MaxRetryDelay ? MaxRetryDelay : pause * 2;
+                await PauseAsync();
             }
+        }
+
+        async Task PauseAsync()
+        {
+            await Task.Delay(pause, clock, cancellationToken);
+            pause = pause * 2 > MaxRetryDelay ? MaxRetryDelay : pause * 2;
         }
     }
 
