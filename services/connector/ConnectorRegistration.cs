@@ -44,8 +44,8 @@ internal static class ConnectorRegistration
             new InformerTrigger(parts.GetRequiredService<ConnectorObserver>(), new MonitorClient(channels.For(ServiceName.Monitor)), logger),
             logger));
         service.AddHealing(logger);
-        service.MapGrpc<FileApiService>(Cluster.Contracts.V1.FileService.Descriptor);
-        service.MapGrpc<ConnectorService>(Cluster.Contracts.V1.Connector.Descriptor);
+        service.MapGrpc<FileApiService>();
+        service.MapGrpc<ConnectorService>();
         service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<KuboClient>().IsPinnedAsync, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new ConnectorService(
             parts.GetRequiredService<KuboClient>(),

@@ -3,7 +3,6 @@ using Cluster.Connector.Clients;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Services;
-using Cluster.Contracts.V1;
 using Cluster.Hosting;
 
 namespace Cluster.Connector;
@@ -35,7 +34,7 @@ internal static class HealingRegistration
             _ = parts.GetRequiredService<ContentVerifier>();
             return ActivatorUtilities.CreateInstance<HealingWorker>(parts, logger);
         });
-        service.MapGrpc<ContentApiService>(ContentService.Descriptor);
-        service.MapGrpc<HealingApiService>(HealingService.Descriptor);
+        service.MapGrpc<ContentApiService>();
+        service.MapGrpc<HealingApiService>();
     }
 }

@@ -120,7 +120,7 @@ internal static class ConsensusRegistration
         parts.AddHostedService<JobWorker>();
         parts.AddHostedService<PeerRpcHostedService>();
         service.AddCensus();
-        service.MapGrpc<Search.SearchApiService>(Contracts.V1.SearchService.Descriptor);
+        service.MapGrpc<Search.SearchApiService>();
         service.AddFigures();
         service.AddUndo();
         service.AddCopies();
@@ -151,11 +151,11 @@ internal static class ConsensusRegistration
             consensus, p.GetRequiredService<IIpfsConnector>(), p.GetRequiredService<LocalPeer>(), p.GetRequiredService<Readiness>(),
             p.GetRequiredService<TimeProvider>(), logger, service.Context.Options.Supervised));
 
-        service.MapGrpc<ClusterService>(Cluster.Contracts.V1.Cluster.Descriptor);
-        service.MapGrpc<SetupApiService>(Cluster.Contracts.V1.SetupService.Descriptor);
-        service.MapGrpc<StateService>(Cluster.Contracts.V1.State.Descriptor);
-        service.MapGrpc<PeerNetworkService>(Cluster.Contracts.V1.PeerNetwork.Descriptor);
-        service.MapGrpc<PinningApiService>(Cluster.Contracts.V1.PinningService.Descriptor);
+        service.MapGrpc<ClusterService>();
+        service.MapGrpc<SetupApiService>();
+        service.MapGrpc<StateService>();
+        service.MapGrpc<PeerNetworkService>();
+        service.MapGrpc<PinningApiService>();
     }
 
     /// <summary>Rejects configurations that v1.1.6 rejects.</summary>

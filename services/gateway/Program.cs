@@ -22,7 +22,7 @@ public static class Program
         PinEventRegistration.Add(service);
         if (service.Configuration.RunsRestApi)
         {
-            service.MapGrpc<GatewayService>(Contracts.V1.Gateway.Descriptor);
+            service.MapGrpc<GatewayService>();
             service.AnnounceStop("restapi", "stopping Cluster API");
         }
 

@@ -42,8 +42,8 @@ internal static class MonitorRegistration
             parts.GetRequiredService<TimeProvider>(),
             logger));
         service.Services.AddHostedService(parts => parts.GetRequiredService<SeriesWorker>());
-        service.MapGrpc<SeriesApiService>(Cluster.Contracts.V1.SeriesService.Descriptor);
-        service.MapGrpc<MonitorService>(Cluster.Contracts.V1.Monitor.Descriptor);
+        service.MapGrpc<SeriesApiService>();
+        service.MapGrpc<MonitorService>();
         service.Services.AddSingleton(parts => new MonitorService(
             parts.GetRequiredService<PeerMonitor>(),
             parts.GetRequiredService<MonitorWorker>(),

@@ -11,12 +11,12 @@ public static class Program
     public static Task<int> Main(string[] args) => ServiceHost.RunAsync(ServiceName.Tracker, args, async service =>
     {
         var parts = await TrackerFactory.OpenAsync(service.Context, TimeProvider.System, CancellationToken.None);
-        service.MapGrpc<CopyReportApiService>(Contracts.V1.CopyReportService.Descriptor);
-        service.MapGrpc<TrackerService>(Contracts.V1.Tracker.Descriptor);
-        service.MapGrpc<ScrubApiService>(Contracts.V1.ScrubService.Descriptor);
-        service.MapGrpc<GraceApiService>(Contracts.V1.GraceService.Descriptor);
-        service.MapGrpc<SizeApiService>(Contracts.V1.SizeService.Descriptor);
-        service.MapGrpc<CopyApiService>(Contracts.V1.CopyService.Descriptor);
+        service.MapGrpc<CopyReportApiService>();
+        service.MapGrpc<TrackerService>();
+        service.MapGrpc<ScrubApiService>();
+        service.MapGrpc<GraceApiService>();
+        service.MapGrpc<SizeApiService>();
+        service.MapGrpc<CopyApiService>();
         service.AnnounceStop("pintracker", "stopping StatelessPinTracker");
         service.Services.AddSingleton(parts.Reports);
         service.Services.AddSingleton(parts.Service);

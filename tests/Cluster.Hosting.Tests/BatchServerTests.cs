@@ -16,7 +16,7 @@ public sealed class BatchServerTests
     public async Task A_cancellation_gets_through_when_the_stream_is_full()
     {
         await using var peer = new TestPeer();
-        await peer.StartAsync(ServiceName.Connector, service => service.MapGrpc<BlockingConnector>(Connector.Descriptor));
+        await peer.StartAsync(ServiceName.Connector, service => service.MapGrpc<BlockingConnector>());
         using var stream = new Connector.ConnectorClient(peer.Channels.For(ServiceName.Connector)).Calls();
         const int calls = BlockingConnector.MaxPendingCalls;
         for (ulong id = 1; id <= calls + 1; id++)

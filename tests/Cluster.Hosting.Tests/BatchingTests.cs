@@ -99,7 +99,7 @@ public sealed class BatchingTests
         var connector = new BlockingConnector();
         await peer.StartAsync(ServiceName.Connector, service =>
         {
-            service.MapGrpc<BlockingConnector>(Connector.Descriptor);
+            service.MapGrpc<BlockingConnector>();
             Replace(service, connector);
         });
         var client = new Connector.ConnectorClient(peer.Channels.For(ServiceName.Connector));
@@ -219,7 +219,7 @@ public sealed class BatchingTests
 
     private static void Add(ServiceBuilder service, EchoTracker tracker)
     {
-        service.MapGrpc<EchoTracker>(Tracker.Descriptor);
+        service.MapGrpc<EchoTracker>();
         Replace(service, tracker);
     }
 

@@ -22,7 +22,7 @@ public sealed class CallHeaderTests
         var headers = new Metadata { { "own", "kept" } };
         for (var start = 0; start < 2; start++)
         {
-            var tracker = await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<FakeTracker>(Tracker.Descriptor));
+            var tracker = await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<FakeTracker>());
             using var span = Tracing.StartRequest("test", null);
             using var call = client.QueueSizeAsync(new Empty(), headers);
             await call;

@@ -17,7 +17,7 @@ public class EndedStreamTests
     public async Task A_write_ends_when_the_server_has_ended_the_stream(bool ownToken)
     {
         await using var peer = new TestPeer();
-        await peer.StartAsync(ServiceName.Connector, service => service.MapGrpc<AnsweringConnector>(Connector.Descriptor));
+        await peer.StartAsync(ServiceName.Connector, service => service.MapGrpc<AnsweringConnector>());
         await using var connection = new SlowConnection(Path.Combine(peer.Folder, "slow.sock"), ((ServiceEndpoint.Socket)peer.Endpoints.Get(ServiceName.Connector)).SocketPath);
         using var channels = new ServiceChannels(new ServiceEndpoints(peer.Folder, _ => "unix:" + connection.SocketPath), null);
         using var cancellation = new CancellationTokenSource();

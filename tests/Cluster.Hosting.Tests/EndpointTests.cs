@@ -68,7 +68,7 @@ public sealed class EndpointTests
     public async Task Reflection_returns_services_files_and_symbols()
     {
         await using var peer = new TestPeer();
-        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>());
         using var call = new ServerReflection.ServerReflectionClient(peer.Channels.For(ServiceName.Tracker)).ServerReflectionInfo(deadline: Soon);
 
         async Task<ServerReflectionResponse> AskAsync(ServerReflectionRequest request)
@@ -100,7 +100,7 @@ public sealed class EndpointTests
     {
         var free = TestPeer.FreeEndPoint();
         await using var peer = new TestPeer(new() { ["CLUSTER_TRACKER_ENDPOINT"] = $"http://{free}" });
-        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>());
         var withToken = new Tracker.TrackerClient(peer.Channels.For(ServiceName.Tracker));
         Assert.NotNull(await withToken.QueueSizeAsync(new Empty(), deadline: Soon));
         using var bare = GrpcChannel.ForAddress($"http://{free}");
@@ -126,7 +126,7 @@ public sealed class EndpointTests
     public async Task A_failure_of_ours_is_INTERNAL_and_logged()
     {
         await using var peer = new TestPeer();
-        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>());
         var client = new Tracker.TrackerClient(peer.Channels.For(ServiceName.Tracker));
         var error = await Assert.ThrowsAsync<RpcException>(async () => await client.StatusAsync(new TrackerStatusRequest(), deadline: Soon));
         Assert.Equal(StatusCode.Internal, error.StatusCode);
@@ -140,11 +140,11 @@ public sealed class EndpointTests
         await using var peer = new TestPeer();
         var client = new Tracker.TrackerClient(peer.Channels.For(ServiceName.Tracker));
         var early = client.QueueSizeAsync(new Empty(), deadline: Soon).ResponseAsync;
-        var first = await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        var first = await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>());
         Assert.NotNull(await early);
         await first.StopAsync();
         var between = client.QueueSizeAsync(new Empty(), deadline: Soon).ResponseAsync;
-        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>());
         Assert.NotNull(await between);
     }
 
@@ -163,12 +163,12 @@ public sealed class EndpointTests
         });
         for (var i = 0; i < 5; i++)
         {
-            var service = await peer.StartAsync(ServiceName.Tracker, builder => builder.MapGrpc<EchoTracker>(Tracker.Descriptor));
+            var service = await peer.StartAsync(ServiceName.Tracker, builder => builder.MapGrpc<EchoTracker>());
             await client.QueueSizeAsync(new Empty(), deadline: Soon);
             await service.StopAsync();
         }
 
-        await peer.StartAsync(ServiceName.Tracker, builder => builder.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        await peer.StartAsync(ServiceName.Tracker, builder => builder.MapGrpc<EchoTracker>());
         await client.QueueSizeAsync(new Empty(), deadline: Soon);
         await enough.CancelAsync();
         Assert.True(await calling > 0);

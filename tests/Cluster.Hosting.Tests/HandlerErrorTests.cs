@@ -11,7 +11,7 @@ public sealed class HandlerErrorTests
     public async Task Unexpected_exceptions_are_logged_with_their_origin_at_the_default_level()
     {
         await using var peer = new TestPeer();
-        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<FailingTracker>(Tracker.Descriptor));
+        await peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<FailingTracker>());
         var channel = peer.Channels.For(ServiceName.Tracker);
         var client = new Tracker.TrackerClient(channel);
 

@@ -97,7 +97,7 @@ public sealed class IdentityLoaderTests : IDisposable
         await using var peer = new TestPeer(new() { ["CLUSTER_CONSENSUS_ENDPOINT"] = $"http://{TestPeer.FreeEndPoint()}" });
         await peer.StartAsync(ServiceName.Consensus, service =>
         {
-            service.MapGrpc<IdService>(Contracts.V1.Cluster.Descriptor);
+            service.MapGrpc<IdService>();
             service.Services.AddSingleton(new IdService(_identity.Id));
         });
         var tracker = await peer.StartAsync(ServiceName.Tracker);

@@ -176,6 +176,6 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     private Task StartAsync(string endpoint)
     {
         _variables[ServiceName.Tracker.EndpointVariable] = endpoint;
-        return Peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>(Tracker.Descriptor));
+        return Peer.StartAsync(ServiceName.Tracker, service => service.MapGrpc<EchoTracker>());
     }
 }

@@ -16,7 +16,7 @@ return await ServiceHost.RunAsync(service, args, builder =>
     if (behaviour == "refuse")
         throw new StartupException($"creating the {service} stub", "it refuses");
     if (service == ServiceName.Consensus)
-        builder.MapGrpc<ReadyCluster>(Cluster.Contracts.V1.Cluster.Descriptor);
+        builder.MapGrpc<ReadyCluster>();
     if (behaviour == "hang")
         builder.Services.AddHostedService<HangingService>();
     if (behaviour == "leave")

@@ -109,7 +109,7 @@ public sealed class ServiceChannels : IDisposable
             invoker = invoker.Intercept(headers => CopyWith(headers, "authorization", "Bearer " + bearer.Value));
         if (Tracing.IsEnabled)
             invoker = invoker.Intercept(static headers => Tracing.CurrentContext is { Length: > 0 } context ? CopyWith(headers, Tracing.Header, context) : headers);
-        return new Entry(channel, invoker);
+        return new Entry(channel, new UntypedCallInvoker(invoker));
     }
 
     /// <summary>Adds a header to a copy: callers use their headers again, for retries and for concurrent calls.</summary>

@@ -1,15 +1,16 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Hosting.Reflection;
 
 /// <summary>Converts the messages of calls that select <see cref="TextIdentifiers"/>, so that no handler knows of that form.</summary>
 internal static class TextIdentifierMiddleware
 {
-    public static Task InvokeAsync(HttpContext http, DescriptorCatalog catalog, RequestDelegate next)
+    public static Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         if (http.Request.Headers[TextIdentifiers.Header] == TextIdentifiers.HeaderValue
             && http.Request.Path.Value?.Split('/') is ["", var service, var name]
-            && catalog.FileBySymbol(service) is { Package: TextIdentifiers.Package } file
+            && http.RequestServices.GetRequiredService<DescriptorCatalog>().FileBySymbol(service) is { Package: TextIdentifiers.Package } file
             && file.Services.FirstOrDefault(each => each.FullName == service)?.FindMethodByName(name) is { } method)
         {
             http.Request.Body = new MessageRewritingStream(http.Request.Body, bytes => TextIdentifiers.ToBinary(method.InputType, bytes));

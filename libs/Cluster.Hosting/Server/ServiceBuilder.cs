@@ -2,28 +2,35 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Cluster.Hosting.Health;
 using Cluster.Hosting.Reflection;
+using Cluster.Hosting.Server;
 using Cluster.Hosting.Telemetry;
 using Cluster.Model.Configuration;
+using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace Cluster.Hosting;
 
 /// <summary>Configures a service: its components and its gRPC services.</summary>
 public sealed class ServiceBuilder
 {
-    private readonly List<Action<WebApplication>> mappings = [];
+    private readonly List<ServiceBinding> grpcServices = [];
     private readonly List<(string Facility, string Text)> announcements = [];
-    private readonly DescriptorCatalog catalog;
 
-    internal ServiceBuilder(ServiceContext context, IServiceCollection services, DescriptorCatalog catalog)
+    internal ServiceBuilder(ServiceContext context, IServiceCollection services)
     {
         Context = context;
         Services = services;
-        this.catalog = catalog;
+        services.AddSingleton(_ =>
+        {
+            var catalog = new DescriptorCatalog();
+            grpcServices.ForEach(service => catalog.Add(service.GetDescriptor()));
+            return catalog;
+        });
+        services.AddSingleton(provider => new GrpcMethods(grpcServices, provider));
+        services.AddSingleton<IServiceMethodProvider<GrpcMethods>>(static provider => provider.GetRequiredService<GrpcMethods>());
     }
 
     /// <summary>Name, folder, channels, logs.</summary>
@@ -39,15 +46,13 @@ public sealed class ServiceBuilder
     public void AnnounceStop(string facility, string text) => announcements.Add((facility, text));
 
     /// <summary>Offers a gRPC service, with health and reflection. One object serves all calls.</summary>
-    /// <param name="descriptor">The generated descriptor of the service that <typeparamref name="TService"/> implements.</param>
-    public void MapGrpc<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TService>(ServiceDescriptor descriptor)
+    public void MapGrpc<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors | DynamicallyAccessedMemberTypes.PublicMethods)] TService>()
         where TService : class
     {
-        ArgumentNullException.ThrowIfNull(descriptor);
-        catalog.Add(descriptor);
-        Context.Health.Add(descriptor.FullName);
+        var binding = new ServiceBinding(typeof(TService));
+        Context.Health.Add(binding.Methods[0].ServiceName);
         Services.AddSingleton<TService>();
-        mappings.Add(static application => application.MapGrpcService<TService>());
+        grpcServices.Add(binding);
     }
 
     /// <summary>The loaded configuration.</summary>
@@ -59,8 +64,7 @@ public sealed class ServiceBuilder
 
     internal void Map(WebApplication application)
     {
-        foreach (var map in mappings)
-            map(application);
+        application.MapGrpcService<GrpcMethods>();
         foreach (var (facility, text) in announcements)
             application.Lifetime.ApplicationStopping.Register(() => ServiceHostLog.Stopping(Logger(facility), text));
     }

@@ -139,7 +139,6 @@ public static class ServiceHost
             endpoint = chosen with { Host = IPAddress.Loopback.ToString() };
         var token = ServiceToken.Load(new ConfigurationFolder(options.Folder), options.Variable, configuration.Cluster.Secret.Span);
         var tls = ServiceTls.FromEnvironment(options.Variable);
-        var catalog = new DescriptorCatalog();
         var health = new ServiceHealth();
         var metrics = new MetricsCollector(options.Service, configuration.Metrics.EnableStats);
         // Before the channels, which pass the trace context on only if there is an exporter.
@@ -180,7 +179,6 @@ public static class ServiceHost
         builder.Services.AddSingleton(channels);
         builder.Services.AddSingleton(health);
         builder.Services.AddSingleton(metrics);
-        builder.Services.AddSingleton(catalog);
         builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.AddHostedService<IdleMemoryTrimmer>();
         if (consul is not null)
@@ -190,11 +188,11 @@ public static class ServiceHost
                 loggers.CreateLogger("service")));
         }
 
-        var service = new ServiceBuilder(context, builder.Services, catalog);
-        service.MapGrpc<HealthService>(Grpc.Health.V1.Health.Descriptor);
-        service.MapGrpc<ReflectionService>(Grpc.Reflection.V1.ServerReflection.Descriptor);
-        service.MapGrpc<AlphaReflectionService>(Contracts.ReflectionAlpha.ServerReflection.Descriptor);
-        service.MapGrpc<ServiceInfoService>(Contracts.V1.ServiceInfo.Descriptor);
+        var service = new ServiceBuilder(context, builder.Services);
+        service.MapGrpc<HealthService>();
+        service.MapGrpc<ReflectionService>();
+        service.MapGrpc<AlphaReflectionService>();
+        service.MapGrpc<ServiceInfoService>();
         if (options.Service == ServiceName.Gateway && configuration.Metrics.EnableStats)
             service.ServeMetrics(await MetricsEndpoint.ResolveAsync(configuration.Metrics.PrometheusEndpoint, cancellationToken));
         await configure(service);
@@ -211,7 +209,7 @@ public static class ServiceHost
         }
 
         application.UseRouting();
-        application.Use(next => http => TextIdentifierMiddleware.InvokeAsync(http, catalog, next));
+        application.Use(next => http => TextIdentifierMiddleware.InvokeAsync(http, next));
         service.Map(application);
         application.Lifetime.ApplicationStopping.Register(health.SetStopping);
         return application;

@@ -113,7 +113,7 @@ public sealed class PinTrackerClient : IPinTracker, IAsyncDisposable
     private static Method<TRequest, byte[]> PagesOf<TRequest>(string name)
         where TRequest : class, IMessage<TRequest> => new(
         MethodType.ServerStreaming,
-        V1.Tracker.Descriptor.FullName,
+        "ipfscluster.v1.Tracker",
         name,
         Marshallers.Create<TRequest>(static message => message.ToByteArray(), static _ => throw new NotSupportedException()),
         Marshallers.Create<byte[]>(static bytes => bytes, static bytes => bytes));

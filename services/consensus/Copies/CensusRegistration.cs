@@ -16,7 +16,7 @@ internal static class CensusRegistration
         service.Services.AddSingleton<ICopyReportSource, CopyReportClient>();
         service.Services.AddSingleton<ICopyCensus, CopyCensus>();
         service.Services.AddHostedService<CopyReportHostedService>();
-        service.MapGrpc<CensusApiService>(V1.CensusService.Descriptor);
+        service.MapGrpc<CensusApiService>();
 
         // The other peers do not report to a follower.
         if (service.Configuration.Cluster.FollowerMode)

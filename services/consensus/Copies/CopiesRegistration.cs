@@ -18,7 +18,7 @@ internal static class CopiesRegistration
         service.Services.AddSingleton(new V1.HealingService.HealingServiceClient(channels.For(ServiceName.Connector)));
         service.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<BlockFetcher>(provider, service.Logger("cluster")));
         service.Services.AddHostedService<ScrubHostedService>();
-        service.MapGrpc<ClusterScrubApiService>(V1.ClusterScrubService.Descriptor);
+        service.MapGrpc<ClusterScrubApiService>();
         service.Services.AddSingleton(provider => new IpfsLinkWorker(
             provider.GetRequiredService<IRemotePeers>(),
             new V1.Connector.ConnectorClient(channels.For(ServiceName.Connector)),
@@ -29,6 +29,6 @@ internal static class CopiesRegistration
         // With 0 the operator connects the IPFS daemons.
         if (service.Configuration.IpfsHttp.ConnectSwarmsDelay > GoDuration.Zero)
             service.Services.AddHostedService(provider => provider.GetRequiredService<IpfsLinkWorker>());
-        service.MapGrpc<ReleaseApiService>(V1.ReleaseService.Descriptor);
+        service.MapGrpc<ReleaseApiService>();
     }
 }

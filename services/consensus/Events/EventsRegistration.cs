@@ -1,7 +1,6 @@
 using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Placement;
-using Cluster.Contracts.Api.V1;
 using Cluster.Hosting;
 using Libp2p;
 
@@ -36,8 +35,8 @@ internal static class EventsRegistration
         services.AddSingleton<WebhookDependencies>();
         services.AddSingleton<WebhookRegistry>();
         services.AddHostedService(provider => provider.GetRequiredService<WebhookRegistry>());
-        service.MapGrpc<EventApiService>(EventService.Descriptor);
-        service.MapGrpc<WebhookApiService>(WebhookService.Descriptor);
-        service.MapGrpc<JournalApiService>(Contracts.V1.JournalService.Descriptor);
+        service.MapGrpc<EventApiService>();
+        service.MapGrpc<WebhookApiService>();
+        service.MapGrpc<JournalApiService>();
     }
 }

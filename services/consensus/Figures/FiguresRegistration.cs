@@ -13,6 +13,6 @@ internal static class FiguresRegistration
         service.Services.AddSingleton<TrackerCountsProtocol>();
         service.Services.AddHostedService(provider => provider.GetRequiredService<TrackerCountsProtocol>());
         service.Services.AddSingleton<PeerFiguresReader>();
-        service.MapGrpc<FiguresApiService>(V1.FiguresService.Descriptor);
+        service.MapGrpc<FiguresApiService>();
     }
 }

@@ -4,7 +4,6 @@ using Cluster.Consensus.Placement;
 using Cluster.Consensus.Services;
 using Cluster.Hosting;
 using Libp2p;
-using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.HostedServices;
 
@@ -27,6 +26,6 @@ internal static class PlacementRegistration
         services.AddSingleton<IJobHandler, PeerRepinner>();
         services.AddHostedService<RankHostedService>();
         services.AddHostedService<MoveWorker>();
-        service.MapGrpc<PlacementApiService>(V1.PlacementService.Descriptor);
+        service.MapGrpc<PlacementApiService>();
     }
 }

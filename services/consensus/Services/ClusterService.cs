@@ -32,22 +32,22 @@ public sealed record ClusterServiceDependencies(
     ClusterOptions Settings);
 
 /// <summary>Implements <c>ipfscluster.v1.Cluster</c>.</summary>
-/// <remarks>Not derived from the generated base class: its methods are bound by name and must be virtual.</remarks>
 [BindServiceMethod(typeof(ClusterBinding), nameof(ClusterBinding.BindService))]
 public class ClusterService(ClusterServiceDependencies parts, PeeringManager peering, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
+    : V1.Cluster.ClusterBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
+    public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => parts.Self.DescribeAsync(context.CancellationToken).AsTask());
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.VersionResponse> Version(V1.Empty request, ServerCallContext context) =>
+    public override Task<V1.VersionResponse> Version(V1.Empty request, ServerCallContext context) =>
         Task.FromResult(new V1.VersionResponse { Version = LocalPeer.Version });
 
     /// <summary>See the contract.</summary>
-    public virtual async Task<V1.ReadyResponse> Ready(V1.ReadyRequest request, ServerCallContext context)
+    public override async Task<V1.ReadyResponse> Ready(V1.ReadyRequest request, ServerCallContext context)
     {
         if (request.Wait)
         {
@@ -66,7 +66,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     }
 
     /// <summary>See the contract.</summary>
-    public virtual Task Peers(V1.PeersRequest request, IServerStreamWriter<V1.PeersResponse> responseStream, ServerCallContext context) =>
+    public override Task Peers(V1.PeersRequest request, IServerStreamWriter<V1.PeersResponse> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
             await foreach (var peer in parts.Membership.DescribeAllAsync(context.CancellationToken))
@@ -74,54 +74,54 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.PeerInfo> PeerAdd(V1.PeerAddRequest request, ServerCallContext context) =>
+    public override Task<V1.PeerInfo> PeerAdd(V1.PeerAddRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => parts.Membership.AddAsync(request.Peer.ToPeerId(), context.CancellationToken));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Empty> PeerRemove(V1.PeerRemoveRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Empty> PeerRemove(V1.PeerRemoveRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         await parts.Membership.RemoveAsync(request.Peer.ToPeerId(), context.CancellationToken, request.Force);
         return new V1.Empty();
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Empty> Join(V1.JoinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Empty> Join(V1.JoinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         await peering.Joining.JoinAsync(request.Address.ToMultiaddr(), trust: false, context.CancellationToken);
         return new V1.Empty();
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Pin> Pin(V1.PinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Pin> Pin(V1.PinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
         (await parts.Operations.PinAsync(request.ToModel(), context.CancellationToken)).ToMessage());
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
         (await parts.Operations.UnpinAsync(request.Cid.ToCid(), context.CancellationToken)).ToMessage());
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
         return (await parts.Operations.PinAsync(Model.Pin.WithOptions(cid, request.Options.ToModel()), context.CancellationToken)).ToMessage();
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
         return (await parts.Operations.UnpinAsync(cid, context.CancellationToken)).ToMessage();
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task Calls(
+    public override Task Calls(
         IAsyncStreamReader<V1.CallBatch> requestStream, IServerStreamWriter<V1.CallResultBatch> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => BatchServer.ServeBatchesAsync(
             BatchAdapters.Cluster, requestStream, responseStream, new ClusterCallHandler(parts, _logger).HandleAsync,
             ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var pin = await parts.Operations.FindAsync(request.Cid.ToCid(), context.CancellationToken)
             ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
@@ -144,7 +144,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.GlobalPinInfo> Status(V1.StatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.GlobalPinInfo> Status(V1.StatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
         parts.Status.StatusAsync(request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
@@ -157,7 +157,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
                 request.StatusMask, request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.GlobalPinInfo> Recover(V1.RecoverRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.GlobalPinInfo> Recover(V1.RecoverRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
         parts.Status.RecoverAsync(request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
@@ -166,11 +166,11 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
             request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.ClusterRepoGcResponse> RepoGc(V1.ClusterRepoGcRequest request, ServerCallContext context) =>
+    public override Task<V1.ClusterRepoGcResponse> RepoGc(V1.ClusterRepoGcRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => parts.Membership.CollectGarbageAsync(request.Local, context.CancellationToken));
 
     /// <summary>See the contract.</summary>
-    public virtual async Task StreamRepoGc(V1.ClusterRepoGcRequest request, IServerStreamWriter<V1.RepoGc> responseStream, ServerCallContext context)
+    public override async Task StreamRepoGc(V1.ClusterRepoGcRequest request, IServerStreamWriter<V1.RepoGc> responseStream, ServerCallContext context)
     {
         foreach (var result in (await RepoGc(request, context)).Peers)
         {
@@ -181,11 +181,11 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     }
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.ConnectGraphResponse> ConnectGraph(V1.Empty request, ServerCallContext context) =>
+    public override Task<V1.ConnectGraphResponse> ConnectGraph(V1.Empty request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => parts.Membership.ConnectGraphAsync(context.CancellationToken));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.AlertsResponse> Alerts(V1.Empty request, ServerCallContext context)
+    public override Task<V1.AlertsResponse> Alerts(V1.Empty request, ServerCallContext context)
     {
         var response = new V1.AlertsResponse();
         response.Alerts.Add(parts.Alerts.NewestFirst());
@@ -193,7 +193,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     }
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.BandwidthResponse> Bandwidth(V1.Empty request, ServerCallContext context)
+    public override Task<V1.BandwidthResponse> Bandwidth(V1.Empty request, ServerCallContext context)
     {
         var response = new V1.BandwidthResponse { Measured = true };
         foreach (var carried in peering.Bandwidth.Current())
@@ -211,7 +211,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     }
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.BlockAllocateResponse> BlockAllocate(V1.BlockAllocateRequest request, ServerCallContext context) =>
+    public override Task<V1.BlockAllocateResponse> BlockAllocate(V1.BlockAllocateRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() =>
         {
             var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());

@@ -14,14 +14,14 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Services;
 
 /// <summary>Implements <c>ipfscluster.v1.PeerNetwork</c>: metric gossip, calls to other peers, connections to them.</summary>
-/// <remarks>Not derived from the generated base class: its methods are bound by name and must be virtual.</remarks>
 [BindServiceMethod(typeof(PeerNetworkBinding), nameof(PeerNetworkBinding.BindService))]
 public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTracker tracker, IIpfsConnector daemon, IRemotePeers remote, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
+    : V1.PeerNetwork.PeerNetworkBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Empty> PublishMetrics(V1.NetworkMetrics request, ServerCallContext context)
+    public override Task<V1.Empty> PublishMetrics(V1.NetworkMetrics request, ServerCallContext context)
     {
         // Converted first: an invalid metric rejects the whole request.
         peering.Metrics.Publish([.. request.Metrics.Select(MetricMapper.ToModel)]);
@@ -29,7 +29,7 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
     }
 
     /// <summary>See the contract.</summary>
-    public virtual Task ReceiveMetrics(V1.Empty request, IServerStreamWriter<V1.NetworkMetrics> responseStream, ServerCallContext context) =>
+    public override Task ReceiveMetrics(V1.Empty request, IServerStreamWriter<V1.NetworkMetrics> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => lifetime.RunUntilStoppingAsync(context, async token =>
         {
             using var reader = peering.Metrics.Read();
@@ -42,26 +42,26 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
         }));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.PinInfo> TrackerStatus(V1.PeerTrackerStatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.PinInfo> TrackerStatus(V1.PeerTrackerStatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
         TrackerOf(request.Peer).StatusAsync(request.Cid.ToCid(), 0, context.CancellationToken).AsTask());
 
     /// <summary>See the contract.</summary>
-    public virtual Task TrackerStatusAll(
+    public override Task TrackerStatusAll(
         V1.PeerTrackerStatusAllRequest request, IServerStreamWriter<V1.PeerTrackerStatusAllResponse> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => SendAsync(
             TrackerOf(request.Peer).StatusAllAsync(request.StatusMask, 0, context.CancellationToken), responseStream, context));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.PinInfo> TrackerRecover(V1.PeerTrackerStatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.PinInfo> TrackerRecover(V1.PeerTrackerStatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
         TrackerOf(request.Peer).RecoverAsync(request.Cid.ToCid(), 0, context.CancellationToken).AsTask());
 
     /// <summary>See the contract.</summary>
-    public virtual Task TrackerRecoverAll(
+    public override Task TrackerRecoverAll(
         V1.PeerRequest request, IServerStreamWriter<V1.PeerTrackerStatusAllResponse> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => SendAsync(TrackerOf(request.Peer).RecoverAllAsync(0, context.CancellationToken), responseStream, context));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.RepoGc> RepoGc(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.RepoGc> RepoGc(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var result = new V1.RepoGc { Peer = request.Peer, PeerName = IsSelf(request.Peer) ? self.Name : string.Empty };
         result.Keys.Add(await DaemonOf(request.Peer).RepoGcAsync(context.CancellationToken));
@@ -69,7 +69,7 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.PeerSwarmPeersResponse> SwarmPeers(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.PeerSwarmPeersResponse> SwarmPeers(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var response = new V1.PeerSwarmPeersResponse();
         response.Peers.Add(await DaemonOf(request.Peer).SwarmPeersAsync(context.CancellationToken));
@@ -77,13 +77,13 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.PeerInfo> Id(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.PeerInfo> Id(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
         IsSelf(request.Peer)
             ? await self.DescribeAsync(context.CancellationToken)
             : await remote.IdAsync(request.Peer.ToPeerId(), context.CancellationToken));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.PeerRepoStatResponse> RepoStat(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.PeerRepoStatResponse> RepoStat(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var stat = await DaemonOf(request.Peer).RepoStatAsync(context.CancellationToken);
         return new V1.PeerRepoStatResponse { RepoSize = stat.RepoSize, StorageMax = stat.StorageMax };
@@ -116,18 +116,18 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Empty> AbortUpload(V1.PeerAbortUploadRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Empty> AbortUpload(V1.PeerAbortUploadRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         await DaemonOf(request.Peer).AbortUploadAsync(request.UploadId, context.CancellationToken);
         return new V1.Empty();
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.ConnectedResponse> Connected(V1.Empty request, ServerCallContext context) =>
+    public override Task<V1.ConnectedResponse> Connected(V1.Empty request, ServerCallContext context) =>
         Task.FromResult(Describe(peering.Network.Host));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Empty> Connect(V1.ConnectRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override Task<V1.Empty> Connect(V1.ConnectRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var address = request.Address.ToMultiaddr();
         if (address.PeerId is null)

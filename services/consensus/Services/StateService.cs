@@ -16,11 +16,11 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Services;
 
 /// <summary>Implements <c>ipfscluster.v1.State</c>: the shared state for the tracker and tools.</summary>
-/// <remarks>Not derived from the generated base class: its methods are bound by name and must be virtual.</remarks>
 [BindServiceMethod(typeof(StateBinding), nameof(StateBinding.BindService))]
 public class StateService(
     IConsensus consensus, ClusterOptions settings, LocalPeer localPeer, IHostApplicationLifetime lifetime, TimeProvider timeProvider,
     ILoggerFactory loggers)
+    : V1.State.StateBase
 {
     private const int MaxLookups = 10_000;
 
@@ -28,7 +28,7 @@ public class StateService(
     private readonly PinStore _state = consensus.State;
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.StateGetResponse> Get(V1.StateGetRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.StateGetResponse> Get(V1.StateGetRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
     {
         if (request.Cids.Count > MaxLookups)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"more than {MaxLookups} CIDs in one lookup: use List");
@@ -65,7 +65,7 @@ public class StateService(
             context, token => WatchAsync(request, responseStream, token)));
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.Empty> ConfirmUnpins(V1.StateConfirmUnpinsRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.Empty> ConfirmUnpins(V1.StateConfirmUnpinsRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
     {
         if (request.Sequence > _state.Totals.Sequence || !_state.Runs.Contains(request.Run, request.Sequence))
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"change {request.Sequence} is not one of this pinset: watch it again");
@@ -74,7 +74,7 @@ public class StateService(
     });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.StateInfoResponse> Info(V1.Empty request, ServerCallContext context)
+    public override Task<V1.StateInfoResponse> Info(V1.Empty request, ServerCallContext context)
     {
         var totals = _state.Totals;
         return Task.FromResult(new V1.StateInfoResponse
@@ -87,7 +87,7 @@ public class StateService(
     }
 
     /// <summary>See the contract.</summary>
-    public virtual Task Export(V1.Empty request, IServerStreamWriter<V1.StateExportResponse> responseStream, ServerCallContext context) =>
+    public override Task Export(V1.Empty request, IServerStreamWriter<V1.StateExportResponse> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
             using var export = new StateExport(_state);
@@ -101,7 +101,7 @@ public class StateService(
         });
 
     /// <summary>See the contract.</summary>
-    public virtual Task<V1.StateImportResponse> Import(IAsyncStreamReader<V1.StateImportRequest> requestStream, ServerCallContext context) =>
+    public override Task<V1.StateImportResponse> Import(IAsyncStreamReader<V1.StateImportRequest> requestStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
             using var input = new ImportStream(requestStream);

@@ -17,6 +17,6 @@ internal static class UndoRegistration
         service.Services.AddHostedService(provider => provider.GetRequiredService<PinPurger>());
         service.Services.AddHostedService(provider => new HistoryTrimWorker(
             provider.GetRequiredService<PinStore>(), provider.GetRequiredService<TimeProvider>(), service.Logger("cluster")));
-        service.MapGrpc<UndoApiService>(V1.UndoService.Descriptor);
+        service.MapGrpc<UndoApiService>();
     }
 }

@@ -25,8 +25,8 @@ internal static class UsersRegistration
             peer => peer == host.Id || host.Peerstore.Protocols(peer).Contains(PeerCapabilities.GetProtocol(StateOperationKind.Hold)),
             provider.GetRequiredService<TimeProvider>(),
             logger));
-        service.MapGrpc<AccessApiService>(Contracts.V1.AccessService.Descriptor);
-        service.MapGrpc<UserApiService>(Contracts.Api.V1.UserService.Descriptor);
+        service.MapGrpc<AccessApiService>();
+        service.MapGrpc<UserApiService>();
         if (service.Configuration.Cluster.FollowerMode)
             return;
         services.AddHostedService(provider => new RequestAuditWorker(

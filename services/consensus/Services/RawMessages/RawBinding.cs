@@ -1,4 +1,5 @@
 using Cluster.Consensus.RawMessages;
+using Cluster.Hosting.Server;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -10,21 +11,25 @@ namespace Cluster.Consensus.Services;
 /// <summary>Binds the state service: as generated, but the lists in wire form.</summary>
 public static class StateBinding
 {
+    private const string Name = "ipfscluster.v1.State";
+
     /// <summary>Descriptor of the service, for reflection.</summary>
     public static ServiceDescriptor Descriptor => V1.State.Descriptor;
 
-    /// <summary>Called by the server, which finds the handlers by the methods' names.</summary>
+    /// <summary>Called by the server.</summary>
     public static void BindService(ServiceBinderBase binder, StateService? service)
     {
-        V1.State.BindService(new FilteringServiceBinder(binder, nameof(V1.State.StateBase.List), nameof(V1.State.StateBase.Watch)), null);
-        binder.AddRaw<V1.StateListRequest>(Descriptor, nameof(V1.State.StateBase.List), service is null ? null : service.List);
-        binder.AddRaw<V1.StateWatchRequest>(Descriptor, nameof(V1.State.StateBase.Watch), service is null ? null : service.Watch);
+        V1.State.BindService(new FilteringServiceBinder(binder, nameof(V1.State.StateBase.List), nameof(V1.State.StateBase.Watch)), service);
+        binder.AddRaw<V1.StateListRequest>(Name, nameof(V1.State.StateBase.List), service is null ? null : service.List);
+        binder.AddRaw<V1.StateWatchRequest>(Name, nameof(V1.State.StateBase.Watch), service is null ? null : service.Watch);
     }
 }
 
 /// <summary>Binds the cluster service: as generated, but the lists in wire form.</summary>
 public static class ClusterBinding
 {
+    private const string Name = "ipfscluster.v1.Cluster";
+
     /// <summary>Descriptor of the service, for reflection.</summary>
     public static ServiceDescriptor Descriptor => V1.Cluster.Descriptor;
 
@@ -34,17 +39,19 @@ public static class ClusterBinding
         V1.Cluster.BindService(
             new FilteringServiceBinder(
                 binder, nameof(V1.Cluster.ClusterBase.Allocations), nameof(V1.Cluster.ClusterBase.StatusAll), nameof(V1.Cluster.ClusterBase.RecoverAll)),
-            null);
+            service);
         binder.AddRaw<V1.AllocationsRequest>(
-            Descriptor, nameof(V1.Cluster.ClusterBase.Allocations), service is null ? null : service.Allocations);
-        binder.AddRaw<V1.StatusAllRequest>(Descriptor, nameof(V1.Cluster.ClusterBase.StatusAll), service is null ? null : service.StatusAll);
-        binder.AddRaw<V1.RecoverAllRequest>(Descriptor, nameof(V1.Cluster.ClusterBase.RecoverAll), service is null ? null : service.RecoverAll);
+            Name, nameof(V1.Cluster.ClusterBase.Allocations), service is null ? null : service.Allocations);
+        binder.AddRaw<V1.StatusAllRequest>(Name, nameof(V1.Cluster.ClusterBase.StatusAll), service is null ? null : service.StatusAll);
+        binder.AddRaw<V1.RecoverAllRequest>(Name, nameof(V1.Cluster.ClusterBase.RecoverAll), service is null ? null : service.RecoverAll);
     }
 }
 
 /// <summary>Binds the peer network service: as generated, but uploaded blocks in pooled memory.</summary>
 public static class PeerNetworkBinding
 {
+    private const string Name = "ipfscluster.v1.PeerNetwork";
+
     /// <summary>Descriptor of the service, for reflection.</summary>
     public static ServiceDescriptor Descriptor => V1.PeerNetwork.Descriptor;
 
@@ -52,7 +59,7 @@ public static class PeerNetworkBinding
     public static void BindService(ServiceBinderBase binder, PeerNetworkService? service)
     {
         const string PutBlocks = nameof(V1.PeerNetwork.PeerNetworkBase.PutBlocks);
-        V1.PeerNetwork.BindService(new FilteringServiceBinder(binder, PutBlocks), null);
+        V1.PeerNetwork.BindService(new FilteringServiceBinder(binder, PutBlocks), service);
         var responses = Marshallers.Create<V1.NetworkPutBlocksResponse>(
             static (message, context) =>
             {
@@ -63,7 +70,7 @@ public static class PeerNetworkBinding
             static _ => throw new NotSupportedException("responses are only sent"));
         binder.AddMethod(
             new Method<PutBlocksMessage, V1.NetworkPutBlocksResponse>(
-                MethodType.DuplexStreaming, Descriptor.FullName, PutBlocks, PutBlocksMessage.Marshaller, responses),
+                MethodType.DuplexStreaming, Name, PutBlocks, PutBlocksMessage.Marshaller, responses),
             service is null ? null : service.PutBlocks);
     }
 }
@@ -72,7 +79,7 @@ public static class PeerNetworkBinding
 internal static class RawMethods
 {
     internal static void AddRaw<TRequest>(
-        this ServiceBinderBase binder, ServiceDescriptor service, string name, ServerStreamingServerMethod<TRequest, RawMessage>? handler)
+        this ServiceBinderBase binder, string service, string name, ServerStreamingServerMethod<TRequest, RawMessage>? handler)
         where TRequest : class, IMessage<TRequest>, new()
     {
         var parser = new MessageParser<TRequest>(static () => new TRequest());
@@ -81,44 +88,8 @@ internal static class RawMethods
             context => parser.ParseFrom(context.PayloadAsReadOnlySequence()));
         binder.AddMethod(
             new Method<TRequest, RawMessage>(
-                MethodType.ServerStreaming, service.FullName, name,
+                MethodType.ServerStreaming, service, name,
                 requests, RawMessage.Marshaller),
             handler);
-    }
-}
-
-/// <summary>Passes on all methods but some, which are bound otherwise.</summary>
-internal sealed class FilteringServiceBinder(ServiceBinderBase inner, params string[] without) : ServiceBinderBase
-{
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler)
-        where TRequest : class
-        where TResponse : class
-    {
-        if (!without.Contains(method.Name))
-            inner.AddMethod(method, handler);
-    }
-
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ClientStreamingServerMethod<TRequest, TResponse>? handler)
-        where TRequest : class
-        where TResponse : class
-    {
-        if (!without.Contains(method.Name))
-            inner.AddMethod(method, handler);
-    }
-
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
-        where TRequest : class
-        where TResponse : class
-    {
-        if (!without.Contains(method.Name))
-            inner.AddMethod(method, handler);
-    }
-
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler)
-        where TRequest : class
-        where TResponse : class
-    {
-        if (!without.Contains(method.Name))
-            inner.AddMethod(method, handler);
     }
 }
