@@ -13,17 +13,19 @@ public sealed partial class KuboClient
     private readonly PinBatcher _batcher;
     private int _concurrentPins;
 
+    private static bool FitsInBatch(KuboPinRequest request) => request is { MaxDepth: -1, Name: "", Origins.Count: 0 };
+
     private async Task<bool> TryPinInBatchAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
-        if (request is not { MaxDepth: -1, Name: "", Origins.Count: 0 } || Volatile.Read(ref _concurrentPins) < MinConcurrentPinsForBatch
+        if (!FitsInBatch(request) || (!request.IsBatchOnly && Volatile.Read(ref _concurrentPins) < MinConcurrentPinsForBatch)
             || await _batcher.TryPinAsync(request.Cid, cancellationToken) is not { } size)
         {
-            return false;
+            return request.IsBatchOnly ? throw new NotBatchedException() : false;
         }
 
         _observer.PinAddSent();
-        progress?.Report(new KuboPinProgress(0, size));
+        progress?.Report(new KuboPinProgress(0, size, IsBatched: true));
         return true;
     }
 

@@ -23,18 +23,14 @@ public sealed partial class KuboClient
     public async Task<KuboPinStatus> CheckPinAsync(Cid cid, bool direct, CancellationToken cancellationToken = default)
     {
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        try
-        {
-            using var answer = await _transport.PostAsync($"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}", limit);
-            await foreach (var line in answer.ReadValuesAsync())
-            {
-                foreach (var pin in PinLsParser.Read(line))
-                    return pin.Kind;
-            }
-        }
-        catch (KuboResponseException refusal) when (refusal.IsNotPinned)
-        {
+        using var answer = await _transport.PostOrDefaultAsync(
+            $"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}", limit, static refusal => refusal.IsNotPinned);
+        if (answer is null)
             return KuboPinStatus.Unpinned;
+        await foreach (var line in answer.ReadValuesAsync())
+        {
+            foreach (var pin in PinLsParser.Read(line))
+                return pin.Kind;
         }
         throw new InvalidKuboResponseException("EOF: no pin status from the IPFS daemon");
     }
@@ -105,6 +101,8 @@ public sealed partial class KuboClient
 
     private async Task<KuboPinOutcome> PinIfUnpinnedAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
+        if (request.IsBatchOnly && (!FitsInBatch(request) || request.UpdateFrom is not null))
+            throw new NotBatchedException();
         var direct = request.MaxDepth == 0;
         var wanted = direct ? KuboPinStatus.Direct : KuboPinStatus.Recursive;
         if (await CheckPinAsync(request.Cid, direct, cancellationToken) == wanted)
@@ -145,6 +143,7 @@ public sealed partial class KuboClient
     /// <summary>Removes a pin even if the configuration forbids unpinning, which does not concern anchors. Returns false if there was none.</summary>
     public async Task<bool> TryRemovePinAsync(Cid cid, CancellationToken cancellationToken = default)
     {
+        await _batcher.WaitForBatchAsync(cid, cancellationToken);
         using var limit = _transport.Limit(_options.UnpinTimeout, cancellationToken);
         try
         {

@@ -192,10 +192,10 @@ public sealed partial class PinTracker : IDisposable
     });
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void ReportProgress(ulong id, long bytes, long blocks)
+    public void ReportProgress(ulong id, long bytes, long blocks, bool isBatched = false)
     {
         lock (_lock)
-            _core.Progressed(id, _time.GetUtcNow(), bytes, blocks);
+            _core.Progressed(id, _time.GetUtcNow(), bytes, blocks, isBatched);
     }
 
     /// <inheritdoc cref="OperationTracker.GetRunningPins"/>

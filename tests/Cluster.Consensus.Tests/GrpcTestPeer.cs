@@ -5,6 +5,8 @@ using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Tests.Peering;
+using Cluster.Hosting.Server;
+using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
@@ -62,10 +64,11 @@ internal sealed class GrpcTestPeer : IAsyncDisposable
         builder.Services.AddSingleton(peer.Parts).AddSingleton(peering).AddSingleton<IConsensus>(peer.Consensus).AddSingleton(peer.SelfPeer)
             .AddSingleton<IPinTracker>(peer.Tracker).AddSingleton<IIpfsConnector>(peer.Daemon).AddSingleton<IRemotePeers>(peer.Remote);
         builder.Services.AddSingleton<ClusterService>().AddSingleton<StateService>().AddSingleton<PeerNetworkService>();
+        builder.Services.AddSingleton(provider => new GrpcMethods([new(typeof(ClusterService)), new(typeof(StateService)), new(typeof(PeerNetworkService))], provider));
+        builder.Services.AddSingleton<IServiceMethodProvider<GrpcMethods>>(provider => provider.GetRequiredService<GrpcMethods>());
+        builder.Services.AddSingleton<ClusterService>().AddSingleton<StateService>().AddSingleton<PeerNetworkService>();
         var application = builder.Build();
-        application.MapGrpcService<ClusterService>();
-        application.MapGrpcService<StateService>();
-        application.MapGrpcService<PeerNetworkService>();
+        application.MapGrpcService<GrpcMethods>();
         await application.StartAsync();
         var channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
         {

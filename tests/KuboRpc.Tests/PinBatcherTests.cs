@@ -54,6 +54,17 @@ public sealed class PinBatcherTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => pin);
     }
 
+    [Fact]
+    public async Task An_unpin_waits_only_for_a_batch_with_its_CID()
+    {
+        var pin = _batcher.TryPinAsync(CreateCid(1), default);
+        var running = await _batches.Reader.ReadAsync();
+        var waiting = _batcher.WaitForBatchAsync(CreateCid(1), default);
+        Assert.Equal((false, true), (waiting.IsCompleted, _batcher.WaitForBatchAsync(CreateCid(2), default).IsCompleted));
+        running.Result.SetResult([1]);
+        await Task.WhenAll(pin, waiting);
+    }
+
     private static Cid CreateCid(byte number) => CidPrefix.V1.Sum(Multicodec.Raw, [number]);
 
     private void AssertSingles()

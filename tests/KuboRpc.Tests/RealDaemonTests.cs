@@ -38,6 +38,13 @@ public abstract class RealDaemonTests(IpfsDaemonFixture fixture)
     }
 
     [Fact]
+    public async Task A_pin_that_may_only_join_a_batch_never_searches_for_content()
+    {
+        await using var client = Client();
+        await Assert.ThrowsAsync<NotBatchedException>(() => client.PinAsync(new KuboPinRequest { Cid = Missing, IsBatchOnly = true }));
+    }
+
+    [Fact]
     public async Task A_direct_pin_is_direct()
     {
         await using var client = Client();

@@ -21,6 +21,12 @@ public abstract class BatchAdapter<TCall, TCallBatch, TResult, TResultBatch>
     /// <summary>Handling of too many calls.</summary>
     public virtual BatchOverflow Overflow => BatchOverflow.Wait;
 
+    /// <summary>Whether the callers of one message continue one after the other on one thread, so that what they send stays together.</summary>
+    public virtual bool CompletesTogether => false;
+
+    /// <summary>Whether a call causes so many further messages that it waits for others while earlier ones of its kind are pending.</summary>
+    public virtual bool IsCollected(TCall call) => false;
+
     /// <summary>Returns the calls of a batch.</summary>
     public abstract RepeatedField<TCall> GetCalls(TCallBatch batch);
 

@@ -17,6 +17,8 @@ public static class BatchAdapters
 
     private sealed class ClusterBatchAdapter : BatchAdapter<Call, CallBatch, CallResult, CallResultBatch>
     {
+        public override bool IsCollected(Call call) => call.CallCase == Call.CallOneofCase.Status;
+
         public override RepeatedField<Call> GetCalls(CallBatch batch) => batch.Calls;
 
         public override RepeatedField<CallResult> GetResults(CallResultBatch batch) => batch.Results;
@@ -43,6 +45,8 @@ public static class BatchAdapters
     private sealed class TrackerBatchAdapter : BatchAdapter<TrackerCall, TrackerCallBatch, TrackerCallResult, TrackerCallResultBatch>
     {
         public override BatchOverflow Overflow => BatchOverflow.Reject;
+
+        public override bool CompletesTogether => true;
 
         public override RepeatedField<TrackerCall> GetCalls(TrackerCallBatch batch) => batch.Calls;
 

@@ -5,13 +5,13 @@ namespace Cluster.Hosting.Batching;
 /// </summary>
 /// <remarks>The server bounds the number of final results with that of the calls it accepts. Interim ones are dropped when too many are waiting.</remarks>
 /// <typeparam name="TResult">A result.</typeparam>
-public sealed class BatchResultQueue<TResult> : IDisposable
+public sealed class BatchResultQueue<TResult>
 {
     /// <summary>Number of waiting results from which on interim ones are dropped.</summary>
     private const int MaxResultsWithInterim = 4096;
 
     private readonly Lock _lock = new();
-    private readonly SemaphoreSlim _signal = new(0);
+    private readonly WriterSignal _signal = new();
     private List<TResult> _results = [];
     private bool _completed;
 
@@ -19,18 +19,12 @@ public sealed class BatchResultQueue<TResult> : IDisposable
     {
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _signal.Dispose();
-
     /// <summary>Adds the final result of a call.</summary>
     public void Add(TResult result)
     {
         lock (_lock)
-        {
             _results.Add(result);
-            if (_results.Count == 1)
-                _signal.Release();
-        }
+        _signal.Set();
     }
 
     /// <summary>Adds the final results of several calls.</summary>
@@ -38,11 +32,8 @@ public sealed class BatchResultQueue<TResult> : IDisposable
     {
         ArgumentNullException.ThrowIfNull(results);
         lock (_lock)
-        {
             _results.AddRange(results);
-            if (_results.Count > 0 && _results.Count == results.Count)
-                _signal.Release();
-        }
+        _signal.Set();
     }
 
     /// <summary>Adds an interim result, unless the client reads too slowly: the next one replaces it anyway.</summary>
@@ -61,7 +52,7 @@ public sealed class BatchResultQueue<TResult> : IDisposable
         lock (_lock)
         {
             _completed = true;
-            _signal.Release();
+            _signal.Set();
         }
     }
 
@@ -82,7 +73,7 @@ public sealed class BatchResultQueue<TResult> : IDisposable
 
                 // The signal of Complete() is still needed for the end.
                 if (_completed)
-                    _signal.Release();
+                    _signal.Set();
                 var results = _results;
                 _results = empty;
                 return results;

@@ -50,7 +50,6 @@ internal sealed class BatchServerStream<TCall, TCallBatch, TResult, TResultBatch
     {
         _aborting.Dispose();
         _room.Dispose();
-        Results.Dispose();
     }
 
     /// <summary>Serves until the client completes the stream or <paramref name="stopping"/> is cancelled, and all calls read have their result.</summary>
@@ -90,7 +89,8 @@ internal sealed class BatchServerStream<TCall, TCallBatch, TResult, TResultBatch
 
                 // RunAsync waits until it is handled.
                 Interlocked.Increment(ref _running);
-                _ = HandleAsync(calls, handler);
+                using (WriterSignal.Defer())
+                    _ = HandleAsync(calls, handler);
 
                 // After the batch was started, as it may be larger than the maximum.
                 if (full)

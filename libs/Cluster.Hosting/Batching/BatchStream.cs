@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Google.Protobuf;
@@ -15,12 +14,13 @@ namespace Cluster.Hosting.Batching;
 /// <remarks>The queue has no limit of its own: the caller limits the number of pending calls.</remarks>
 /// <param name="adapter">Accesses the messages, from <see cref="BatchAdapters"/>.</param>
 /// <param name="batchRead">Called after the results of each message have been passed to their calls.</param>
+/// <param name="timeProvider">Clock; null for that of the system.</param>
 /// <typeparam name="TCall">A call.</typeparam>
 /// <typeparam name="TCallBatch">Several calls.</typeparam>
 /// <typeparam name="TResult">A result.</typeparam>
 /// <typeparam name="TResultBatch">Several results.</typeparam>
 public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
-    BatchAdapter<TCall, TCallBatch, TResult, TResultBatch> adapter, Action? batchRead = null)
+    BatchAdapter<TCall, TCallBatch, TResult, TResultBatch> adapter, Action? batchRead = null, TimeProvider? timeProvider = null)
     where TCall : class, IMessage
     where TCallBatch : class, new()
     where TResult : class, IMessage, new()
@@ -29,9 +29,17 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
     /// <summary>Maximum number of calls in a message. A batch of pins then has about 100 KiB.</summary>
     public const int MaxBatchSize = 512;
 
+    /// <summary>Number of collected calls that are worth a message of their own.</summary>
+    internal const int MaxCollected = 32;
+
+    /// <summary>Maximum time for which collected calls wait for the first result of the previous message.</summary>
+    internal static readonly TimeSpan CollectTimeout = TimeSpan.FromMilliseconds(10);
+
     private readonly ConcurrentDictionary<ulong, PendingCall<TResult>> _pending = new();
-    private readonly Channel<QueuedCall> _queue = Channel.CreateUnbounded<QueuedCall>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly ConcurrentQueue<QueuedCall> _queue = new();
+    private readonly WriterSignal _signal = new();
     private readonly ConcurrentQueue<ulong> _cancellations = new();
+    private volatile TaskCompletionSource? _collected;
     private volatile RpcException? _error;
 
     /// <summary>Whether the stream has ended. Further calls fail.</summary>
@@ -45,7 +53,10 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
     {
         adapter.SetId(call, id);
         _pending[id] = pending;
-        _queue.Writer.TryWrite(new QueuedCall(call, pending));
+        _queue.Enqueue(new QueuedCall(call, pending));
+        if (!adapter.IsCollected(call) || _queue.Count >= MaxCollected)
+            _collected?.TrySetResult();
+        _signal.Set();
 
         // A stream that ended just now may not have seen the call.
         if (_error is { } error)
@@ -60,9 +71,7 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
         if (!_pending.TryGetValue(id, out var call) || call.TryCancel())
             return;
         _cancellations.Enqueue(id);
-
-        // Wakes the writer.
-        _queue.Writer.TryWrite(default);
+        _signal.Set();
     }
 
     /// <summary>Opens the stream and runs until it ends. Then all pending calls have failed.</summary>
@@ -122,17 +131,21 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
 
     private async Task WriteAsync(IClientStreamWriter<TCallBatch> stream, CancellationToken cancellationToken)
     {
-        while (await _queue.Reader.WaitToReadAsync(cancellationToken))
+        while (await _signal.WaitAsync(cancellationToken))
         {
             // Lets callers that run now add their calls to the same message.
             await Task.Yield();
+            if (_queue.IsEmpty && _cancellations.IsEmpty)
+                continue;
+            if (_collected?.Task is { IsCompleted: false } collecting)
+                await Task.WhenAny(collecting, Task.Delay(CollectTimeout, timeProvider ?? TimeProvider.System, cancellationToken));
+            var collected = _collected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var batch = new TCallBatch();
             var calls = adapter.GetCalls(batch);
             var bytes = 0;
-            while (calls.Count < MaxBatchSize && bytes < MessagePages.PageBytes && _queue.Reader.TryRead(out var queued))
+            while (calls.Count < MaxBatchSize && bytes < MessagePages.PageBytes && _queue.TryDequeue(out var queued))
             {
-                if (queued.Call is null)
-                    continue;
+                queued.Pending.MessageAnswered = collected;
                 bytes += queued.Call.CalculateSize();
                 if (queued.Pending.TrySend())
                     calls.Add(queued.Call);
@@ -140,6 +153,10 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
                     Fail(adapter.GetId(queued.Call), new RpcException(new Status(StatusCode.Cancelled, "context canceled")));
             }
 
+            if (calls.Count is 0 or >= MaxCollected || !calls.All(adapter.IsCollected))
+                collected.TrySetResult();
+            if (!_queue.IsEmpty)
+                _signal.Set();
             while (_cancellations.TryDequeue(out var id))
             {
                 if (adapter.CreateCancellation() is not { } cancellation)
@@ -189,6 +206,7 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
                 }
                 else if (_pending.TryRemove(id, out var completed))
                 {
+                    completed.MessageAnswered?.TrySetResult();
                     completed.Complete(result);
                 }
             }
@@ -203,6 +221,6 @@ public sealed class BatchStream<TCall, TCallBatch, TResult, TResultBatch>(
             call.Fail(error);
     }
 
-    /// <summary>A call waiting to be sent; default only wakes the writer.</summary>
-    private readonly record struct QueuedCall(TCall? Call, PendingCall<TResult> Pending);
+    /// <summary>A call waiting to be sent.</summary>
+    private readonly record struct QueuedCall(TCall Call, PendingCall<TResult> Pending);
 }

@@ -26,6 +26,7 @@ public sealed class BatchingClient<TCall, TCallBatch, TResult, TResultBatch> : I
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _disposing = new();
     private BatchStream<TCall, TCallBatch, TResult, TResultBatch>? _stream;
+    private CompletionGroup? _group;
     private Task _running = Task.CompletedTask;
     private ulong _lastId;
     private bool _disposed;
@@ -58,7 +59,8 @@ public sealed class BatchingClient<TCall, TCallBatch, TResult, TResultBatch> : I
         AwaitedCall pending;
         try
         {
-            pending = new AwaitedCall(GetStream(), Interlocked.Increment(ref _lastId), _slots, progress);
+            var (stream, group) = GetStream();
+            pending = new AwaitedCall(stream, Interlocked.Increment(ref _lastId), _slots, group, progress);
         }
         catch (ObjectDisposedException)
         {
@@ -93,18 +95,19 @@ public sealed class BatchingClient<TCall, TCallBatch, TResult, TResultBatch> : I
         // _slots is not disposed: calls that failed just now still release theirs.
     }
 
-    private BatchStream<TCall, TCallBatch, TResult, TResultBatch> GetStream()
+    private (BatchStream<TCall, TCallBatch, TResult, TResultBatch> Stream, CompletionGroup? Group) GetStream()
     {
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
             if (_stream is not { IsClosed: false })
             {
-                var stream = _stream = new BatchStream<TCall, TCallBatch, TResult, TResultBatch>(_adapter);
+                _group = _adapter.CompletesTogether ? new CompletionGroup() : null;
+                var stream = _stream = new BatchStream<TCall, TCallBatch, TResult, TResultBatch>(_adapter, _group is null ? null : _group.Start);
                 _running = Task.Run(() => RunAsync(stream), CancellationToken.None);
             }
 
-            return _stream;
+            return (_stream, _group);
         }
     }
 
@@ -118,11 +121,12 @@ public sealed class BatchingClient<TCall, TCallBatch, TResult, TResultBatch> : I
 
     /// <summary>A call whose result is awaited. Holds its slot until the server has completed it.</summary>
     private sealed class AwaitedCall(
-        BatchStream<TCall, TCallBatch, TResult, TResultBatch> stream, ulong id, SemaphoreSlim slots, Action<TResult>? progress)
+        BatchStream<TCall, TCallBatch, TResult, TResultBatch> stream, ulong id, SemaphoreSlim slots, CompletionGroup? group, Action<TResult>? progress)
         : PendingCall<TResult>
     {
-        // Continuations must not run on the reading thread.
-        private readonly TaskCompletionSource<TResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        // Continuations must not run on the reading thread, nor on one that cancels.
+        private readonly TaskCompletionSource<TResult> _result = new(group is null ? TaskCreationOptions.RunContinuationsAsynchronously : default);
+        private volatile bool _hasEnded;
 
         public BatchStream<TCall, TCallBatch, TResult, TResultBatch> Stream => stream;
 
@@ -132,22 +136,33 @@ public sealed class BatchingClient<TCall, TCallBatch, TResult, TResultBatch> : I
 
         public void Cancel(CancellationToken cancellationToken)
         {
-            _result.TrySetCanceled(cancellationToken);
+            End(() => _result.TrySetCanceled(cancellationToken));
             stream.Cancel(id);
         }
 
         protected internal override void Complete(TResult result)
         {
             slots.Release();
-            _result.TrySetResult(result);
+            if (group is null)
+                _result.TrySetResult(result);
+            else if (!_hasEnded)
+                group.Add(() => _result.TrySetResult(result));
         }
 
         protected internal override void Fail(RpcException error)
         {
             slots.Release();
-            _result.TrySetException(error);
+            End(() => _result.TrySetException(error));
         }
 
         protected internal override void Report(TResult interim) => progress?.Invoke(interim);
+
+        private void End(Action end)
+        {
+            if (group is null)
+                end();
+            else if (!Interlocked.Exchange(ref _hasEnded, true))
+                ThreadPool.UnsafeQueueUserWorkItem(static end => end(), end, preferLocal: false);
+        }
     }
 }

@@ -15,6 +15,9 @@ public abstract class PendingCall<TResult>
 
     private int _state = Queued;
 
+    /// <summary>Completed by the first result for the message that carried this call.</summary>
+    internal TaskCompletionSource? MessageAnswered { get; set; }
+
     /// <summary>Receives the result, which may be an error of the server.</summary>
     protected internal abstract void Complete(TResult result);
 

@@ -80,5 +80,8 @@ public sealed class ConfigKeyException(string message) : KuboException(message);
 public sealed class NoRoomException(ulong needed, ulong room)
     : KuboException($"no space left: the content needs {needed} more bytes, and {room} are free. Free space or raise Datastore.StorageMax of the IPFS daemon");
 
+/// <summary>Thrown when a pin that may only join a batch needs a request of its own.</summary>
+public sealed class NotBatchedException() : KuboException("the pin needs a request of its own");
+
 /// <summary>Unpinning is switched off by <c>unpin_disable</c>.</summary>
 public sealed class UnpinDisabledException() : KuboException("ipfs unpinning is disallowed by configuration on this peer");

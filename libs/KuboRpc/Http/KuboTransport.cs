@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -40,7 +41,10 @@ internal sealed class KuboTransport : IDisposable
     public RequestTimeout PinLimit(TimeSpan limit, CancellationToken caller) => new(limit, RequestTimeout.Canceled, _time, caller);
 
     /// <summary>Sends a request without a body. Repeats it once if the IPFS daemon had closed the pooled connection.</summary>
-    public async Task<KuboResponse> PostAsync(string target, RequestTimeout limit)
+    public Task<KuboResponse> PostAsync(string target, RequestTimeout limit) => PostOrDefaultAsync(target, limit, null)!;
+
+    /// <summary>The same, but returns null for an expected error: throwing it would cost more than the request.</summary>
+    public async Task<KuboResponse?> PostOrDefaultAsync(string target, RequestTimeout limit, Predicate<KuboResponseException>? isExpected)
     {
         // Every call of this class repeats without harm, so one more try is safe.
         for (var repeated = false; ; repeated = true)
@@ -50,7 +54,7 @@ internal sealed class KuboTransport : IDisposable
             using var request = Request(target, content);
             try
             {
-                return await SendAsync(_pooled, request, target, limit);
+                return await SendAsync(_pooled, request, target, limit, isExpected: isExpected);
             }
             catch (KuboUnreachableException failure) when (!repeated && IsStale(request, failure))
             {
@@ -72,7 +76,7 @@ internal sealed class KuboTransport : IDisposable
         try
         {
             using var request = Request(target, content);
-            return await SendAsync(invoker, request, target, limit, invoker);
+            return (await SendAsync(invoker, request, target, limit, invoker))!;
         }
         catch
         {
@@ -89,7 +93,7 @@ internal sealed class KuboTransport : IDisposable
             using var request = Request(target, content());
             try
             {
-                return await SendAsync(_pooled, request, target, limit);
+                return (await SendAsync(_pooled, request, target, limit))!;
             }
             catch (KuboUnreachableException failure) when (!repeated && IsStale(request, failure))
             {
@@ -161,13 +165,14 @@ internal sealed class KuboTransport : IDisposable
         }
     }
 
-    private async Task<KuboResponse> SendAsync(
-        HttpMessageInvoker invoker, HttpRequestMessage request, string target, RequestTimeout limit, IDisposable? connection = null)
+    private async Task<KuboResponse?> SendAsync(
+        HttpMessageInvoker invoker, HttpRequestMessage request, string target, RequestTimeout limit, IDisposable? connection = null,
+        Predicate<KuboResponseException>? isExpected = null)
     {
         var exchange = KuboExchange.Start(request, target, _observer, _time);
         try
         {
-            return await SendAsync(invoker, request, target, limit, exchange, connection);
+            return await SendAsync(invoker, request, target, limit, exchange, connection, isExpected);
         }
         catch (Exception failure)
         {
@@ -176,8 +181,9 @@ internal sealed class KuboTransport : IDisposable
         }
     }
 
-    private async Task<KuboResponse> SendAsync(
-        HttpMessageInvoker invoker, HttpRequestMessage request, string target, RequestTimeout limit, KuboExchange exchange, IDisposable? connection)
+    private async Task<KuboResponse?> SendAsync(
+        HttpMessageInvoker invoker, HttpRequestMessage request, string target, RequestTimeout limit, KuboExchange exchange, IDisposable? connection,
+        Predicate<KuboResponseException>? isExpected)
     {
         HttpResponseMessage response;
         try
@@ -213,7 +219,11 @@ internal sealed class KuboTransport : IDisposable
                 throw new KuboUnreachableException(
                     $"Post \"{response.Headers.Location}\": stopped after {MaxRequestsOfOneCall} redirects");
             }
-            throw await RefusalAsync(response, target, limit, exchange);
+            var error = await RefusalAsync(response, target, limit, exchange);
+            if (error is not KuboResponseException refusal || isExpected?.Invoke(refusal) != true)
+                throw error;
+            exchange.Fail(error);
+            return null;
         }
     }
 
@@ -222,7 +232,8 @@ internal sealed class KuboTransport : IDisposable
 
     private async Task<Exception> RefusalAsync(HttpResponseMessage response, string target, RequestTimeout limit, KuboExchange exchange)
     {
-        var body = new byte[MaxErrorBody];
+        using var buffer = MemoryPool<byte>.Shared.Rent(MaxErrorBody);
+        var body = buffer.Memory[..MaxErrorBody];
         int length;
         try
         {
@@ -234,7 +245,7 @@ internal sealed class KuboTransport : IDisposable
             return ReadFailure(failure, limit);
         }
         exchange.Received = length;
-        var bytes = body.AsMemory(0, length);
+        var bytes = body[..length];
         return new KuboResponseException(target, response.StatusCode, JsonFields.ErrorMessage(bytes), Encoding.UTF8.GetString(bytes.Span));
     }
 }

@@ -42,6 +42,9 @@ public sealed record KuboPinRequest
     /// <summary>Whether the pin was allocated by free space, in contrast to one on all peers.</summary>
     public bool IsAllocated { get; init; }
 
+    /// <summary>Whether to throw <see cref="NotBatchedException"/> instead of fetching or sending a <c>pin/add</c> of its own.</summary>
+    public bool IsBatchOnly { get; init; }
+
     /// <summary>Name of the pin in the IPFS daemon; empty for none.</summary>
     public string Name { get; init; } = "";
 }
@@ -49,7 +52,8 @@ public sealed record KuboPinRequest
 /// <summary>Progress of a pin.</summary>
 /// <param name="Nodes">Number of fetched nodes.</param>
 /// <param name="Bytes">Number of fetched bytes; 0 if not reported.</param>
-public readonly record struct KuboPinProgress(long Nodes, long Bytes);
+/// <param name="IsBatched">Whether the content was stored already and has been pinned in a batch.</param>
+public readonly record struct KuboPinProgress(long Nodes, long Bytes, bool IsBatched = false);
 
 /// <summary>Way in which a CID was pinned.</summary>
 public enum KuboPinOutcome

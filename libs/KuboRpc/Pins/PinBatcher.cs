@@ -21,6 +21,7 @@ internal sealed class PinBatcher(Func<IReadOnlyList<Cid>, Task<long[]?>> pinStor
     private readonly Lock _lock = new();
     private List<Cid>? _open;
     private Task<Dictionary<Cid, long>> _last = Task.FromResult<Dictionary<Cid, long>>([]);
+    private (Task Batch, List<Cid> Members) _running = (Task.CompletedTask, []);
     private int _singles = MinSingles;
     private int _backoff = MinSingles;
 
@@ -35,11 +36,18 @@ internal sealed class PinBatcher(Func<IReadOnlyList<Cid>, Task<long[]?>> pinStor
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // A running batch is not cancelled, which could drop pins of the others. Its end must come before an unpin that follows.
+            // A running batch is not cancelled, which could drop pins of the others.
             if (!TryLeave(cid, batch))
                 await Task.WhenAny(batch, Task.Delay(CancelGrace, timeProvider, CancellationToken.None));
             throw;
         }
+    }
+
+    /// <summary>Waits for a running batch with this CID, which would undo an unpin. Its members receive its error.</summary>
+    public Task WaitForBatchAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        lock (_lock)
+            return _running.Members.Contains(cid) ? Task.WhenAny([_running.Batch]).WaitAsync(cancellationToken) : Task.CompletedTask;
     }
 
     private Task<Dictionary<Cid, long>>? Join(Cid cid)
@@ -71,7 +79,7 @@ internal sealed class PinBatcher(Func<IReadOnlyList<Cid>, Task<long[]?>> pinStor
         await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
         {
-            _open = null;
+            (_running, _open) = ((_last, members), null);
             if (_singles > 0 || members.Count == 0)
                 return [];
         }

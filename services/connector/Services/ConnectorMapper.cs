@@ -22,6 +22,7 @@ internal static class ConnectorMapper
         Origins = [.. request.Origins.Select(static origin => origin.ToMultiaddr().ToString())],
         UpdateFrom = request.PinUpdate.IsEmpty ? null : request.PinUpdate.ToCid("pin_update"),
         IsAllocated = request.Allocated,
+        IsBatchOnly = request.BatchOnly,
     };
 
     public static IpfsId Id(KuboId id)
@@ -52,5 +53,5 @@ internal static class ConnectorMapper
     };
 
     public static PinProgress Progress(KuboPinProgress progress) =>
-        new() { Nodes = (ulong)Math.Max(0, progress.Nodes), Bytes = (ulong)Math.Max(0, progress.Bytes) };
+        new() { Nodes = (ulong)Math.Max(0, progress.Nodes), Bytes = (ulong)Math.Max(0, progress.Bytes), Batched = progress.IsBatched };
 }

@@ -16,6 +16,7 @@ internal static class GrpcErrors
         ContentPathException or EmptyBlockStreamException => StatusCode.InvalidArgument,
         ConfigKeyException => StatusCode.NotFound,
         UnpinDisabledException => StatusCode.FailedPrecondition,
+        NotBatchedException => StatusCode.Aborted,
         KuboException => StatusCode.Unknown,
         _ => StatusCode.Internal,
     };

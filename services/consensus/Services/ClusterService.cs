@@ -129,7 +129,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     });
 
     /// <summary>Served from the records as they are; see <see cref="ClusterBinding"/>.</summary>
-    public virtual Task Allocations(V1.AllocationsRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
+    public Task Allocations(V1.AllocationsRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
             if (CallerContext.Owner is { } owner)
@@ -148,7 +148,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         parts.Status.StatusAsync(request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
-    public virtual Task StatusAll(V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
+    public Task StatusAll(V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => request.Cids.Count > 0
             ? StatusOfAsync(request, responseStream, context.CancellationToken)
             : CallerContext.Owner is { } owner
@@ -161,7 +161,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         parts.Status.RecoverAsync(request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
-    public virtual Task RecoverAll(V1.RecoverAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
+    public Task RecoverAll(V1.RecoverAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => parts.Listing.RecoverAllAsync(
             request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken));
 

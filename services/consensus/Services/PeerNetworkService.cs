@@ -90,7 +90,7 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
     });
 
     /// <summary>See the contract, and <see cref="PeerNetworkBinding"/>.</summary>
-    public virtual Task PutBlocks(
+    public Task PutBlocks(
         IAsyncStreamReader<PutBlocksMessage> requestStream, IServerStreamWriter<V1.NetworkPutBlocksResponse> responseStream,
         ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {

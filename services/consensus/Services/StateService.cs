@@ -44,7 +44,7 @@ public class StateService(
     });
 
     /// <summary>Served from the records as they are; see <see cref="StateBinding"/>.</summary>
-    public virtual Task List(V1.StateListRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
+    public Task List(V1.StateListRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
             var filter = new PinFilter
@@ -60,7 +60,7 @@ public class StateService(
         });
 
     /// <summary>Served from the records as they are; see <see cref="StateBinding"/>.</summary>
-    public virtual Task Watch(V1.StateWatchRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
+    public Task Watch(V1.StateWatchRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => lifetime.RunUntilStoppingAsync(
             context, token => WatchAsync(request, responseStream, token)));
 

@@ -82,16 +82,16 @@ internal sealed class ConnectorSession : IRequestSink
 
     private static ConnectorCall CreateCall(TrackerCommand action) => action switch
     {
-        StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin) },
+        StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin, pin.IsBatchOnly) },
         StartUnpin unpin => new ConnectorCall { Unpin = new ConnectorUnpinRequest { Cid = unpin.Cid.ToByteString(), DirectOnly = unpin.DirectOnly } },
         // Depth 0 finds both kinds of pins.
         StartCheck check => new ConnectorCall { Status = new PinStatusRequest { Cid = check.Cid.ToByteString(), MaxDepth = 0 } },
         _ => throw new ArgumentException($"{action.GetType().Name} is not a request to the connector", nameof(action)),
     };
 
-    private static ConnectorPinRequest PinRequest(TrackedPin pin)
+    private static ConnectorPinRequest PinRequest(TrackedPin pin, bool isBatchOnly)
     {
-        var request = new ConnectorPinRequest { Cid = pin.Cid.ToByteString(), MaxDepth = pin.MaxDepth };
+        var request = new ConnectorPinRequest { Cid = pin.Cid.ToByteString(), MaxDepth = pin.MaxDepth, BatchOnly = isBatchOnly };
         var details = PinInfo.Parser.ParseFrom(pin.Details.Span);
 
         // pin/update reports no fetched bytes. pin/add too fetches only what the old version lacks.
@@ -107,6 +107,7 @@ internal sealed class ConnectorSession : IRequestSink
         StatusCode.Unavailable => RequestFailureKind.DaemonAway,
         StatusCode.Cancelled => RequestFailureKind.Returned,
         StatusCode.DeadlineExceeded => RequestFailureKind.NoProgress,
+        StatusCode.Aborted => RequestFailureKind.NotBatched,
         _ => RequestFailureKind.Refused,
     });
 
@@ -131,7 +132,7 @@ internal sealed class ConnectorSession : IRequestSink
         }
 
         protected override void Report(ConnectorCallResult interim) =>
-            session._tracker.ReportProgress(id, (long)(interim.Progress?.Bytes ?? 0), (long)(interim.Progress?.Nodes ?? 0));
+            session._tracker.ReportProgress(id, (long)(interim.Progress?.Bytes ?? 0), (long)(interim.Progress?.Nodes ?? 0), interim.Progress is { Batched: true });
 
         protected override void Fail(RpcException error)
         {

@@ -50,6 +50,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
     /// <summary>Whether it was started although the IPFS daemon was known to be away.</summary>
     public bool StartedWhileAway { get; set; }
 
+    /// <summary>Whether it was started in a place of the <see cref="BatchWindow"/>.</summary>
+    public bool IsBatchOnly { get; set; }
+
     /// <summary>Depth that the running request was sent with.</summary>
     public int StartedDepth { get; set; }
 
@@ -76,7 +79,8 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
 public abstract record TrackerCommand(ulong Id);
 
 /// <summary>Pins in the IPFS daemon.</summary>
-public sealed record StartPin(ulong Id, TrackedPin Pin) : TrackerCommand(Id);
+/// <param name="IsBatchOnly">Whether the pin runs beyond <c>concurrent_pins</c>, and so must not fetch.</param>
+public sealed record StartPin(ulong Id, TrackedPin Pin, bool IsBatchOnly = false) : TrackerCommand(Id);
 
 /// <summary>Unpins in the IPFS daemon.</summary>
 /// <param name="DirectOnly">Whether a recursive pin stays, because other peers have confirmed the root block only.</param>

@@ -17,6 +17,9 @@ public enum RequestFailureKind
 
     /// <summary>The connector returned the request without a result, although it was not cancelled.</summary>
     Returned,
+
+    /// <summary>A pin that could only join a batch needs a request of its own.</summary>
+    NotBatched,
 }
 
 public sealed partial class OperationTracker
@@ -24,6 +27,7 @@ public sealed partial class OperationTracker
     // A connector or IPFS daemon that stops interrupts its requests; an error that repeats itself is one that the user must see.
     private const int MaxRequeues = 3;
 
+    private readonly BatchWindow _batchWindow = new();
     private DateTimeOffset _burstEnd;
     private DateTimeOffset _nextBurstStart;
 
@@ -69,11 +73,17 @@ public sealed partial class OperationTracker
         if (!TryGetRunning(id, out var operation))
             return;
         Release(operation);
+        if (operation.IsBatchOnly)
+            _batchWindow.Close(_runningOf[(int)OperationType.Pin]);
         if (kind == RequestFailureKind.DaemonAway && !IsDaemonAway)
             _pausedUntil = now + settings.ProbeInterval;
         if (operation.Cancelled)
         {
             // Its end was all that mattered.
+        }
+        else if (kind == RequestFailureKind.NotBatched && operation.IsBatchOnly)
+        {
+            Requeue(operation).EnqueueFirst(operation);
         }
         else if (kind == RequestFailureKind.Returned && ++operation.Returned <= MaxRequeues)
         {
@@ -204,9 +214,10 @@ public sealed partial class OperationTracker
 
         foreach (var type in AllTypes)
         {
-            if (IsHeld(type) || _runningOf[(int)type] >= settings.ConcurrentPins || !MayStart(type, now))
+            var limit = type == OperationType.Pin && now >= _burstEnd ? _batchWindow.GetLimit(settings.ConcurrentPins) : settings.ConcurrentPins;
+            if (IsHeld(type) || _runningOf[(int)type] >= limit || !MayStart(type, now))
                 continue;
-            while (_runningOf[(int)type] < settings.ConcurrentPins && TryNext(type, out var operation))
+            while (_runningOf[(int)type] < limit && TryNext(type, out var operation))
                 Start(operation, now);
         }
 
@@ -257,10 +268,11 @@ public sealed partial class OperationTracker
         operation.Since = operation.ProgressAt = now;
         operation.StartedWhileAway = IsDaemonAway;
         operation.StartedDepth = pin.MaxDepth;
+        operation.IsBatchOnly = _runningOf[(int)operation.Kind] >= settings.ConcurrentPins;
         _running.Add(operation.Id, operation);
         _active.Add(operation);
         _runningOf[(int)operation.Kind]++;
-        _actions.Add(operation.Kind == OperationType.Pin ? new StartPin(operation.Id, pin)
+        _actions.Add(operation.Kind == OperationType.Pin ? new StartPin(operation.Id, pin, operation.IsBatchOnly)
             : pin.State == TrackedPinState.Remote && settings.CopyBeforeRelease ? new StartCheck(operation.Id, operation.Cid)
             : new StartUnpin(operation.Id, operation.Cid, pin is { State: TrackedPinState.Retained, MaxDepth: 0 }));
     }

@@ -17,10 +17,12 @@ public sealed partial class OperationTracker
         .ToDictionary(o => o.Cid, o => new RunningPin(o.Attempts, o.Bytes, o.Blocks, o.ProgressAt));
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void Progressed(ulong id, DateTimeOffset now, long bytes = 0, long blocks = 0)
+    public void Progressed(ulong id, DateTimeOffset now, long bytes = 0, long blocks = 0, bool isBatched = false)
     {
         if (!_running.TryGetValue(id, out var operation))
             return;
+        if (isBatched)
+            _batchWindow.Widen();
         operation.ProgressAt = now;
         operation.Bytes = bytes;
         operation.Blocks = blocks;
@@ -47,7 +49,7 @@ public sealed partial class OperationTracker
         _nextStallCheck = null;
         foreach (var operation in _running.Values)
         {
-            if (operation is not { Kind: OperationType.Pin, Stalled: false, Cancelled: false } || now - operation.ProgressAt < settings.StallDelay)
+            if (operation is not { Kind: OperationType.Pin, Stalled: false, IsBatchOnly: false, Cancelled: false } || now - operation.ProgressAt < settings.StallDelay)
                 continue;
             operation.Stalled = true;
             _stalled.Add(operation);
