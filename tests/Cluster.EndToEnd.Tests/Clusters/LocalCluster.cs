@@ -58,6 +58,9 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Keeps the allocations of a peer whose pings are late, as after a slow restart on a busy machine.</summary>
+    public static void DisableRepinning(JsonObject json) => json["cluster"]!["disable_repinning"] = true;
+
     /// <summary>Adds a peer that knows only the secret and the address of a member.</summary>
     public async Task<ClusterMember> JoinAsync(ClusterMember through)
     {
@@ -98,7 +101,7 @@ public sealed class LocalCluster : IAsyncDisposable
                 var peers = await member.Peer.LinesAsync("peers");
                 if (peers.Length != _members.Count || peers.Any(peer => peer["error"]!.GetValue<string>().Length > 0))
                     return $"{member} lists {peers.Length} peers: {string.Join(" ", peers.Select(peer => peer["error"]!.GetValue<string>()))}";
-                foreach (var metric in (string[])["ping", "freespace"])
+                foreach (var metric in (string[])["ping", "freespace", "tag:group"])
                 {
                     var metrics = (await member.Peer.JsonAsync($"monitor/metrics/{metric}"))!.AsArray();
                     if (metrics.Count != _members.Count)

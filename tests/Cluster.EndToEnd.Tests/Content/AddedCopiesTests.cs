@@ -56,6 +56,9 @@ public sealed class AddedCopiesTests(ThreePeerFixture peers) : IClassFixture<Thr
     public async Task A_second_add_has_its_copy_on_its_own_allocations()
     {
         var cid = await AddAsync(Allocate(peers.Second), _file);
+
+        // A peer that got the first record only during the second add could release the new copy for the old one.
+        await peers.Cluster.SamePinsetAsync(Limit);
         await AddAsync(Allocate(peers.Third), _file);
         Assert.Equal(1, await new[] { peers.Third.Ipfs }.CountCopiesAsync(cid, _file));
     }
@@ -137,6 +140,10 @@ public sealed class AddedCopiesTests(ThreePeerFixture peers) : IClassFixture<Thr
         {
             await peers.Third.Ipfs.RestartAsync();
             await peers.Cluster.ConnectDaemonsAsync();
+
+            // An add can succeed before the peer has noticed the return, and its next ping would still report the outage.
+            await UntilAsync("the return is noticed", async () =>
+                !(await peers.Third.Peer.Http.GetStringAsync("api/v1/copies:count")).Contains("IPFS_DOWN"));
             await UntilAsync("all peers take adds", async () =>
                 (await PostAsync("add?stream-channels=false&replication=3", new StringContent("back"))).Status == HttpStatusCode.OK);
         }

@@ -27,7 +27,7 @@ public sealed class HolderTests
         // A restart is quicker than the expiry of the last free space that the holder published.
         await Task.WhenAll(other.Peer.StopDaemonAsync(), holder.Peer.StopDaemonAsync());
         await holder.Ipfs.CallAsync("config?arg=Datastore.StorageMax&arg=1kB");
-        await other.Peer.ConfigureAsync(json => json["cluster"]!["disable_repinning"] = true);
+        await Task.WhenAll(cluster.Members.Select(member => member.Peer.ConfigureAsync(LocalCluster.DisableRepinning)));
         await Task.WhenAll(other.Peer.StartDaemonAsync(), holder.Peer.StartDaemonAsync());
         await WaitForMetricAsync("ping", holder.Ipfs.Id);
         await WaitForMetricAsync("freespace", other.Id);

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cluster.Testing.LocalIpfs;
+using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Content;
 
@@ -25,6 +26,13 @@ internal static class IpfsContent
     /// <summary>Adds a file as <c>ipfs add</c> does, and returns its CID.</summary>
     public static async Task<string> AddFileAsync(this IpfsDaemon daemon, byte[] file, string query = "") =>
         JsonNode.Parse(await daemon.CallAsync($"add?{query}", file))!["Hash"]!.GetValue<string>();
+
+    /// <summary>Returns the path of a block in flatfs. A search would race with healing, which deletes files.</summary>
+    public static string GetBlockFile(this IpfsDaemon daemon, string cid)
+    {
+        var key = Base32.EncodeUpper(Cid.Parse(cid).Multihash.Bytes);
+        return Path.Combine(daemon.Repository, "blocks", key[^3..^1], $"{key}.data");
+    }
 
     /// <summary>Returns whether the CID has a recursive or direct pin.</summary>
     public static async Task<bool> HasPinAsync(this IpfsDaemon daemon, string cid) =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 
@@ -8,14 +9,19 @@ public sealed class RaftFounderTests
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     [KuboFact]
-    public async Task A_blank_founder_keeps_the_content_of_both_pinsets_when_it_joins_again()
+    public Task A_blank_founder_keeps_the_content_of_both_pinsets_when_it_joins_again() => RunAsync(repinning: false);
+
+    [KuboFact, Trait("Category", "Long")]
+    public Task A_blank_founder_that_was_replaced_hands_its_only_copy_over() => RunAsync(repinning: true);
+
+    private static async Task RunAsync(bool repinning)
     {
         var kubo = new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo };
         await using var ipfs = await IpfsDaemon.StartAsync(kubo);
         await using var otherIpfs = await IpfsDaemon.StartAsync(kubo);
-        await using var founder = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, RaftPeers.Configure);
-        await using var second = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, RaftPeers.Configure);
-        await using var third = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, RaftPeers.Configure);
+        await using var founder = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, Configure);
+        await using var second = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, Configure);
+        await using var third = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, Configure);
         var before = await PinAsync(founder, ipfs);
         await second.StartDaemonAsync("--bootstrap", RaftPeers.Address(founder));
         await third.StartDaemonAsync("--bootstrap", RaftPeers.Address(founder));
@@ -30,6 +36,8 @@ public sealed class RaftFounderTests
         Assert.Equal([before.Cid], await ListAsync(second));
 
         await founder.StopDaemonAsync();
+        if (repinning)
+            await WaitAsync(second, "the failover", async () => (await second.AllocationsAsync(before.Cid)).Any(id => id != founder.Id));
         await founder.StartDaemonAsync("--bootstrap", RaftPeers.Address(second));
         Assert.Equal([before.Cid], await ListAsync(founder));
 
@@ -37,8 +45,17 @@ public sealed class RaftFounderTests
         var later = await PinAsync(founder, ipfs);
         (await founder.Http.DeleteAsync(new Uri(founder.Rest, $"pins/{later.Cid}"))).EnsureSuccessStatusCode();
         await WaitAsync(founder, "the unpin", async () => !await ipfs.HasPinAsync(later.Cid));
-        Assert.Equal(1, await new[] { ipfs }.CountCopiesAsync(before.Cid, before.File));
+        if (repinning)
+            await WaitAsync(founder, "the release", async () => !await ipfs.HasPinAsync(before.Cid));
+        Assert.Equal(1, await new[] { repinning ? otherIpfs : ipfs }.CountCopiesAsync(before.Cid, before.File));
         Assert.Equal(1, await new[] { ipfs }.CountCopiesAsync(apart.Cid, apart.File));
+
+        // With repinning, the length of the founder's absence decides where the copy belongs.
+        void Configure(JsonObject json)
+        {
+            RaftPeers.Configure(json);
+            json["cluster"]!["disable_repinning"] = !repinning;
+        }
     }
 
     private static async Task<(string Cid, byte[] File)> PinAsync(PeerProcess peer, IpfsDaemon ipfs)

@@ -21,7 +21,7 @@ public sealed class ReleaseTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await LocalCluster.StartAsync(2);
+        _cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
         await Target.Ipfs.CallAsync($"swarm/filters/add?arg={Loopback}");
         await Target.Ipfs.CallAsync($"swarm/disconnect?arg=/p2p/{Source.Ipfs.Id}");
     }
@@ -88,6 +88,10 @@ public sealed class ReleaseTests : IAsyncLifetime
     [KuboFact, Trait("Category", "Long")]
     public async Task A_peer_that_returns_after_its_failover_keeps_the_only_copy()
     {
+        await Target.Peer.StopDaemonAsync();
+        await Target.Peer.ConfigureAsync(json => json["cluster"]!["disable_repinning"] = false);
+        await Target.Peer.StartDaemonAsync();
+        await _cluster.WaitUntilCompleteAsync();
         var cid = await AddByHandAsync("failover");
         await Source.Peer.PinAsync(cid, On(Source));
         await _cluster.SamePinsetAsync(TimeSpan.FromMinutes(1));
@@ -145,9 +149,8 @@ public sealed class ReleaseTests : IAsyncLifetime
         var file = IpfsContent.CreateFile(length);
         var cid = await Source.Ipfs.AddFileAsync(file, "raw-leaves=true");
         await Target.Ipfs.AddFileAsync(file, "raw-leaves=true");
-        var block = Directory.EnumerateFiles(Path.Combine(Target.Ipfs.Repository, "blocks"), "*.data", SearchOption.AllDirectories)
-            .Single(path => File.ReadAllBytes(path).AsSpan().StartsWith(file.AsSpan(0, 100)));
-        await File.WriteAllTextAsync(block, "changed");
+        var block = await Target.Ipfs.AddFileAsync(file[..Math.Min(length, 262_144)], "raw-leaves=true&only-hash=true");
+        await File.WriteAllTextAsync(Target.Ipfs.GetBlockFile(block), "changed");
         await Source.Peer.PinAsync(cid, On(Target));
         return (cid, file);
     }

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
-using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Content;
 
@@ -12,38 +11,38 @@ public sealed class ScrubTests
     [KuboFact]
     public async Task Damage_is_found_by_scrub_recover_and_a_restart_and_is_healed()
     {
-        await using var cluster = await LocalCluster.StartAsync(2);
+        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
         var (first, second) = (cluster.Members[0], cluster.Members[1]);
         var file = IpfsContent.CreateFile();
         var cid = await first.Ipfs.AddFileAsync(file);
         var block = await first.Ipfs.AddFileAsync(file[..262_144], "only-hash=true");
         await first.Peer.PinAsync(cid, "replication-min=2&replication-max=2");
         await UntilWholeAsync();
-        var good = await File.ReadAllBytesAsync(GetFile(first, block));
+        var good = await File.ReadAllBytesAsync(first.Ipfs.GetBlockFile(block));
 
         // Without a good copy the damage is reported, and nothing is deleted.
-        await File.WriteAllTextAsync(GetFile(first, block), "rotten");
-        await File.WriteAllTextAsync(GetFile(second, block), "rotten");
+        await File.WriteAllTextAsync(first.Ipfs.GetBlockFile(block), "rotten");
+        await File.WriteAllTextAsync(second.Ipfs.GetBlockFile(block), "rotten");
         Assert.Contains($"1 damaged: block {block} does not match its hash; not healed: no ", await ScrubAsync(1, "scrub", cid));
         Assert.Equal(["pin_error", "pin_error"], (await first.Peer.StatusAsync(cid)).Values);
-        Assert.Equal("rotten", await File.ReadAllTextAsync(GetFile(second, block)));
+        Assert.Equal("rotten", await File.ReadAllTextAsync(second.Ipfs.GetBlockFile(block)));
 
-        await File.WriteAllBytesAsync(GetFile(first, block), good);
+        await File.WriteAllBytesAsync(first.Ipfs.GetBlockFile(block), good);
         await UntilWholeAsync();
-        await File.WriteAllTextAsync(GetFile(second, block), "");
+        await File.WriteAllTextAsync(second.Ipfs.GetBlockFile(block), "");
         var report = JsonNode.Parse(await ScrubAsync(0, "--enc", "json", "scrub", "--peer", second.Id))!;
         Assert.Equal((second.Id, "1", "0"), ((string?)report["peer"], (string?)report["copies"], (string?)report["damaged"]));
         Assert.InRange((int)JsonNode.Parse((string)report["sizeBytes"]!)!, file.Length, file.Length + 1000);
         Assert.True(await second.Ipfs.HasFileAsync(cid, file));
 
-        File.Delete(GetFile(second, block));
+        File.Delete(second.Ipfs.GetBlockFile(block));
         Assert.Equal(HttpStatusCode.OK, await PostAsync($"pins/{cid}/recover"));
         await UntilWholeAsync();
 
         await second.Peer.KillDaemonAsync();
         Assert.Contains("not checked", await ScrubAsync(1, "scrub", cid));
-        await File.WriteAllTextAsync(GetFile(second, block), "");
-        await File.WriteAllTextAsync(GetFile(second, cid), "");
+        await File.WriteAllTextAsync(second.Ipfs.GetBlockFile(block), "");
+        await File.WriteAllTextAsync(second.Ipfs.GetBlockFile(cid), "");
         await second.Peer.StartDaemonAsync();
         await UntilWholeAsync();
         Assert.Equal(2, await new[] { first.Ipfs, second.Ipfs }.CountCopiesAsync(cid, file));
@@ -72,7 +71,4 @@ public sealed class ScrubTests
             return result.Output;
         }
     }
-
-    private static string GetFile(ClusterMember member, string block) => Directory.GetFiles(
-        member.Ipfs.Repository, $"{Base32.EncodeUpper(Cid.Parse(block).Multihash.Bytes)}.data", SearchOption.AllDirectories)[0];
 }

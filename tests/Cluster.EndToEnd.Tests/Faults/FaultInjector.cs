@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
-using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Faults;
 
@@ -80,9 +79,8 @@ internal sealed class FaultInjector(LocalCluster cluster, SteadyLoad load, Rando
         await Eventually.HoldsAsync(Timeout, FindMoveAsync, cluster.Logs);
         var victim = Pick([.. cluster.Members.Where(member => holders.Contains(member.Id))]);
         var links = (await victim.Ipfs.CallAsync($"refs?arg={cid}&offline=true")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        var block = Cid.Parse(Pick([cid, .. links.Select(line => JsonNode.Parse(line)!["Ref"]!.GetValue<string>())]));
-        var key = Base32.EncodeUpper(block.Multihash.Bytes);
-        var path = Path.Combine(victim.Ipfs.Repository, "blocks", key[^3..^1], $"{key}.data");
+        var block = Pick([cid, .. links.Select(line => JsonNode.Parse(line)!["Ref"]!.GetValue<string>())]);
+        var path = victim.Ipfs.GetBlockFile(block);
         var stored = await File.ReadAllBytesAsync(path);
         stored[random.Next(stored.Length)] ^= 0xFF;
         await File.WriteAllBytesAsync(path, stored);
