@@ -30,4 +30,12 @@ public sealed partial class OperationTracker
             return CopyStatus.Unverified;
         return now - last.StartedAt < settings.VerificationTtl ? CopyStatus.Confirmed : CopyStatus.Unverified;
     }
+
+    /// <summary>
+    /// Returns whether a write only moves other copies of a pinned item: unlike a user's write, it keeps the timestamp. Queued again,
+    /// the copy would not count until its turn, and each write of a move would cost a release delay and a hash.
+    /// </summary>
+    private static bool IsReallocation(TrackedPin before, PinsetEntry wanted) =>
+        before.State == TrackedPinState.Pinned && before.Created == wanted.Created && before.PinUpdate == wanted.PinUpdate
+        && !before.Details.Span.SequenceEqual(wanted.Details.Span);
 }

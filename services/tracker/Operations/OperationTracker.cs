@@ -265,7 +265,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             return;
         }
 
-        if (operation is null && before is not null && (InSnapshot || before.IsDamaged) && IsUnchanged(before, wanted))
+        if (operation is null && before is not null && IsUnchanged(before, wanted)
+            && (InSnapshot || before.IsDamaged || IsReallocation(before, wanted)))
         {
             index.Replace(before, row with
             {

@@ -21,6 +21,11 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
 
     public ulong Size { get; set; } = 100 << 20;
 
+    public ulong Fetched { get; set; }
+
+    /// <summary>The peers that got a request for confirmations.</summary>
+    public ConcurrentBag<PeerId> Requested { get; } = [];
+
     public bool Confirms { get; set; } = true;
 
     public async Task<CensusSummary> TakeAsync(
@@ -30,7 +35,7 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
         foreach (var pin in query.Cids?.Order().Select(state.Find).OfType<Pin>() ?? List(query.After))
         {
             var copies = pin.Allocations!
-                .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size }).ToList();
+                .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size, FetchedBytes = Fetched }).ToList();
             var good = copies.Where(copy => copy.State == CopyState.Good).Select(copy => copy.Peer).ToList();
             var (needed, elsewhere) = (pin.Options.Replication.Minimum, good.Except(query.Leaving).Count());
             var isOnLeaving = pin.Allocations!.Any(query.Leaving.Contains);
@@ -49,8 +54,11 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
 
     public Task<byte> GetRankAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(Ranks.GetValueOrDefault(peer));
 
-    public Task<IReadOnlyList<bool>> ConfirmAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<bool>>([.. pins.Select(_ => Confirms && GetState(peer) == CopyState.Good)]);
+    public Task<IReadOnlyList<bool>> ConfirmAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
+    {
+        Requested.Add(peer);
+        return Task.FromResult<IReadOnlyList<bool>>([.. pins.Select(_ => Confirms && GetState(peer) == CopyState.Good)]);
+    }
 
     public Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = 50 * Size });

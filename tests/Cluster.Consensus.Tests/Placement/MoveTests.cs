@@ -22,10 +22,31 @@ public sealed class MoveTests
         var report = await cluster.Survey.SurveyDrainAsync(Id(1), default);
         Assert.Equal((150 - fetching, fetching, 150L * size), (report.Queued, report.Fetching, report.Bytes));
         Assert.Equal(150, cluster.Starter.GetPending(MoveReason.Drain));
+        cluster.Peer.Copies.Fetched = 300;
+        Assert.Equal(report.Bytes - (300 * fetching), (await cluster.Survey.SurveyDrainAsync(Id(1), default)).Bytes);
 
         cluster.Set(2, CopyState.Good);
         await cluster.RunAsync();
         Assert.Equal((150, 150), (cluster.CountPins(1), cluster.CountPins(2)));
+    }
+
+    [Fact]
+    public async Task A_holder_that_stays_has_to_confirm_but_only_after_the_receiver()
+    {
+        await using var cluster = new MoveFixture(Manual, 1, 2, 3);
+        await cluster.PinAsync([1, 3]);
+        cluster.Set(2, CopyState.Waiting);
+        await cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await cluster.RunAsync();
+        Assert.Equal([Id(2)], cluster.Peer.Copies.Requested.Distinct());
+
+        cluster.Set(2, CopyState.Good);
+        cluster.Set(3, CopyState.Waiting);
+        await cluster.RunAsync();
+        Assert.Equal(1, cluster.CountPins(1));
+        cluster.Set(3, CopyState.Good);
+        await cluster.RunAsync();
+        Assert.Equal(0, cluster.CountPins(1));
     }
 
     [Fact]

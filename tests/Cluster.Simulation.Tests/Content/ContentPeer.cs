@@ -51,7 +51,11 @@ internal sealed class ContentPeer(ContentWorld world, int number)
         if (_versions.GetValueOrDefault(pin.Cid, -1) >= version)
             return;
         _versions[pin.Cid] = version;
-        _tracker.Track(new PinsetEntry { Cid = pin.Cid, ShouldBePinnedHere = !pin.IsRemoteFor(Id), Created = world.Now }, world.Now);
+
+        // Every other write is an automatic one, which keeps the timestamp.
+        var created = version % 2 == 0 ? world.Now : _tracker.View(pin.Cid).Pin?.Created ?? world.Now;
+        var entry = new PinsetEntry { Cid = pin.Cid, ShouldBePinnedHere = !pin.IsRemoteFor(Id), Created = created };
+        _tracker.Track(entry with { Details = BitConverter.GetBytes(version) }, world.Now);
         SendCommands();
     }
 

@@ -81,7 +81,7 @@ public sealed class RepairSimulationTests
             Action[] faults =
             [
                 () => peer.IsDead = true, () => peer.IsIpfsDown = true, () => peer.IsFull = true, peer.Copies.Clear, world.Restart,
-                () => peer.Copies[cid] = peer.Has(cid) ? CopyState.Damaged : CopyState.Failed,
+                () => peer.Copies[cid] = peer.Has(cid) ? CopyState.Damaged : CopyState.Failed, world.Partition,
             ];
             if (random.Next(3) == 0)
                 peer.IsDead = peer.IsIpfsDown = peer.IsFull = false;
@@ -117,6 +117,8 @@ public sealed class RepairSimulationTests
         {
             if (random.Next(10) == 0)
                 world.Restart();
+            if (step < 5 && random.Next(5) == 0)
+                world.Partition();
             world.Step();
             var view = world.CreateView();
             var stages = world.Pins.Values.Select(pin => MoveStatus.FromDrain(world.Count(pin, drained), drained.Id, view).Stage);

@@ -55,7 +55,7 @@ internal sealed class RepairWorld
 
     public RepairPeer[] Peers { get; }
 
-    public Dictionary<Cid, Pin> Pins { get; } = [];
+    public Dictionary<Cid, Pin> Pins { get; private set; } = [];
 
     public bool Repairs { get; init; }
 
@@ -133,6 +133,29 @@ internal sealed class RepairWorld
                 Track(peer, pin);
             if (ReplicaPlanner.PlanFinish(pin, peer => Get(peer).Has(pin.Cid)) is { } finish)
                 Write(finish);
+        }
+    }
+
+    /// <summary>Splits the peers. Each side takes the other for dead and has a coordinator; then either record of a pin wins.</summary>
+    public void Partition()
+    {
+        var live = Array.FindAll(Peers, peer => !peer.IsDead);
+        var left = Array.FindAll(live, _ => _random.Next(2) == 0);
+        var common = Pins;
+        var other = RunWithout(left);
+        RunWithout([.. live.Except(left)]);
+        foreach (var (cid, pin) in other.Where(_ => _random.Next(2) == 0))
+            Pins[cid] = pin;
+
+        Dictionary<Cid, Pin> RunWithout(RepairPeer[] unreachable)
+        {
+            Pins = new(common);
+            Restart();
+            Array.ForEach(unreachable, peer => peer.IsDead = true);
+            for (var steps = _random.Next(1, 5); steps > 0; steps--)
+                Step();
+            Array.ForEach(unreachable, peer => peer.IsDead = false);
+            return Pins;
         }
     }
 

@@ -109,6 +109,23 @@ public sealed class RetentionTests
         Assert.Equal(CopyStatus.Unverified, Confirm());
     }
 
+    [Theory]
+    [InlineData(0, 2, CopyStatus.Confirmed)]
+    [InlineData(1, 2, CopyStatus.NotPinned)]
+    [InlineData(0, 1, CopyStatus.NotPinned)]
+    public void A_copy_stays_confirmed_after_a_move_but_not_after_a_users_write(int secondsLater, byte details, CopyStatus expected)
+    {
+        var entry = new PinsetEntry { Cid = CidOf(1), ShouldBePinnedHere = true, Created = _peer.Now, Details = new byte[] { 1 } };
+        _peer.Track(1);
+        _peer.Tracker.Track(entry, _peer.Now);
+        _peer.Complete(1);
+        _peer.Pass(_peer.Settings.ReleaseDelay);
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty));
+        _peer.Tracker.Track(entry with { Created = entry.Created.AddSeconds(secondsLater), Details = new[] { details } }, _peer.Now);
+        Assert.Equal(expected, Confirm());
+        Assert.Equal([details], _peer.Tracker.View(CidOf(1)).Pin!.Details.ToArray());
+    }
+
     [Fact]
     public void A_direct_pin_does_not_confirm_a_recursive_one()
     {

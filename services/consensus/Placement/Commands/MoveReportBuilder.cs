@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Contracts;
 using Cluster.Model;
 using Ipld;
@@ -13,6 +14,13 @@ internal sealed class MoveReportBuilder(PlacementContext context, bool isOrdered
     private readonly V1.MoveReport _report = new() { Ordered = isOrdered };
     private readonly List<(Cid Cid, int Transfers)> _sample = [];
     private long _unsizedTransfers;
+
+    public void Add(PinCensus pin, MoveStatus status)
+    {
+        Add(pin.Pin, status, pin.GetSize(), pin.Count.LosesLastCopy);
+        if (status.Stage == MoveStage.Fetching)
+            _report.Bytes -= pin.GetFetchedBytes();
+    }
 
     public void Add(Pin pin, MoveStatus status, long size, bool isLastCopy = false)
     {
@@ -56,6 +64,7 @@ internal sealed class MoveReportBuilder(PlacementContext context, bool isOrdered
         var pins = await context.CountAsync(_sample.Select(static each => each.Cid), cancellationToken);
         var sampled = _sample.Sum(each => (double)(pins.GetValueOrDefault(each.Cid)?.GetSize() ?? 0) * each.Transfers);
         _report.Bytes += (long)(sampled * _unsizedTransfers / Math.Max(1, _sample.Sum(static each => each.Transfers)));
+        _report.Bytes = Math.Max(0, _report.Bytes);
         _report.Settled = !isOpen && _report is { Queued: 0, Fetching: 0, Confirming: 0, Releasing: 0 };
         return _report;
     }

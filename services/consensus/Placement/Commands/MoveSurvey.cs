@@ -63,7 +63,7 @@ public sealed class MoveSurvey(PlacementContext context)
             using (var moving = snapshot.Moving(cursor))
                 page = IndexPage.Read(moving, static _ => true);
             foreach (var pin in (await context.CountAsync(page.Cids, cancellationToken)).Values)
-                report.Add(pin.Pin, MoveStatus.FromMove(pin, view), pin.GetSize());
+                report.Add(pin, MoveStatus.FromMove(pin, view));
             cursor = page.Cursor;
         }
         while (cursor.Length > 0);
@@ -95,7 +95,7 @@ public sealed class MoveSurvey(PlacementContext context)
 
         ValueTask<bool> Visit(PinCensus pin)
         {
-            report.Add(pin.Pin, getStatus(pin), pin.GetSize(), pin.Count.LosesLastCopy);
+            report.Add(pin, getStatus(pin));
             return new(true);
         }
     }

@@ -26,11 +26,12 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
             return false;
 
         HasMore = _cursor.Length > 0;
-        var requests = pins.Where(pin => pin.GetStayingPeers().All(context.Metrics.IsServing))
-            .SelectMany(CopyFacts.GetStayingPeers, static (pin, peer) => (Pin: pin, Peer: peer))
-            .GroupBy(static copy => copy.Peer, static copy => copy.Pin)
-            .Select(group => ConfirmAsync(group.Key, [.. group], cancellationToken));
-        var confirmed = (await Task.WhenAll(requests)).SelectMany(static copies => copies).ToHashSet();
+
+        // The newest holder goes first. The others would hash while they serve its fetch, and be asked again in each round until it ends.
+        var confirmed = await ConfirmAsync(
+            pins.Where(pin => pin.GetStayingPeers().All(context.Metrics.IsServing)), static peers => peers.TakeLast(1), cancellationToken);
+        var fetched = pins.IntersectBy(confirmed.Select(static copy => copy.Cid), static pin => pin.Cid);
+        confirmed.UnionWith(await ConfirmAsync(fetched, static peers => peers.SkipLast(1), cancellationToken));
         var writes = pins.Select(pin => ReplicaPlanner.PlanFinish(pin, peer => confirmed.Contains((pin.Cid, peer))));
         return (await context.Reallocator.CommitAsync([.. writes.OfType<Reallocation>()], cancellationToken)).Count > 0;
     }
@@ -44,6 +45,15 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
             pins.Add(snapshot.Find(moving.Cid)!);
         _cursor = pins.Count == CopyLimits.MaxCids ? moving.Position.ToArray() : [];
         return pins;
+    }
+
+    private async Task<HashSet<(Cid Cid, PeerId Peer)>> ConfirmAsync(
+        IEnumerable<Pin> pins, Func<PeerId[], IEnumerable<PeerId>> selectHolders, CancellationToken cancellationToken)
+    {
+        var requests = pins.SelectMany(pin => selectHolders(pin.GetStayingPeers()), static (pin, peer) => (Pin: pin, Peer: peer))
+            .GroupBy(static copy => copy.Peer, static copy => copy.Pin)
+            .Select(group => ConfirmAsync(group.Key, [.. group], cancellationToken));
+        return [.. (await Task.WhenAll(requests)).SelectMany(static copies => copies)];
     }
 
     private async Task<IEnumerable<(Cid, PeerId)>> ConfirmAsync(PeerId peer, Pin[] pins, CancellationToken cancellationToken)

@@ -19,6 +19,10 @@ internal static class CopyFacts
     public static long GetSize(this PinCensus pin) =>
         (long)Math.Min(MaxSize, pin.Copies.Select(static copy => copy.Size).DefaultIfEmpty().Max());
 
+    /// <summary>Returns the bytes that the slowest of the waiting holders has fetched.</summary>
+    public static long GetFetchedBytes(this PinCensus pin) =>
+        (long)Math.Min(MaxSize, pin.Copies.Where(IsPending).Select(static copy => copy.FetchedBytes).DefaultIfEmpty().Min());
+
     public static bool IsGood(this PeerCopy copy) => copy.State is CopyState.Good or CopyState.Retained;
 
     public static bool IsPending(this PeerCopy copy) => copy.State is CopyState.Waiting or CopyState.Unknown;
