@@ -95,14 +95,20 @@ public class TrackerServiceTests
         house.State.Put([.. cids.Select(cid => FakeState.PinOf(cid))]);
         foreach (var cid in cids)
             await house.UntilAsync(cid, TrackerStatus.Pinned);
-        var asked = house.Connector.Questions + 10;
-        var answering = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        house.Connector.Answering = answering.Task;
-        var statuses = Task.WhenAll(cids.Take(10).Select(cid => house.StatusAsync(cid)));
-        await TrackerFixture.UntilAsync(() => house.Connector.Questions == asked);
-        time.Advance(TimeSpan.FromSeconds(1));
-        answering.SetResult();
-        await statuses;
+        var asked = house.Connector.Questions;
+
+        // One at a time: concurrent statuses time out, and return before their waiting time is charged.
+        foreach (var cid in cids.Take(2))
+        {
+            var answering = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            house.Connector.Answering = answering.Task;
+            var status = house.StatusAsync(cid);
+            asked++;
+            await TrackerFixture.UntilAsync(() => house.Connector.Questions == asked);
+            time.Advance(TimeSpan.FromSeconds(4));
+            answering.SetResult();
+            await status;
+        }
 
         house.Connector.Pins.Clear();
         Assert.Equal(TrackerStatus.Pinned, (await house.StatusAsync(C(11))).Status);
