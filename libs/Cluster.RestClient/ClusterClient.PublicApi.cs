@@ -30,6 +30,11 @@ public sealed partial class ClusterClient
         };
     }
 
+    private static ApiError ExplainUnknownCall(HttpRequest request, ApiError error) =>
+        error is { Code: 404, Message: "not found" } && request.Target.StartsWith(ApiJson.PathPrefix, StringComparison.Ordinal)
+            ? new ApiError(404, "not found: the version of this peer lacks the command; use --host with an upgraded peer")
+            : error;
+
     private static T ParseLine<T>(JsonElement line)
         where T : IMessage, new() => line.ValueKind switch
         {

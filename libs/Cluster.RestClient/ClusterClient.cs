@@ -144,7 +144,7 @@ public sealed partial class ClusterClient
             if (response.Status is 202 or 204)
                 return default!;
             if (response.Status >= 400)
-                throw ErrorOf(response.Status, body);
+                throw ErrorOf(request, response.Status, body);
             try
             {
                 using var json = GoJsonSyntax.Parse(body);
@@ -171,7 +171,7 @@ public sealed partial class ClusterClient
             if (answer.Status < 400)
                 return answer;
             await using (answer)
-                throw ErrorOf(answer.Status, await BodyAsync(endpoint, request, answer, token));
+                throw ErrorOf(request, answer.Status, await BodyAsync(endpoint, request, answer, token));
         }, cancel);
         await using (response)
         {
@@ -265,7 +265,7 @@ public sealed partial class ClusterClient
     }
 
     // The body decides: its code counts, not the status line's. What is no JSON is shown as it is.
-    private static ClusterApiException ErrorOf(int status, byte[] body)
+    private static ClusterApiException ErrorOf(HttpRequest request, int status, byte[] body)
     {
         // Servers send these before any handler runs, without an explanation. The options of a pin travel in the request line.
         if (status is 414 or 431)
@@ -279,7 +279,7 @@ public sealed partial class ClusterClient
         try
         {
             using var json = GoJsonSyntax.Parse(body);
-            return new ClusterApiException(ApiJsonReader.ReadApiError(json.RootElement));
+            return new ClusterApiException(ExplainUnknownCall(request, ApiJsonReader.ReadApiError(json.RootElement)));
         }
         catch (FormatException)
         {

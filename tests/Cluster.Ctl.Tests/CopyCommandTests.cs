@@ -57,6 +57,15 @@ public sealed class CopyCommandTests
     }
 
     [Fact]
+    public void A_full_bar_names_the_stage_that_it_waits_for()
+    {
+        var terminal = new StringWriter();
+        using var bar = new ProgressBar(terminal, new FakeTimeProvider());
+        bar.Report(0, 1, 5000, 5000, "confirming");
+        Assert.EndsWith("5.0 kB of 5.0 kB, confirming", terminal.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_time_left_follows_from_the_progress_since_the_first_report()
     {
         var (terminal, timeProvider) = (new StringWriter(), new FakeTimeProvider());

@@ -46,6 +46,17 @@ public sealed class PlacementCommandTests
         Assert.Equal(exit, (await RunAsync(peer, $"--enc json peers drain {Id} --wait")).Exit);
     }
 
+    [Theory]
+    [InlineData("repair", true)]
+    [InlineData("health copies --list", true)]
+    [InlineData("id", false)]
+    public async Task A_command_that_an_older_peer_lacks_says_so(string command, bool isNew)
+    {
+        await using var peer = new StubPeer(StubPeer.Json("""{"code":404,"message":"not found"}""", 404));
+        var run = await RunAsync(peer, command);
+        Assert.Equal((2, isNew), (run.Exit, run.Output.Contains("an upgraded peer", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task A_plan_shows_moves_shares_and_sums_with_names()
     {

@@ -88,7 +88,10 @@ internal sealed class OrderRunner(Invocation invocation, CtlContext context)
         var report = await context.Client.CallAsync<MoveReport>(query, cancellationToken);
         var (pins, bytes) = (MoveOutput.CountPins(report), report.RemainingBytes);
         (_totalPins, _totalBytes) = (Math.Max(_totalPins, pins), Math.Max(_totalBytes, bytes));
-        bar.Report(_totalPins - pins, _totalPins, _totalBytes - bytes, _totalBytes);
+
+        // The bar stands full for the release delay.
+        var stage = report.Confirming > 0 ? "confirming" : report.Releasing > 0 ? "releasing" : null;
+        bar.Report(_totalPins - pins, _totalPins, _totalBytes - bytes, _totalBytes, stage);
         return (report, MinPollInterval + (context.Clock.GetElapsedTime(started) * 4));
     }
 

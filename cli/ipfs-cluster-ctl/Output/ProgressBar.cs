@@ -18,7 +18,7 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
         new(context.Json || Console.IsErrorRedirected ? TextWriter.Null : invocation.Error, context.Clock);
 
     /// <summary>Updates the line. Share and time left follow the bytes, or the pins while the total of bytes is unknown (0).</summary>
-    public void Report(long pins, long totalPins, long bytes = -1, long totalBytes = 0)
+    public void Report(long pins, long totalPins, long bytes = -1, long totalBytes = 0, string? stage = null)
     {
         var now = timeProvider.GetTimestamp();
         var first = _first ??= (now, pins, bytes);
@@ -35,6 +35,8 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
         // A job may have run before this command, so only the progress seen here gives its rate.
         if (done > start && done < total)
             line += $", {FormatTime(timeProvider.GetElapsedTime(first.At, now).TotalSeconds * (total - done) / (done - start))} left";
+        else if (stage is not null)
+            line += ", " + stage;
         terminal.Write("\r" + line.PadRight(_shownLength));
         terminal.Flush();
         (_shownAt, _shownLength) = (now, line.Length);

@@ -4,6 +4,7 @@ using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
@@ -88,7 +89,11 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
     {
         var members = await consensus.PeersAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
-        return [.. members.Union(snapshot.GetAllocatedPeers())];
+
+        // A drained peer that has stopped is neither a member nor allocated, but its order is still to be cancelled.
+        var ordered = consensus.State.Marks.All.Where(mark => mark.Type is MarkType.Drain or MarkType.Maintenance)
+            .Select(mark => mark.Peer);
+        return [.. members.Union(snapshot.GetAllocatedPeers()).Union(ordered)];
     }
 
     private async Task<CensusQuery> CreateQueryAsync(IEnumerable<ByteString> stopping, CancellationToken cancellationToken)

@@ -31,6 +31,16 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public async Task A_repair_names_the_maintenance_that_blocks_it()
+    {
+        await using var cluster = new MoveFixture(Manual, 1, 2, 3);
+        await cluster.PinAsync([1, 2]);
+        await cluster.Commands.StartMaintenanceAsync(Id(1), TimeSpan.FromHours(2), default);
+        cluster.Kill(1);
+        Assert.StartsWith($"{Id(1)} is in maintenance", Assert.Single((await cluster.Survey.SurveyRepairAsync(default)).Pins).Obstacle);
+    }
+
+    [Fact]
     public async Task A_holder_that_stays_has_to_confirm_but_only_after_the_receiver()
     {
         await using var cluster = new MoveFixture(Manual, 1, 2, 3);

@@ -77,11 +77,16 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
             return new(MoveStage.Fetching);
         var isMoving = census.Pin.LeavingPeers.Count > 0;
         if (staying.FirstOrDefault(CopyFacts.IsFaulty) is { } faulty && (isMoving || staying.Count(CopyFacts.IsGood) < census.Count.Needed))
-            return Block($"a holder is not replaced ({Describe(faulty)})");
+        {
+            return Block(view.InMaintenance.Contains(faulty.Peer)
+                ? $"{faulty.Peer} is in maintenance; start it, or cancel the maintenance"
+                : $"a holder is not replaced ({Describe(faulty)})");
+        }
+
         return new(isMoving ? MoveStage.Confirming : MoveStage.Completed);
     }
 
     private static MoveStatus Block(string obstacle) => new(MoveStage.Blocked, Obstacle: obstacle);
 
-    private static string Describe(PeerCopy copy) => $"{copy.Peer}: {copy.Error}";
+    private static string Describe(PeerCopy copy) => $"{copy.Peer}: {copy.Error.ReplaceLineEndings(" ")}";
 }
