@@ -28,4 +28,7 @@ internal static partial class MonitorLog
 
     [LoggerMessage(EventId = 4006, Level = LogLevel.Debug, Message = "the IPFS repository has {Size} of {Maximum} bytes")]
     public static partial void RepoSize(ILogger logger, ulong size, ulong maximum);
+
+    [LoggerMessage(EventId = 4007, Level = LogLevel.Warning, Message = "after a restart, charts will have no samples until they are opened: {Reason}")]
+    internal static partial void SeriesNotResumable(ILogger logger, string reason);
 }

@@ -39,6 +39,7 @@ internal static class MonitorRegistration
         service.Services.AddSingleton(parts => new SeriesWorker(
             async cancellationToken => await new FiguresClient(service.Context.Channels.For(ServiceName.Consensus))
                 .GetFiguresAsync(new(), null, DateTime.UtcNow + (SeriesStore.Interval / 2), cancellationToken),
+            Path.Combine(service.Context.Folder, "sample-series"),
             parts.GetRequiredService<TimeProvider>(),
             logger));
         service.Services.AddHostedService(parts => parts.GetRequiredService<SeriesWorker>());

@@ -15,9 +15,13 @@ public sealed class OpenApiTests
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, json =>
         {
-            json["api"]!["restapi"]!["basic_auth_credentials"] = new JsonObject { ["user"] = "password" };
+            foreach (var api in new[] { "restapi", "pinsvcapi" })
+                json["api"]![api]!["basic_auth_credentials"] = new JsonObject { ["user"] = "password" };
         });
-        await RunAsync("--against", $"http://user:password@{peer.Rest.Authority}");
+        var url = $"http://user:password@{peer.Rest.Authority}";
+        await RunAsync("--against", url, "openapi-pinning.json", peer.PinningService.AbsoluteUri);
+        await RunAsync("--against", url, "openapi-proxy.json", peer.Proxy.AbsoluteUri);
+        await RunAsync("--against", url);
     }
 
     private static async Task RunAsync(params string[] arguments)

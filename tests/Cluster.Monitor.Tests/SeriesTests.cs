@@ -7,11 +7,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Monitor.Tests;
 
-public sealed class SeriesTests
+public sealed class SeriesTests : IDisposable
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(2);
 
     private readonly SeriesStore _store = new();
+    private readonly string _marker = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
+
+    public void Dispose() => File.Delete(_marker);
 
     [Fact]
     public void Missing_samples_and_unreported_figures_are_gaps()
@@ -47,10 +50,10 @@ public sealed class SeriesTests
         StatusCode.InvalidArgument, Assert.Throws<RpcException>(() => Read(new() { Names = { name }, Hours = hours }, 0)).StatusCode);
 
     [Fact]
-    public async Task Sampling_starts_at_the_first_read_and_outlives_an_error()
+    public async Task Sampling_starts_at_the_first_read_and_outlives_an_error_and_a_restart()
     {
         var (timeProvider, calls, repeated) = (new FakeTimeProvider(), 0, new TaskCompletionSource());
-        using var worker = new SeriesWorker(FailAsync, timeProvider, NullLogger.Instance);
+        using var worker = new SeriesWorker(FailAsync, _marker, timeProvider, NullLogger.Instance);
         await worker.StartAsync(default);
         timeProvider.Advance(TimeSpan.FromHours(1));
         Assert.Equal([-1], (await worker.ReadAsync(new(), default)).Lines[0].Values);
@@ -59,10 +62,19 @@ public sealed class SeriesTests
         timeProvider.Advance(SeriesStore.Interval);
         await repeated.Task.WaitAsync(TimeSpan.FromMinutes(1));
 
+        await worker.StopAsync(default);
+        repeated = new();
+        using var restarted = new SeriesWorker(FailAsync, _marker, timeProvider, NullLogger.Instance);
+        await restarted.StartAsync(default);
+        var sampled = repeated.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        while (await Task.WhenAny(sampled, Task.Delay(10)) != sampled)
+            timeProvider.Advance(SeriesStore.Interval);
+        await sampled;
+
         Task<GetFiguresResponse> FailAsync(CancellationToken cancellationToken)
         {
-            if (++calls == 2)
-                repeated.SetResult();
+            if (++calls >= 2)
+                repeated.TrySetResult();
             throw new RpcException(new(StatusCode.Unavailable, "restarting"));
         }
     }

@@ -1,12 +1,6 @@
 using Cluster.CommandLine;
-using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
-using Cluster.Ctl.Output;
 using Cluster.Ctl.PinLists;
-using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
-using Ipld;
-using Option = Cluster.CommandLine.Option;
 
 namespace Cluster.Ctl.Commands;
 
@@ -19,12 +13,11 @@ internal static class BulkPinCommands
     // JSON may take six bytes for a character, and a request has at most 4 MiB.
     private const int MaxBatchCharacters = 512 << 10;
 
-    private static readonly TimeSpan MaxWaitTimeout = TimeSpan.FromDays(1);
-
     public static Option From { get; } =
         Option.Text("take the items from a file (- for standard input): CIDs, 'ipfs pin ls', CSV or JSON with cid and name", "from");
 
-    public static Task AddAsync(Invocation invocation, CtlContext context, Model.PinOptions given, CancellationToken cancellationToken)
+    public static async Task AddAsync(
+        Invocation invocation, CtlContext context, Model.PinOptions given, CancellationToken cancellationToken)
     {
         var common = new PinOptions
         {
@@ -35,15 +28,21 @@ internal static class BulkPinCommands
             ExpireTime = given.ExpireAt.IsZero ? null : new() { Seconds = given.ExpireAt.UnixSeconds },
             PreferredPeers = { given.UserAllocations?.Select(peer => peer.ToString()) ?? [] },
         };
-        var timeout = invocation.Duration("wait-timeout").ToTimeSpan();
-        var wait = !invocation.Boolean("wait") ? null : new PinWait
-        {
-            Copies = invocation.Integer("wait-limit"),
-            Timeout = Duration.FromTimeSpan(timeout > TimeSpan.Zero && timeout < MaxWaitTimeout ? timeout : MaxWaitTimeout),
-        };
-        return RunAsync(invocation, context, isRemoval: false, common.CalculateSize(), CreateBatch, cancellationToken);
+        if (invocation.Boolean("wait") && common.MaxCopies > 0 && invocation.Integer("wait-limit") > common.MaxCopies)
+            throw new CommandException("parsing arguments", "--wait-limit is above the replication factor");
+        var items = await ReadAsync(invocation, cancellationToken);
+        await using var run = new BulkPinRun(invocation, context, items.Count, isRemoval: false);
+        foreach (var batch in Split(items, common.CalculateSize()))
+            await run.SendAsync(batch, new BatchCreatePinsRequest { Requests = { batch.Select(ToRequest) } }, cancellationToken);
 
-        IMessage CreateBatch(List<PinListItem> items) => new BatchCreatePinsRequest { Requests = { items.Select(ToRequest) }, Wait = wait };
+        // Only now, so that content which nobody has does not keep the rest of the list from being pinned.
+        foreach (var batch in run.TakeAwaited().Chunk(MaxBatchItems))
+        {
+            var request = new BatchWaitPinsRequest { Cids = { batch.Select(item => item.Target) }, Wait = run.CreateWait() };
+            await run.SendAsync(batch, request, cancellationToken);
+        }
+
+        run.ThrowIfFailed();
 
         CreatePinRequest ToRequest(PinListItem item) => new()
         {
@@ -56,77 +55,17 @@ internal static class BulkPinCommands
         };
     }
 
-    public static Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
-    {
-        return RunAsync(invocation, context, isRemoval: true, 0, CreateBatch, cancellationToken);
-
-        static IMessage CreateBatch(List<PinListItem> items) => new BatchDeletePinsRequest { Cids = { items.Select(item => item.Target) } };
-    }
-
-    private static async Task RunAsync(
-        Invocation invocation,
-        CtlContext context,
-        bool isRemoval,
-        int commonLength,
-        Func<List<PinListItem>, IMessage> createBatch,
-        CancellationToken cancellationToken)
+    public static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var items = await ReadAsync(invocation, cancellationToken);
-        var (done, absent, failed) = (0, 0, 0);
-        using var bar = ProgressBar.Create(invocation, context);
-        try
+        await using var run = new BulkPinRun(invocation, context, items.Count, isRemoval: true);
+        foreach (var batch in Split(items, 0))
         {
-            foreach (var batch in Split(items, commonLength))
-            {
-                bar.Report(done + absent + failed, items.Count);
-                var response = await context.Client.CallAsync<BatchPinsResponse>(createBatch(batch), cancellationToken);
-                foreach (var (item, result) in batch.Zip(response.Results))
-                    await ReportAsync(item, result);
-                if (isRemoval && invocation.Boolean("wait"))
-                    await WaitForRemovalsAsync(invocation, context, response, cancellationToken);
-            }
-        }
-        finally
-        {
-            bar.Clear();
-            var rest = absent > 0 ? $"; {absent} not in the pinset" : "";
-            if (!context.Json)
-                await invocation.Output.WriteAsync($"{(isRemoval ? "Unpinned" : "Pinned")}: {done} of {items.Count}{rest}\n");
+            var request = new BatchDeletePinsRequest { Cids = { batch.Select(item => item.Target) }, Wait = run.CreateWait() };
+            await run.SendAsync(batch, request, cancellationToken);
         }
 
-        if (failed > 0)
-            throw new CommandException(isRemoval ? "unpinning" : "pinning", $"{failed} of {items.Count} items failed", ExitCodes.PeerError);
-
-        async Task ReportAsync(PinListItem item, PinResult result)
-        {
-            if (context.Json)
-                await invocation.Output.WriteAsync(ApiJson.Formatter.Format(result) + "\n");
-            switch (result.Error)
-            {
-                case null:
-                    done++;
-                    break;
-                case { Status: "NOT_FOUND" } when isRemoval:
-                    absent++;
-                    break;
-                default:
-                    failed++;
-                    bar.Clear();
-                    var reason = TerminalText.Escape($"{item.Target}: {result.Error.Message}");
-                    await invocation.Error.WriteAsync($"line {item.Line}: {reason}\n");
-                    break;
-            }
-        }
-    }
-
-    private static async Task WaitForRemovalsAsync(
-        Invocation invocation, CtlContext context, BatchPinsResponse response, CancellationToken cancellationToken)
-    {
-        var (limit, timeout) = (invocation.Integer("wait-limit"), invocation.Duration("wait-timeout"));
-        var options = new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(response.Results.Where(result => result.Error is null), options, async (result, ended) =>
-            await PinStatusWaiter.ForAsync(
-                context, Cid.Parse(result.Cid), Model.TrackerStatus.Unpinned, limit, timeout, ended, startsAtOnce: true));
+        run.ThrowIfFailed();
     }
 
     private static IEnumerable<List<PinListItem>> Split(IReadOnlyList<PinListItem> items, int commonLength)

@@ -38,7 +38,7 @@ internal static class PinSearchCommand
             throw new CommandException("parsing arguments", $"--{given[0]} does not go with a CID or --removed");
 
         // An unset variable of a script must not select all pins.
-        if (given.Find(name => name != "meta" && invocation.Text(name).Length == 0) is { } empty)
+        if (given.Find(name => name != "meta" && invocation.Text(name).Trim().Length == 0) is { } empty)
             throw new CommandException("parsing arguments", $"--{empty} needs a value");
         return given.Count > 0;
     }

@@ -18,10 +18,9 @@ internal static class PinStatusWaiter
     /// <param name="limit">Required number of peers; 0 and less for all.</param>
     /// <param name="timeout">Effective above one second; 0 for no timeout.</param>
     /// <param name="cancel">Cancels waiting.</param>
-    /// <param name="startsAtOnce">Whether to omit the second before the first request.</param>
     /// <exception cref="CommandException">A peer failed, or the timeout expired.</exception>
     public static async Task<GlobalPinInfo> ForAsync(
-        CtlContext session, Cid cid, TrackerStatus target, int limit, GoDuration timeout, CancellationToken cancel, bool startsAtOnce = false)
+        CtlContext session, Cid cid, TrackerStatus target, int limit, GoDuration timeout, CancellationToken cancel)
     {
         const string doing = "waiting for pin status";
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -31,10 +30,9 @@ internal static class PinStatusWaiter
         using var timer = new PeriodicTimer(Interval, session.Clock);
         try
         {
-            for (var pauses = !startsAtOnce; ; pauses = true)
+            while (true)
             {
-                if (pauses)
-                    await timer.WaitForNextTickAsync(limited.Token);
+                await timer.WaitForNextTickAsync(limited.Token);
                 var status = await session.Client.StatusAsync(cid, local: false, limited.Token);
                 if (HasReachedStatus(status, target, limit))
                     return status;

@@ -1,4 +1,5 @@
 using System.Text;
+using static Cluster.Ctl.PinLists.PinListColumns;
 
 namespace Cluster.Ctl.PinLists;
 
@@ -25,7 +26,7 @@ internal sealed class TextPinList(string text)
         {
             // In a table, a name in the first column may begin with #.
             var isComment = CurrentLine.TrimStart() is ['#', ..]
-                && (header is null or { Columns: ["cid", ..] } || !HasTarget(CurrentLine.ToString()));
+                && (header is null or { CidColumn: 0 } || !HasTarget(CurrentLine.ToString()));
             if (isComment || CurrentLine.Trim().Trim(Separators).IsEmpty)
                 ReadLine();
             else if (header is null or { Separator: ' ' })
@@ -37,8 +38,6 @@ internal sealed class TextPinList(string text)
         return _items;
     }
 
-    private static string ToColumn(string field) => field.Trim().Trim('"', '\'', '#', '\uFEFF', '\u200B').Trim().ToLowerInvariant();
-
     private static bool HasTarget(string line) => line.Split([.. Separators, '"']).Any(word => PinListItem.ParseTarget(word) is not null);
 
     /// <summary>Skips titles and reads the header, if one comes before the first CID.</summary>
@@ -48,15 +47,15 @@ internal sealed class TextPinList(string text)
         {
             foreach (var separator in Separators[..^1])
             {
-                if (!line.Split(separator).Select(ToColumn).Contains("cid"))
+                if (!line.Split(separator).Select(Normalize).Any(PinListColumns.Cid.Contains))
                     continue;
-                var (number, columns) = (_line, ReadFields(separator).ConvertAll(ToColumn));
-                return columns.Count(column => column == "cid") == 1 && columns.Count(column => column == "name") <= 1
+                var (number, columns) = (_line, ReadFields(separator).ConvertAll(Normalize));
+                return columns.Count(column => column == "cid") <= 1 && columns.Count(column => column == "name") <= 1
                     ? new(separator, columns)
                     : throw PinListItem.CreateError(number, "the header needs one column \"cid\", and at most one \"name\"");
             }
 
-            if (ToColumn(ReadLine()).Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["cid", "name"])
+            if (ReadLine().Split(' ').Select(Normalize).Where(title => title.Length > 0).SequenceEqual(["cid", "name"]))
                 return new(' ', ["cid", "name"]);
         }
 
@@ -66,13 +65,15 @@ internal sealed class TextPinList(string text)
     private void ReadRow(Header header)
     {
         var (line, fields) = (_line, ReadFields(header.Separator));
-        if (fields.All(field => field.Length == 0) || fields.Select(ToColumn).SequenceEqual(header.Columns))
+        if (fields.All(field => field.Length == 0) || fields.Select(Normalize).SequenceEqual(header.Columns))
             return;
         if (fields.Skip(header.Columns.Count).Any(field => field.Length > 0))
             throw PinListItem.CreateError(line, "the row has more fields than the header; put a name with separators in double quotes");
-        _items.Add(PinListItem.Parse(line, Get("cid"), Get("name")));
+        var mode = Get(header.ModeColumn);
+        if (mode != "indirect")
+            _items.Add(PinListItem.Parse(line, Get(header.CidColumn), Get(header.NameColumn), mode == "direct"));
 
-        string Get(string column) => fields.ElementAtOrDefault(header.Columns.IndexOf(column)) ?? "";
+        string Get(int column) => fields.ElementAtOrDefault(column) ?? "";
     }
 
     private void ReadPlainLine()
@@ -158,5 +159,15 @@ internal sealed class TextPinList(string text)
         return value.ToString();
     }
 
-    private sealed record Header(char Separator, List<string> Columns);
+    private sealed record Header(char Separator, List<string> Columns)
+    {
+        public int CidColumn { get; } = Find(Columns, PinListColumns.Cid);
+
+        public int NameColumn { get; } = Find(Columns, PinListColumns.Name);
+
+        public int ModeColumn { get; } = Find(Columns, ["mode", "type"]);
+
+        private static int Find(List<string> columns, string[] titles) =>
+            titles.Select(title => columns.IndexOf(title)).FirstOrDefault(index => index >= 0, -1);
+    }
 }

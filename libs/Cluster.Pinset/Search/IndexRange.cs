@@ -18,6 +18,9 @@ public sealed record IndexRange(byte[] Start, byte[] End, bool IsDescending = fa
     public IndexRange From(byte[] position) =>
         Compare(position, Position) <= 0 ? this : IsDescending ? this with { End = position } : this with { Start = position };
 
+    /// <summary>Returns the part that begins with a key.</summary>
+    public IndexRange At(byte[] key) => From(IsDescending ? [.. key, 0] : key);
+
     /// <summary>Returns the part that is read after a key.</summary>
     public IndexRange After(byte[] key) => From(IsDescending ? key : [.. key, 0]);
 }

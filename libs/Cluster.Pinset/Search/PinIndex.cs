@@ -1,7 +1,9 @@
 using System.Text;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 
@@ -36,31 +38,68 @@ public sealed class PinIndex
         new([.. new KeyBuilder().AddTime(start).Span], [.. new KeyBuilder().AddTime(end).Span]);
 
     /// <summary>Returns the key of a pin; null if the index leaves it out.</summary>
-    public byte[]? GetKey(Pin pin)
-    {
-        var key = _kind switch
-        {
-            StateKeys.Pins => new KeyBuilder(),
-            StateKeys.ByCreation => new KeyBuilder().AddTime(pin.Timestamp.IsZero ? 0 : pin.Timestamp.UnixSeconds),
-            StateKeys.ByExpiry when !pin.Options.ExpireAt.IsZero => new KeyBuilder().AddTime(pin.Options.ExpireAt.UnixSeconds),
-            StateKeys.ByName when pin.Options.Name.Length > 0 => new KeyBuilder().AddName(Encoding.UTF8.GetBytes(pin.Options.Name)),
-            _ => null,
-        };
-        return key?.Add(pin.Cid.Bytes).Span.ToArray();
-    }
+    public byte[]? GetKey(Pin pin) => AddKey(new KeyBuilder(), pin)?.Span.ToArray();
 
-    /// <summary>Lists the pins of a range. The snapshot must outlive the enumeration.</summary>
-    public IEnumerable<Pin> Scan(StateSnapshot snapshot, IndexRange range)
+    /// <summary>Lists the pins of a range whose records pass a filter. The snapshot must outlive the enumeration.</summary>
+    public IEnumerable<Pin> Scan(StateSnapshot snapshot, IndexRange range, Func<ReadOnlySpan<byte>, bool>? filter = null)
     {
         if (!range.Contains(range.Start))
             yield break;
-        var prefix = new KeyBuilder().Begin(snapshot.Totals.Generation, _kind).Span.ToArray();
-        using var rows = snapshot.Database.CreateCursor(
-            CursorRange.FromRange([.. prefix, .. range.Start], [.. prefix, .. range.End]), snapshot.Native, fillCache: false);
+        var (key, generation) = (new KeyBuilder(), snapshot.Totals.Generation);
+        var prefix = key.Begin(generation, _kind).Span.ToArray();
+        using var rows = Open(snapshot, prefix, range);
         while (range.IsDescending ? rows.MovePrevious() : rows.MoveNext())
-            yield return _kind == StateKeys.Pins ? PinRecord.Read(rows.Value[8..]) : snapshot.Find(GetCid(rows.Key[prefix.Length..]))!;
+        {
+            if ((_kind == StateKeys.Pins ? Read(rows.Value) : Fetch(GetCid(rows.Key[prefix.Length..]))) is { } pin)
+                yield return pin;
+        }
+
+        Pin? Read(ReadOnlySpan<byte> row) => filter?.Invoke(row[sizeof(ulong)..]) == false ? null : PinRecord.Read(row[sizeof(ulong)..]);
+
+        Pin? Fetch(ReadOnlySpan<byte> cid)
+        {
+            using var row = snapshot.Database.Get(key.Begin(generation, StateKeys.Pins).Add(cid).Span, snapshot.Native);
+            return Read(row.Span);
+        }
     }
 
-    private Cid GetCid(ReadOnlySpan<byte> key) =>
-        Cid.FromBytes(_kind == StateKeys.ByName ? key[(key.IndexOf("\0\u0001"u8) + 2)..] : key[sizeof(long)..]);
+    /// <summary>Lists the pins of a range as their owner sees them. The snapshot must outlive the enumeration.</summary>
+    public IEnumerable<Pin> ScanOwned(StateSnapshot snapshot, IndexRange range, string owner)
+    {
+        if (!range.Contains(range.Start))
+            yield break;
+        var prefix = BeginOwned(new KeyBuilder(), snapshot.Totals.Generation, owner).Span.ToArray();
+
+        // A request ID follows the key, so the rows of a key lie beyond the position just after it.
+        using var rows = Open(snapshot, prefix, range.End is [.. var last, 0] ? range with { End = [.. last, 0xFF] } : range);
+        while (range.IsDescending ? rows.MovePrevious() : rows.MoveNext())
+        {
+            var key = rows.Key[prefix.Length..^PinningRequestId.Size];
+            var id = PinningRequestId.FromBytes(rows.Key[^PinningRequestId.Size..]);
+            if (range.Contains(key) && snapshot.Owned.FindNewest(owner, Cid.FromBytes(GetCid(key))) is { } newest && newest.Id == id)
+                yield return newest.ToOwnedPin(snapshot.Find(newest.Cid));
+        }
+    }
+
+    internal KeyBuilder BeginOwned(KeyBuilder key, byte generation, string owner) =>
+        _kind == StateKeys.Pins ? key.BeginOwner(generation, owner) : key.BeginOrder(generation, _kind, owner);
+
+    internal KeyBuilder? AddKey(KeyBuilder key, Pin pin) => (_kind switch
+    {
+        StateKeys.Pins => key,
+        StateKeys.ByCreation => key.AddTime(pin.Timestamp.IsZero ? 0 : pin.Timestamp.UnixSeconds),
+        StateKeys.ByExpiry when !pin.Options.ExpireAt.IsZero => key.AddTime(pin.Options.ExpireAt.UnixSeconds),
+        StateKeys.ByName when pin.Options.Name.Length > 0 => key.AddName(Encoding.UTF8.GetBytes(pin.Options.Name)),
+        _ => null,
+    })?.Add(pin.Cid.Bytes);
+
+    private static Cursor Open(StateSnapshot snapshot, byte[] prefix, IndexRange range) => snapshot.Database.CreateCursor(
+        CursorRange.FromRange([.. prefix, .. range.Start], [.. prefix, .. range.End]), snapshot.Native, fillCache: false);
+
+    private ReadOnlySpan<byte> GetCid(ReadOnlySpan<byte> key) => _kind switch
+    {
+        StateKeys.Pins => key,
+        StateKeys.ByName => key[(key.IndexOf("\0\u0001"u8) + 2)..],
+        _ => key[sizeof(long)..],
+    };
 }

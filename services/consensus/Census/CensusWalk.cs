@@ -22,7 +22,7 @@ internal sealed class CensusWalk(
             cancellationToken.ThrowIfCancellationRequested();
             var isCovered = isUnchanged || (isSameEpoch && pins.Sequence <= before.Totals.Sequence)
                 ? null
-                : GetAllocationTest(before.Find(pins.Current.Cid));
+                : GetAllocationTest(before, pins.Current);
             PinCensus? selected;
             while (Count(pins.Record, isCovered, out selected) is { } report)
                 await streams.ReadAsync(report);
@@ -48,7 +48,8 @@ internal sealed class CensusWalk(
         return counter.Summarize();
     }
 
-    private static Func<PeerId, bool> GetAllocationTest(Pin? pin) => peer => pin is not null && !pin.IsRemoteFor(peer);
+    private static Func<PeerId, bool> GetAllocationTest(StateSnapshot before, Pin pin) =>
+        before.Find(pin.Cid) is { } old && old.MaxDepth == pin.MaxDepth ? peer => !old.IsRemoteFor(peer) : static _ => false;
 
     /// <returns>A report that needs its next page first; null when the pin is counted.</returns>
     private PeerReport? Count(ReadOnlySpan<byte> record, Func<PeerId, bool>? isCovered, out PinCensus? selected)

@@ -54,7 +54,7 @@ public sealed class CopyCounter
         {
             var (report, daemon) = (holder.Report, holder.Daemon);
             var isAllocated = isOnAll ? report.IsMember : holder.AllocatedIn == _round;
-            var state = holder.State = report.GetState(isAllocated, isCovered is null || isCovered(report.Peer));
+            var state = holder.State = report.GetState(isAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
             if (state == CopyState.None)
                 continue;
             holder.Copies[(int)state]++;

@@ -77,10 +77,13 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>Returns the state of the copy at the cursor.</summary>
     /// <param name="isAllocated">Whether the local pinset allocates the CID to the peer.</param>
     /// <param name="isCovered">Whether the report lists exceptions only, and the peer knew of the allocation when it made it.</param>
-    internal CopyState GetState(bool isAllocated, bool isCovered)
+    /// <param name="isDirect">Whether the root block is enough. A peer that lags may have no more of a pin that is now recursive.</param>
+    internal CopyState GetState(bool isAllocated, bool isCovered, bool isDirect)
     {
         var reported = Current is null ? CopyState.None : (CopyState)Current.State;
         var isHeld = reported is CopyState.Good or CopyState.Retained;
+        if (isHeld && Current!.Direct && !isDirect)
+            return isAllocated ? CopyState.Waiting : CopyState.None;
         if (!isAllocated)
             return Presence == PeerPresence.Present && isHeld ? CopyState.Retained : reported == CopyState.Damaged ? reported : default;
         if (reported != CopyState.None)

@@ -28,6 +28,7 @@ internal static class EventsRegistration
             var jobs = new JobObserver(provider.GetRequiredService<PlacementContext>(), scrubs.ScrubAsync);
             scrubs.Started += jobs.OnScrubStarted;
             provider.GetRequiredService<JobRunner>().Completed += jobs.OnCompleted;
+            provider.GetRequiredService<PlacementContext>().Marks.Removed += jobs.OnMarkRemoved;
             return jobs;
         });
         services.AddHostedService<ObserverWorker>();

@@ -1,6 +1,8 @@
+using System.Text;
 using Cluster.Consensus.Census;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset.Records;
 using Cluster.Pinset.Search;
 using Google.Protobuf;
 using Ipld;
@@ -19,8 +21,11 @@ internal sealed class PinQuery
     private readonly string _text;
     private readonly string[] _textEntry;
     private readonly KeyValuePair<string, string>[] _metadata;
+    private readonly byte[][] _requiredBytes;
+    private readonly byte[][] _textEntryBytes;
     private readonly long _start;
     private readonly long _end;
+    private char[] _name = [];
 
     public PinQuery(V1.SearchPinsRequest request)
     {
@@ -31,6 +36,9 @@ internal sealed class PinQuery
         if (!Cid.IsDefined && Cid.TryParse(_text, out var cid, out _))
             (Cid, _text) = (cid, "");
         _textEntry = _text.Split('=', 2, StringSplitOptions.TrimEntries);
+        _textEntryBytes = [.. _textEntry.Select(Encoding.UTF8.GetBytes)];
+        string[] required = [.. request.Metadata.Values, .. request.Metadata.Keys, request.Author];
+        _requiredBytes = [.. required.Where(text => text.Length > 0).Select(Encoding.UTF8.GetBytes)];
         Names = request.Name.Length > 0 ? PinIndex.GetNameRange(request.Name, isPrefix: false)
             : request.NamePrefix.Length > 0 ? PinIndex.GetNameRange(request.NamePrefix, isPrefix: true)
             : null;
@@ -74,6 +82,17 @@ internal sealed class PinQuery
     public ByteString CreateToken(IndexRange range, bool isBackward) =>
         ByteString.CopyFrom([(byte)_order, (byte)(isBackward ? 1 : 0), .. range.Position]);
 
+    /// <summary>Returns false for most records that do not match, without the cost of decoding them. Not thread-safe.</summary>
+    public bool MayMatch(ReadOnlySpan<byte> record)
+    {
+        if (!ContainsAll(record, _requiredBytes))
+            return false;
+        var pin = new PinRecordView(record);
+        return (!_peer.IsDefined || States.Length > 0 || pin.ShouldBePinnedBy(_peer))
+            && (_request.Types_.Count == 0 || _request.Types_.Contains(pin.Type.ToMessage()))
+            && (_text.Length == 0 || ContainsText(pin.Name) || (_textEntry.Length == 2 && ContainsAll(record, _textEntryBytes)));
+    }
+
     public bool Matches(Pin pin)
     {
         var name = pin.Options.Name;
@@ -99,10 +118,27 @@ internal sealed class PinQuery
     private static bool HasEntry(Pin pin, string key, string value) =>
         pin.Options.Metadata is { } metadata && metadata.TryGetValue(key, out var found) && (value.Length == 0 || found == value);
 
+    private static bool ContainsAll(ReadOnlySpan<byte> record, byte[][] parts)
+    {
+        foreach (var part in parts)
+        {
+            if (record.IndexOf(part) < 0)
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool ContainsText(ReadOnlySpan<byte> name)
+    {
+        if (_name.Length < name.Length)
+            _name = new char[name.Length];
+        return _name.AsSpan(0, Encoding.UTF8.GetChars(name, _name)).Contains(_text, StringComparison.OrdinalIgnoreCase);
+    }
+
     // Rows are stored by CID, so a scan in any other order costs a lookup for each pin.
-    private PinOrder ChooseOrder() => _request.Owner.Length > 0 ? PinOrder.Cid
-        : Names is not null ? PinOrder.Name
-        : _request.StartTime is not null || _request.EndTime is not null ? PinOrder.Newest
+    private PinOrder ChooseOrder() => Names is not null ? PinOrder.Name
+        : _request.Owner.Length > 0 || _request.StartTime is not null || _request.EndTime is not null ? PinOrder.Newest
         : _text.Length + _metadata.Length + _request.Author.Length + _request.Types_.Count + _request.Peer.Length > 0 ? PinOrder.Cid
         : PinOrder.Newest;
 }

@@ -24,6 +24,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     private readonly PinQuery _query = new(request);
     private readonly List<(Cid Cid, byte[] Key)> _found = [];
     private long _searched;
+    private long? _started;
 
     private bool HasOwner => request.Owner.Length > 0;
 
@@ -43,21 +44,17 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     /// <returns>The range that remains; null at the end.</returns>
     private async Task<IndexRange?> ScanAsync(CancellationToken cancellationToken)
     {
-        long? started = null;
-        Pin? last = null;
         var matches = _query.States.Length > 0 ? [] : _found;
         IndexRange? rest = null;
         foreach (var pin in ListCandidates())
         {
             cancellationToken.ThrowIfCancellationRequested();
-            started ??= timeProvider.GetTimestamp();
-            if (last is not null && (_found.Count >= _query.PageSize || timeProvider.GetElapsedTime(started.Value) >= StepDuration))
+            if (IsStepOver())
             {
-                rest = _query.Range.After(_query.Index.GetKey(last)!);
+                rest = _query.Range.At(_query.Index.GetKey(pin)!);
                 break;
             }
 
-            last = pin;
             _searched++;
             if (_query.Matches(pin))
                 matches.Add((pin.Cid, _query.Index.GetKey(pin)!));
@@ -74,31 +71,34 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     {
         if (_query.Cid.IsDefined)
             return Sort(Find(_query.Cid) is { } pin ? [pin] : []);
-        if (HasOwner && _query.Index == PinIndex.ByCid && !_query.Range.IsDescending)
-        {
-            var after = _query.Range.Start is [.. var key, 0] && Cid.TryFromBytes(key, out var cid, out _) ? cid : default;
-            return snapshot.Owned.List(request.Owner, after).Where(owned => _query.Range.Contains(owned.Cid.Bytes));
-        }
-
-        if (HasOwner)
-            return Sort(snapshot.Owned.List(request.Owner));
-        var named = _query.Names is { } names && _query.Index != PinIndex.ByName ? PinIndex.ByName.Scan(snapshot, names) : null;
-        return named is not null && !named.Skip(MaxSortedPins).Any() ? Sort(named) : _query.Index.Scan(snapshot, _query.Range);
+        var named = _query.Names is { } names && _query.Index != PinIndex.ByName ? Scan(PinIndex.ByName, names, null) : null;
+        return named is not null && !named.Skip(MaxSortedPins).Any() ? Sort(named) : Scan(_query.Index, _query.Range, NeedsDecoding);
     }
 
-    /// <summary>Orders matching pins in bounded memory, with a pass over them for each portion.</summary>
+    private IEnumerable<Pin> Scan(PinIndex index, IndexRange range, Func<ReadOnlySpan<byte>, bool>? filter) =>
+        HasOwner ? index.ScanOwned(snapshot, range, request.Owner) : index.Scan(snapshot, range, filter);
+
+    private bool IsStepOver()
+    {
+        _started ??= timeProvider.GetTimestamp();
+        return _searched > 0 && (_found.Count >= _query.PageSize || timeProvider.GetElapsedTime(_started.Value) >= StepDuration);
+    }
+
+    /// <summary>Passes possible matches and the pin at which the step ends, and counts the others.</summary>
+    private bool NeedsDecoding(ReadOnlySpan<byte> record)
+    {
+        if (_query.MayMatch(record) || IsStepOver())
+            return true;
+        _searched++;
+        return false;
+    }
+
     private IEnumerable<Pin> Sort(IEnumerable<Pin> pins)
     {
-        for (var range = _query.Range; range is not null;)
-        {
-            var first = new FirstPins(_query.Index, range, MaxSortedPins);
-            foreach (var pin in pins.Where(_query.Matches))
-                first.Add(pin);
-            var sorted = first.ToList();
-            foreach (var (cid, _) in sorted)
-                yield return Find(cid)!;
-            range = sorted.Count == MaxSortedPins ? range.After(sorted[^1].Key) : null;
-        }
+        var first = new FirstPins(_query.Index, _query.Range, MaxSortedPins);
+        foreach (var pin in pins.Where(_query.Matches))
+            first.Add(pin);
+        return first.ToList().Select(entry => Find(entry.Cid)!);
     }
 
     private async Task MatchCopiesAsync(List<(Cid Cid, byte[] Key)> candidates, CancellationToken cancellationToken)

@@ -2,11 +2,13 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
 using Grpc.Core;
 using Ipld;
+using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Search;
@@ -17,6 +19,9 @@ public sealed class SearchApiService(
     ICopyReportSource reports,
     CensusApiService mapper,
     IClusterDagReader dags,
+    IPinTracker tracker,
+    IRemotePeers remote,
+    LocalPeer local,
     MetricCache metrics,
     ClusterOptions options,
     TimeProvider timeProvider,
@@ -70,7 +75,23 @@ public sealed class SearchApiService(
             }
         });
 
+    /// <inheritdoc/>
+    public override Task<V1.CheckUnpinsResponse> CheckUnpins(V1.CheckUnpinsRequest request, ServerCallContext context) =>
+        _logger.WithErrorHandlingAsync(async () =>
+        {
+            CopyLimits.ThrowIfTooMany(request.Pins.Count);
+            await consensus.SynchronizeAsync(context.CancellationToken);
+            var checker = new UnpinChecker(consensus, dags, GetStatusAsync, GetName, timeProvider);
+            return new V1.CheckUnpinsResponse { Checks = { await checker.CheckAsync(request.Pins, context.CancellationToken) } };
+        });
+
     private static V1.PinCount CreateEmpty(string error) => new() { Pin = new() { Needed = 1 }, Error = error };
+
+    private string GetName(PeerId peer) => metrics.PingOf(peer).PeerName is { Length: > 0 } name ? name : peer.ToString();
+
+    private ValueTask<V1.PinInfo> GetStatusAsync(PeerId peer, Cid cid, CancellationToken cancellationToken) => peer == local.Id
+        ? tracker.StatusAsync(cid, consensus.State.LastChangeOf(cid), cancellationToken)
+        : remote.TrackerOf(peer).StatusAsync(cid, 0, cancellationToken);
 
     private async Task<Dictionary<Cid, V1.PinCount>> CountAsync(Cid[] cids, CancellationToken cancellationToken)
     {

@@ -45,6 +45,10 @@ internal static class ApiStatus
         return Create(StatusCode.Unavailable, "SERVICE_RESTARTING", RestErrors.MessageFor(error), retry);
     }
 
+    /// <summary>Returns the reason of an error that has details.</summary>
+    public static string GetReason(RpcException error) =>
+        Google.Rpc.Status.Parser.ParseFrom(error.Trailers.GetValueBytes(DetailsTrailer)).Details[0].Unpack<ErrorInfo>().Reason;
+
     /// <summary>Converts an error of the HTTP server, such as a failed authentication.</summary>
     public static RpcException FromHttp(int status, string message)
     {

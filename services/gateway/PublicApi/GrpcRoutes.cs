@@ -1,4 +1,6 @@
+using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Content;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
@@ -76,7 +78,8 @@ internal sealed class GrpcRoutes : IServiceMethodProvider<GrpcRoutes>, IEndpoint
     {
         try
         {
-            return parser.ParseFrom(input.PayloadAsReadOnlySequence());
+            var payload = input.PayloadAsReadOnlySequence();
+            return (parser == AddRequest.Parser ? PooledAddData.Parse(payload) : null) ?? parser.ParseFrom(payload);
         }
         catch (InvalidProtocolBufferException error)
         {

@@ -4,18 +4,19 @@ using Cluster.Gateway.Http;
 
 namespace Cluster.Gateway.PublicApi;
 
-/// <summary>Serves the file that <c>tests/tools/api-reference</c> generates. It is the same on all peers, so it is public.</summary>
+/// <summary>Serves the files that <c>tests/tools/api-reference</c> generates. All peers have the same, so they are public.</summary>
 internal static class OpenApiEndpoint
 {
-    private const string FileName = "openapi.json";
+    private static readonly string[] FileNames = ["openapi.json", "openapi-pinning.json", "openapi-proxy.json"];
 
-    public static Route Route => new("GET", ApiJson.PathPrefix + FileName, Permission.Public, SendAsync);
+    public static IEnumerable<Route> Routes =>
+        FileNames.Select(name => new Route("GET", ApiJson.PathPrefix + name, Permission.Public, context => SendAsync(context, name)));
 
-    public static Stream Open() => typeof(OpenApiEndpoint).Assembly.GetManifestResourceStream(FileName)!;
+    public static Stream Open(string name) => typeof(OpenApiEndpoint).Assembly.GetManifestResourceStream(name)!;
 
-    private static async ValueTask SendAsync(RequestContext context)
+    private static async ValueTask SendAsync(RequestContext context, string name)
     {
-        await using var file = Open();
+        await using var file = Open(name);
         context.SetJsonHeaders();
         context.ResponseHeaders.ContentLength = file.Length;
         context.Count((int)file.Length);

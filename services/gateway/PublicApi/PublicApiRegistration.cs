@@ -37,5 +37,5 @@ internal static class PublicApiRegistration
     }
 
     /// <summary>Returns the routes under <c>/api/v1/</c> that are no methods.</summary>
-    private static Route[] CreatePlainRoutes() => [OpenApiEndpoint.Route];
+    private static Route[] CreatePlainRoutes() => [.. OpenApiEndpoint.Routes];
 }

@@ -3,9 +3,13 @@ using Grpc.Core;
 
 namespace Cluster.Monitor.Series;
 
-/// <summary>Samples the figures of all peers. It starts at the first read: otherwise every peer would poll every other one.</summary>
+/// <summary>
+/// Samples the figures of all peers, once they were ever read here: otherwise every peer and follower would poll every other one.
+/// An empty file keeps that fact across restarts.
+/// </summary>
 public sealed class SeriesWorker(
-    Func<CancellationToken, Task<GetFiguresResponse>> getFigures, TimeProvider timeProvider, ILogger logger) : BackgroundService
+    Func<CancellationToken, Task<GetFiguresResponse>> getFigures, string markerPath, TimeProvider timeProvider, ILogger logger)
+    : BackgroundService
 {
     private readonly TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<SeriesStore> _sampled = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -24,7 +28,7 @@ public sealed class SeriesWorker(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        await _requested.Task.WaitAsync(stoppingToken);
+        await WaitForDemandAsync(stoppingToken);
         var store = new SeriesStore();
         _started = timeProvider.GetTimestamp();
         using var timer = new PeriodicTimer(SeriesStore.Interval, timeProvider);
@@ -45,5 +49,25 @@ public sealed class SeriesWorker(
             _sampled.TrySetResult(store);
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+
+    private async Task WaitForDemandAsync(CancellationToken cancellationToken)
+    {
+        if (File.Exists(markerPath))
+        {
+            // The other services need a moment to start.
+            await await Task.WhenAny(_requested.Task, Task.Delay(SeriesStore.Interval, timeProvider, cancellationToken));
+            return;
+        }
+
+        await _requested.Task.WaitAsync(cancellationToken);
+        try
+        {
+            await File.WriteAllTextAsync(markerPath, "", cancellationToken);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            MonitorLog.SeriesNotResumable(logger, error.Message);
+        }
     }
 }

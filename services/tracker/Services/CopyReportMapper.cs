@@ -32,6 +32,7 @@ public static class CopyReportMapper
             Cid = pin.Cid.ToByteString(),
             State = state,
             Error = error,
+            Direct = pin.MaxDepth == 0,
             Since = pin.Since.ToMessage(),
             Attempts = running?.Attempts ?? pin.Attempts,
             Fetch = running is null

@@ -125,6 +125,7 @@ public sealed class ObserverTests : IAsyncLifetime
     {
         var scrub = new Contracts.V1.ScrubResponse { Remaining = 1, Damaged = 2 };
         var jobs = new JobObserver(Peer.Placement, (_, _, _) => Task.FromResult(scrub));
+        Peer.Placement.Marks.Removed += jobs.OnMarkRemoved;
         await _cluster.PinAsync([1]);
         await _cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
         Assert.Empty(await StepAsync(jobs));
@@ -145,6 +146,11 @@ public sealed class ObserverTests : IAsyncLifetime
         await _cluster.RunAsync();
         scrub.Remaining = 0;
         Assert.Equal(["job.ended repair", "job.ended scrub p2 2 copies are damaged"], await StepAsync(jobs));
+
+        // No step sees this order.
+        await _cluster.Commands.StartAsync(MarkType.Repair, default, default);
+        await _cluster.RunAsync();
+        Assert.Equal(["job.ended repair"], await StepAsync(jobs));
 
         var cursor = Peer.State.Journal.End.ToString();
         jobs.OnCompleted(new(JobKind.Expiry), default);

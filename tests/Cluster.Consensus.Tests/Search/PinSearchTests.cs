@@ -5,6 +5,7 @@ using Cluster.Consensus.Tests.Census;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Google.Protobuf;
 using Libp2p;
 using PinOrder = Cluster.Contracts.Api.V1.PinOrder;
@@ -56,7 +57,10 @@ public sealed class PinSearchTests : IAsyncLifetime
             (new() { States = { V1.CopyState.Failed }, Peer = TestPeer.Id(1).ToByteString() }, i => i == 31),
             (new() { Fetching = true }, i => i == 35),
         ];
-        foreach (var (request, matches) in filters)
+        await RequestAllAsync();
+        var owned = filters.Where(filter => filter.Item1.Author == "")
+            .Select(filter => (new V1.SearchPinsRequest(filter.Item1) { Owner = "ben" }, filter.Item2)).ToList();
+        foreach (var (request, matches) in filters.Concat(owned))
         {
             (request.Order, request.PageSize) = ((int)order, 2);
             var expected = Sort(Pins.Where((_, index) => matches(index + 1)), order).Select(pin => pin.Cid);
@@ -81,6 +85,18 @@ public sealed class PinSearchTests : IAsyncLifetime
         Assert.Equal((5, 5, true), (indexed.Pins.Count, indexed.SearchedCount, indexed.NextPageToken.IsEmpty));
         Assert.Equal((0, 10, 60, false), (scanned.Pins.Count, scanned.SearchedCount, scanned.TotalCount, scanned.NextPageToken.IsEmpty));
         await Assert.ThrowsAsync<ClusterException>(() => SearchAsync(new() { Order = (int)PinOrder.Name }, scanned.NextPageToken));
+    }
+
+    [Fact]
+    public async Task A_direct_copy_on_a_lagging_peer_does_not_count_for_a_recursive_pin()
+    {
+        await _peer.ForceAsync(Pins[1] with { MaxDepth = 0 }, Pins[3] with { MaxDepth = -1 });
+        foreach (var copy in _reports.Set(0, (2, CopyState.Good), (4, CopyState.Good)).SelectMany(page => page.Copies))
+            copy.Direct = true;
+
+        var good = await SearchAsync(new() { States = { V1.CopyState.Good }, Order = (int)PinOrder.Cid });
+
+        Assert.Equal(TestPeer.Cid(2), Assert.Single(good.Pins).Pin.Cid.ToCid());
     }
 
     [Fact]
@@ -131,6 +147,24 @@ public sealed class PinSearchTests : IAsyncLifetime
             ExpireAt = number % 3 == 0 ? GoTime.Zero : GoTime.FromUnix(9_000_000_000 - number, 0),
         },
     };
+
+    /// <summary>Gives ben a request for each pin that was renamed once, and an older one that it hides.</summary>
+    private async Task RequestAllAsync()
+    {
+        var requests = Array.ConvertAll(Pins, pin => new PinningRequest
+        {
+            Id = PinningRequestId.Create(pin.Timestamp.UnixSeconds * 1_000_000),
+            Cid = pin.Cid,
+            Owner = "ben",
+            Name = pin.Options.Name,
+            Meta = pin.Options.Metadata!,
+            Replication = pin.Options.Replication,
+            ExpireAt = pin.Options.ExpireAt,
+        });
+        await _peer.ForceAsync([.. requests.Select(request => (request with { Id = PinningRequestId.Create(1), Name = "old" }).ToPin())]);
+        await _peer.ForceAsync([.. requests.Select(request => (request with { Name = "draft" }).ToPin())]);
+        await _peer.ForceAsync([.. requests.Select(request => request.ToPin())]);
+    }
 
     private async Task<V1.SearchPinsResponse> SearchAsync(V1.SearchPinsRequest request, ByteString? token = null)
     {

@@ -104,7 +104,8 @@ public sealed class IndexedListTests : IAsyncLifetime
         var owned = requests.Select(entry => entry.Request!).Where(request => request.Owner == "al").ToArray();
         Assert.Equal(new(owned.Length, owned.Sum(snapshot.Owned.GetSize)), snapshot.Owned.GetUsage("al"));
         var cids = owned.Select(request => request.Cid).Distinct().Order().ToArray();
-        Assert.Equal(cids.Skip(1), snapshot.Owned.List("al", cids.FirstOrDefault()).Select(pin => pin.Cid));
+        var byTime = Pinset.Search.PinIndex.ByCreation.ScanOwned(snapshot, Pinset.Search.IndexRange.All, "al");
+        Assert.Equal(cids, byTime.Select(pin => pin.Cid).Order());
         return [.. requests, .. pins.Select(snapshot.Find).OfType<Pin>().Select(pin => new PinningEntry(pin))];
     }
 

@@ -52,6 +52,20 @@ public sealed class PinApiTests(KeyedClusterFixture peers)
         var pin = await UntilAsync(cid, copy => copy is { State: PinCopyState.Pinned, VerifyTime: not null });
         Assert.InRange(pin.Status.SizeBytes, file.Length, file.Length + 1000);
         Assert.Equal("root", pin.Author);
+
+        await Pins.DeletePinAsync(new() { Cid = cid, Wait = new() });
+        await AssertUnpinnedAsync([cid]);
+    }
+
+    [KuboFact]
+    public async Task Ctl_names_the_line_that_its_wait_has_missed_and_exits_with_62()
+    {
+        var missing = await peers.Cluster.Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(), "only-hash=true");
+
+        var output = await peers.RunAsync("root", $"echo {missing} | ctl pin add --from - -r 1 --wait --wait-timeout 100ms", 62);
+
+        Assert.Matches("line 1: .* has 0 of 1 copies and stays in the pinset", output);
+        await Pins.DeletePinAsync(new() { Cid = missing, Wait = new() });
     }
 
     [KuboFact]
@@ -69,6 +83,10 @@ public sealed class PinApiTests(KeyedClusterFixture peers)
             var status = (await Pins.GetPinAsync(new() { Cid = root.Cid })).Status;
             return status is { GoodCopies: 2, NeededCopies: 2, SizeBytes: >= 600_000 } ? null : status.ToString();
         }, peers.Cluster.Logs);
+
+        var shards = await ListAsync(Pins, new() { Types_ = { PinType.Shard } });
+        await Pins.DeletePinAsync(new() { Cid = root.Cid, Wait = new() });
+        await AssertUnpinnedAsync([.. shards.Select(shard => shard.Cid)]);
     }
 
     [KuboFact]
@@ -133,6 +151,16 @@ public sealed class PinApiTests(KeyedClusterFixture peers)
         }
         while (request.PageToken.Length > 0);
         return pins;
+    }
+
+    private async Task AssertUnpinnedAsync(string[] cids)
+    {
+        Assert.NotEmpty(cids);
+        foreach (var member in peers.Cluster.Members)
+        {
+            var pinned = await member.Ipfs.CallAsync("pin/ls?type=recursive");
+            Assert.All(cids, cid => Assert.DoesNotContain(cid, pinned));
+        }
     }
 
     private async Task<Pin> UntilAsync(string cid, Func<PinCopy, bool> holds)

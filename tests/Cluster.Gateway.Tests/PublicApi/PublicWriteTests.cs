@@ -43,6 +43,20 @@ public sealed class PublicWriteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_batch_of_several_messages_outlasts_a_restart_of_the_services()
+    {
+        string[] cids = ["bafkqaalb", "bafkqaalc", "bafkqaald"];
+        var requests = cids.Select(cid => new CreatePinRequest { Cid = cid, Options = new() { Name = new('n', 200_000) } });
+        await _peer.StopServicesAsync();
+
+        using var call = Pins.BatchCreatePinsAsync(new() { Requests = { requests } });
+        await _peer.StartServicesAsync();
+
+        Assert.Equal(cids.Select(cid => new PinResult { Cid = cid }), (await call).Results);
+        Assert.Equal(3, _peer.Cluster.Pins.Count);
+    }
+
+    [Fact]
     public async Task Too_large_a_batch_and_a_hopeless_wait_pin_nothing()
     {
         var request = new CreatePinRequest { Cid = "bafkqaaa", Options = new() { MaxCopies = 1 } };

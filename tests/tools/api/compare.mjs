@@ -2,14 +2,18 @@
 import assert from 'node:assert/strict';
 import Ajv from 'ajv';
 import addFormats from 'ajv-formats';
+import { callPinningService, callProxy } from './other-ports.mjs';
 import { callAll } from './scenario.mjs';
 
+const SCENARIOS = { 'openapi.json': callAll, 'openapi-pinning.json': callPinningService, 'openapi-proxy.json': callProxy };
+
 const peer = new URL(process.argv[2]);
+const [fileName = 'openapi.json', server = peer] = process.argv.slice(3);
 const authorization = `Basic ${btoa(`${peer.username}:${peer.password}`)}`;
 
 // Clients must tolerate unknown members. Here they mean that the file is incomplete.
 const close = (_, value) => (value?.type === 'object' && value.properties ? { additionalProperties: false, ...value } : value);
-const file = await (await fetch(`${peer.origin}/api/v1/openapi.json`)).text();
+const file = await (await fetch(`${peer.origin}/api/v1/${fileName}`)).text();
 const { paths, components } = JSON.parse(file.replaceAll('"#/', '"openapi.json#/'), close);
 const operations = Object.entries(paths).flatMap(([path, item]) => Object.entries(item).map(([verb, rest]) => ({ path, verb, ...rest })));
 const uncalled = new Set(operations.map((operation) => operation.operationId));
@@ -30,7 +34,7 @@ function send(operation, fields) {
   }
   const [type, body] = Object.entries((!form && operation.requestBody?.content) || {})[0] ?? [];
   check(body?.schema ?? { maxProperties: 0 }, rest, operation.operationId);
-  return fetch(`${peer.origin}${operation.path.replace(/{(\w+)}/g, (_, name) => fields[name])}?${query}`, {
+  return fetch(`${new URL(server).origin}${operation.path.replace(/{(\w+)}/g, (_, name) => fields[name])}?${query}`, {
     method: operation.verb.toUpperCase(),
     headers: { authorization, ...(type && { 'content-type': type }) },
     body: form ?? (body && JSON.stringify(rest)),
@@ -54,15 +58,15 @@ async function call(id, fields = {}, { fails = false, endless = false } = {}) {
   const lines = await readLines(response, endless);
   assert.equal(response.status in operation.responses, !fails, `${id}: status ${response.status}: ${lines}`);
   uncalled.delete(id);
-  if (response.status === 204) return undefined;
+  const { content } = operation.responses[response.status] ?? components.responses[operation.responses.default.$ref.split('/').pop()];
+  if (!content) return assert.deepEqual(lines, [], id);
   const type = response.headers.get('content-type').split(';')[0];
-  const { content } = fails ? components.responses[operation.responses.default.$ref.split('/').pop()] : operation.responses[200];
   assert.ok(content[type] && lines.length > 0, `${id}: ${lines.length} lines of ${type}`);
   const documents = lines.map((line) => (type.endsWith('json') ? JSON.parse(line) : line));
   documents.forEach((document) => check(content[type].schema, document, id));
   return documents.at(-1);
 }
 
-await callAll(call);
+await SCENARIOS[fileName](call, server);
 assert.equal(uncalled.size, 0, `add calls to tests/tools/api/scenario.mjs: ${[...uncalled]}`);
 console.log(`${operations.length} operations respond as described`);

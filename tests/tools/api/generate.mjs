@@ -15,17 +15,39 @@ function format(value, depth, indent = '') {
   return `{\n${lines.join(',\n')}\n${indent}}`;
 }
 
-const contract = readContract(await json(process.stdin));
-const rest = parse(readFileSync('services/gateway/Rest/openapi.yaml', 'utf8'), { maxAliasCount: -1 });
-for (const operation of Object.values(rest.paths).flatMap(Object.values)) {
-  operation.tags = ['REST'];
-  operation.parameters = operation.parameters?.flat();
-  operation.responses.default = { $ref: '#/components/responses/RestError' };
+function readSource(folder, error, complete = () => {}) {
+  const source = parse(readFileSync(`services/gateway/${folder}/openapi.yaml`, 'utf8'), { maxAliasCount: -1 });
+  complete(source);
+  for (const operation of Object.values(source.paths).flatMap(Object.values)) {
+    operation.tags = source.tags?.map((tag) => tag.name);
+    operation.parameters = operation.parameters?.flat();
+    operation.responses.default = { $ref: `#/components/responses/${error}` };
+  }
+  return source;
 }
-const openapi = `${format(addMethods(rest, contract), 4)}\n`;
-await SwaggerParser.validate(JSON.parse(openapi), { resolve: { external: false } });
 
-const files = { 'services/gateway/PublicApi/openapi.json': openapi, 'docs/api-reference.md': formatReference(contract) };
+// The other ports have files of their own, because their paths collide with those of the REST API.
+function readOtherPort(folder, rest, sharedPaths) {
+  return readSource(folder, 'Error', (source) => {
+    source.security = rest.security;
+    source.components.securitySchemes = rest.components.securitySchemes;
+    for (const path of sharedPaths) source.paths[path] = structuredClone(rest.paths[path]);
+  });
+}
+
+const contract = readContract(await json(process.stdin));
+const rest = readSource('Rest', 'RestError');
+const documents = {
+  'openapi-pinning.json': readOtherPort('PinningService', rest, ['/health', '/token']),
+  'openapi-proxy.json': readOtherPort('IpfsProxy', rest, []),
+  'openapi.json': addMethods(rest, contract),
+};
+const files = { 'docs/api-reference.md': formatReference(contract) };
+for (const [name, document] of Object.entries(documents)) {
+  const text = `${format(document, 4)}\n`;
+  await SwaggerParser.validate(JSON.parse(text), { resolve: { external: false } });
+  files[`services/gateway/PublicApi/${name}`] = text;
+}
 for (const [path, text] of Object.entries(files)) {
   if (process.argv[2] !== '--check') {
     writeFileSync(path, text);

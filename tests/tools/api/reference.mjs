@@ -6,7 +6,8 @@ const table = (head, rows) => rows.length > 0 && [head, head.map(() => '---'), .
 const INTRODUCTION = `# API reference
 
 The package \`ipfscluster.api.v1\`, as gRPC and JSON. \`tests/tools/api-reference\` generates this page from the protos.
-Each peer serves the same as an OpenAPI file at \`/api/v1/openapi.json\`, together with the routes of v1.1.6.
+Each peer serves the same as an OpenAPI file at \`/api/v1/openapi.json\`, together with the REST API of v1.1.6.
+Beside it, \`openapi-pinning.json\` describes the Pinning Service API and \`openapi-proxy.json\` the IPFS proxy.
 
 In JSON, names are in camel case (\`pageToken\`), 64-bit integers are strings, bytes are base64, a Timestamp is RFC 3339 and a Duration is
 written \`"1.5s"\`. Fields that are neither in the path nor in the body go into the query.`;

@@ -13,7 +13,7 @@ export async function callAll(call) {
   const cid = await callPins(call, each);
   await callRest(call, each, peer);
   await callCopies(call, each, cid, peer);
-  await call('DeletePin', { cid });
+  await call('DeletePin', { cid, 'wait.timeout': '50s' });
   await call('StartMaintenance', { peer, duration: '60s' });
   await each('ListJobs ListPeers ListPeerNames');
   await each('CancelMaintenance GetPeer', { peer });
@@ -31,9 +31,10 @@ async function callPins(call, each) {
   await call('ReadContent', { cid, path: 'a.txt' });
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
-  await each('BatchGetPinStatuses BatchRetryPins BatchDeletePins', { cids: [cid] });
+  await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins', { cids: [cid] });
   await each('ListRemovedPins RestorePins', { maxAge: '600s' });
-  await each('DeletePin PurgePin', { cid });
+  await call('BatchDeletePins', { cids: (await call('ListPins')).pins.map((pin) => pin.cid), wait: {} });
+  await call('PurgePin', { cid });
   await call('GetPin', { cid }, FAILS);
   await call('BatchCreatePins', { requests: [{ cid, options }, { cid: 'wrong' }] });
   await call('CreatePin', { cid, options, wait });

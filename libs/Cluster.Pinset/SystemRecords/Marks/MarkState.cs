@@ -9,6 +9,9 @@ public sealed class MarkState
     private volatile Mark[] _all = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Occurs for a removed mark just before it leaves <see cref="All"/>. Handlers run within the commit.</summary>
+    public event Action<Mark>? Removed;
+
     /// <summary>All marks, expired ones included.</summary>
     public IReadOnlyList<Mark> All => _all;
 
@@ -37,7 +40,10 @@ public sealed class MarkState
 
     internal void Load(IReadOnlyList<Pin> records)
     {
-        _all = [.. records.Select(Mark.FromPin).OfType<Mark>()];
+        Mark[] all = [.. records.Select(Mark.FromPin).OfType<Mark>()];
+        foreach (var mark in _all.ExceptBy(all.Select(mark => mark.Cid), mark => mark.Cid))
+            Removed?.Invoke(mark);
+        _all = all;
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 }

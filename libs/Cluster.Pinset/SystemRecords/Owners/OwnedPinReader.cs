@@ -28,12 +28,11 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     public PinningRequest? FindNewest(string owner, Cid cid) => ListRequests(owner, cid).FirstOrDefault();
 
     /// <summary>Lists the pins of a user in the order of their CIDs' bytes.</summary>
-    public IEnumerable<Pin> List(string owner, Cid after = default)
+    public IEnumerable<Pin> List(string owner)
     {
         var prefix = new KeyBuilder().BeginOwner(Generation, owner).Span.ToArray();
-        var start = after.IsDefined ? KeyRange.EndOfPrefix([.. prefix, .. after.Bytes])! : prefix;
         PinningRequest? last = null;
-        foreach (var request in Read(prefix, start))
+        foreach (var request in Read(prefix))
         {
             if (last is not null && last.Cid != request.Cid)
                 yield return last.ToOwnedPin(snapshot.Find(last.Cid));

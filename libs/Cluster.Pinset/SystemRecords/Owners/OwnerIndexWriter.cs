@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.Search;
 using Cluster.Storage;
 
 namespace Cluster.Pinset.SystemRecords;
@@ -51,6 +52,7 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
         {
             size = ReadSize(before) ?? 0;
             batch.Delete(_key.GetRow(generation, before));
+            WriteOrders(before, isPresent: false);
             Count(before.Owner, -1, -size);
             if (!before.ExpireAt.IsZero)
                 batch.Delete(GetExpiryKey(before));
@@ -65,6 +67,7 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
             return;
         size = after.Failure.Length > 0 ? 0 : Math.Max(after.Size, continues ? size : 0);
         WriteSize(after, size);
+        WriteOrders(after, isPresent: true);
         Count(after.Owner, 1, size);
         if (!after.ExpireAt.IsZero)
             batch.Put(GetExpiryKey(after), default);
@@ -108,6 +111,20 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
     {
         using var row = database.Get(_key.GetRow(generation, request));
         return row.Found ? BinaryPrimitives.ReadInt64LittleEndian(row.Span) : null;
+    }
+
+    private void WriteOrders(PinningRequest request, bool isPresent)
+    {
+        var pin = request.ToOwnedPin(null);
+        foreach (var index in (ReadOnlySpan<PinIndex>)[PinIndex.ByCreation, PinIndex.ByName, PinIndex.ByExpiry])
+        {
+            if (index.AddKey(index.BeginOwned(_key, generation, request.Owner), pin)?.AddId(request.Id) is not { } key)
+                continue;
+            if (isPresent)
+                batch.Put(key.Span, default);
+            else
+                batch.Delete(key.Span);
+        }
     }
 
     private void WriteSize(PinningRequest request, long size)

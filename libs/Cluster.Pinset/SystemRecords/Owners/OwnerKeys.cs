@@ -20,6 +20,10 @@ internal static class OwnerKeys
     internal static ReadOnlySpan<byte> GetRow(this KeyBuilder key, byte generation, PinningRequest request) =>
         key.BeginOwner(generation, request.Owner).Add(request.Cid.Bytes).AddId(request.Id).Span;
 
+    /// <summary>kind of an index of pins, owner, key in that index, request ID → nothing.</summary>
+    internal static KeyBuilder BeginOrder(this KeyBuilder key, byte generation, byte index, string owner) =>
+        key.Begin(generation, Kind).Add((byte)'i').Add(index).AddName(Encoding.UTF8.GetBytes(owner));
+
     /// <summary>queue, request ID → nothing.</summary>
     internal static KeyBuilder BeginQueue(this KeyBuilder key, byte generation, SizeQueue queue) =>
         key.Begin(generation, Kind).Add((byte)queue);

@@ -12,9 +12,11 @@ public readonly record struct RequestTotals(long Requests, long Contents, long U
 {
     // Versions that keep no index of owners write the three numbers without the last byte.
     private const int Size = 25;
+    private const byte OwnerIndexVersion = 2;
 
     internal static bool IsFromOlderVersion(Database database, byte generation) =>
-        database.GetBytes([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals]) is { Length: < Size };
+        database.GetBytes([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals]) is { } row
+        && (row.Length < Size || row[Size - 1] != OwnerIndexVersion);
 
     internal static RequestTotals Read(Database database, byte generation, Snapshot? snapshot = null)
     {
@@ -34,7 +36,7 @@ public readonly record struct RequestTotals(long Requests, long Contents, long U
         BinaryPrimitives.WriteInt64LittleEndian(value, Requests);
         BinaryPrimitives.WriteInt64LittleEndian(value[8..], Contents);
         BinaryPrimitives.WriteInt64LittleEndian(value[16..], Unpinned);
-        value[^1] = 1;
+        value[^1] = OwnerIndexVersion;
         batch.Put([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals], value);
     }
 }

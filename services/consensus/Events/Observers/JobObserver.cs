@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
@@ -27,10 +28,18 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
 
     private readonly PinStore _state = context.Consensus.State;
     private readonly StepSignal _signal = new();
+    private ImmutableHashSet<Job> _removed = [];
     private Task _marksChanged = Task.CompletedTask;
     private TimeSpan _delay;
 
     public string Subject => "jobs";
+
+    /// <summary>Notes the removal of an order, which may have come and gone between two steps. Thread-safe.</summary>
+    public void OnMarkRemoved(Mark mark)
+    {
+        if (Job.FromMark(mark) is { } job)
+            ImmutableInterlocked.Update(ref _removed, jobs => jobs.Add(job));
+    }
 
     /// <summary>Notes a scrub whose end is to be awaited. Thread-safe.</summary>
     public void OnScrubStarted(PeerId peer, Cid cid) => Report(() =>
@@ -53,9 +62,8 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         _signal.Reset();
         _marksChanged = context.Marks.WhenChanged;
-        var ordered = context.Marks.All.Where(mark => mark.Type is MarkType.Drain or MarkType.Repair or MarkType.Rebalance)
-            .Select(mark => new Job(mark.Type.ToString().ToLowerInvariant(), mark.Peer)).ToHashSet();
-        foreach (var job in ordered.Where(job => !_state.Database.Contains(job.Key)))
+        var ordered = context.Marks.All.Select(Job.FromMark).OfType<Job>().ToHashSet();
+        foreach (var job in ordered.Union(Interlocked.Exchange(ref _removed, [])).Where(job => !_state.Database.Contains(job.Key)))
             _state.Database.Put(job.Key, [0], Durability.Buffered);
 
         var began = context.Time.GetTimestamp();
@@ -161,6 +169,10 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
         public string CidText => Cid.IsDefined ? Cid.ToString() : string.Empty;
 
         public byte[] Key => [.. ObserverKeys.Jobs, .. Encoding.ASCII.GetBytes($"{Name}/{PeerText}/{CidText}")];
+
+        public static Job? FromMark(Mark mark) => mark.Type is MarkType.Drain or MarkType.Repair or MarkType.Rebalance
+            ? new(mark.Type.ToString().ToLowerInvariant(), mark.Peer)
+            : null;
 
         public static Job Parse(byte[] key)
         {

@@ -83,6 +83,8 @@ internal sealed class AddRequestReader(IAsyncStreamReader<AddRequest> requests) 
     {
         while (_data.IsEmpty && _nextEntry is null && !_isCompleted)
         {
+            _data = default;
+            PooledAddData.Release(requests.Current);
             if (!await requests.MoveNext(cancellationToken))
                 _isCompleted = true;
             else if (requests.Current.Options is not null)

@@ -3,7 +3,6 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
-using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
@@ -31,6 +30,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         [nameof(BatchCreatePins)] = Permission.WritePins,
         [nameof(BatchDeletePins)] = Permission.WritePins,
         [nameof(BatchRetryPins)] = Permission.WritePins,
+        [nameof(BatchWaitPins)] = Permission.ReadOwnPins,
     });
 
     public override async Task<Pin> CreatePin(CreatePinRequest request, ServerCallContext context)
@@ -49,8 +49,14 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         return pin;
     }
 
-    public override async Task<Pin> DeletePin(DeletePinRequest request, ServerCallContext context) =>
-        ApiPinMapper.ToApi(await UnpinAsync(request.Cid, context.CancellationToken));
+    public override async Task<Pin> DeletePin(DeletePinRequest request, ServerCallContext context)
+    {
+        PinStatusReader.Validate(request.Wait);
+        var pin = await UnpinAsync(request.Cid, context.CancellationToken);
+        return request.Wait is { } wait && await _statuses.WaitForUnpinsAsync([pin], wait, context.CancellationToken) is [{ } error]
+            ? throw error
+            : ApiPinMapper.ToApi(pin);
+    }
 
     public override async Task<PinStatus> RetryPin(RetryPinRequest request, ServerCallContext context)
     {
@@ -80,29 +86,48 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         return new BatchGetPinStatusesResponse { Statuses = { request.Cids.Select(cid => statuses[cid]) } };
     }
 
-    public override Task<BatchPinsResponse> BatchCreatePins(BatchCreatePinsRequest request, ServerCallContext context)
+    public override async Task<BatchPinsResponse> BatchCreatePins(BatchCreatePinsRequest request, ServerCallContext context)
     {
         ThrowIfTooMany(request.Requests.Count, MaxBatchSize, "requests");
         if (request.Requests.Any(item => item.Wait is not null))
             throw ApiStatus.InvalidArgument("requests.wait", "set the wait of the batch instead");
-        var cancellationToken = context.CancellationToken;
-        return RunBatchAsync([.. request.Requests.Select(item => item.Cid)], WriteAsync, IsPath, request.Wait, cancellationToken);
+        var (items, wait, cancellationToken) = (request.Requests, request.Wait, context.CancellationToken);
+        PinStatusReader.Validate(wait);
+        RepeatedField<string> cids = [.. items.Select(item => item.Cid)];
+        var batch = new PinCallBatch(peer, cids.Count);
+        await batch.SendAsync(index => CreatePinCall(items[index], wait), cancellationToken);
+        return await RunBatchAsync(cids, WriteAsync, IsPath, wait, _statuses.WaitForCopiesAsync, cancellationToken);
 
-        async Task<ByteString> WriteAsync(int index) => (await PinAsync(request.Requests[index], request.Wait, cancellationToken)).Cid;
+        ValueTask<V1.Pin> WriteAsync(int index) =>
+            batch.GetPin(index) is { } pin ? new(pin) : PinAsync(items[index], wait, cancellationToken);
     }
 
-    public override Task<BatchPinsResponse> BatchDeletePins(BatchDeletePinsRequest request, ServerCallContext context)
+    public override async Task<BatchPinsResponse> BatchDeletePins(BatchDeletePinsRequest request, ServerCallContext context)
     {
-        ThrowIfTooMany(request.Cids.Count, MaxBatchSize, "cids");
         var (cids, cancellationToken) = (request.Cids, context.CancellationToken);
-        return RunBatchAsync(cids, async index => (await UnpinAsync(cids[index], cancellationToken)).Cid, IsPath, null, cancellationToken);
+        Validate(cids, request.Wait);
+        var batch = new PinCallBatch(peer, cids.Count);
+        await batch.SendAsync(index => CreateUnpinCall(cids[index]), cancellationToken);
+        return await RunBatchAsync(cids, WriteAsync, IsPath, request.Wait, _statuses.WaitForUnpinsAsync, cancellationToken);
+
+        ValueTask<V1.Pin> WriteAsync(int index) => batch.GetPin(index) is { } pin ? new(pin) : UnpinAsync(cids[index], cancellationToken);
     }
 
     public override Task<BatchPinsResponse> BatchRetryPins(BatchRetryPinsRequest request, ServerCallContext context)
     {
-        ThrowIfTooMany(request.Cids.Count, MaxBatchSize, "cids");
-        var (cids, cancellationToken) = (request.Cids, context.CancellationToken);
-        return RunBatchAsync(cids, index => RetryAsync(cids[index], cancellationToken), _ => true, request.Wait, cancellationToken);
+        Validate(request.Cids, request.Wait);
+        return RunBatchAsync(request.Cids, WriteAsync, _ => true, request.Wait, _statuses.WaitForCopiesAsync, context.CancellationToken);
+
+        ValueTask<V1.Pin> WriteAsync(int index) => RetryAsync(request.Cids[index], context.CancellationToken);
+    }
+
+    public override Task<BatchPinsResponse> BatchWaitPins(BatchWaitPinsRequest request, ServerCallContext context)
+    {
+        var wait = request.Wait ?? new();
+        Validate(request.Cids, wait);
+        return RunBatchAsync(request.Cids, ParseAsync, _ => false, wait, _statuses.WaitForCopiesAsync, context.CancellationToken);
+
+        ValueTask<V1.Pin> ParseAsync(int index) => new(new V1.Pin { Cid = ApiFields.ParseCid(request.Cids[index], "cids") });
     }
 
     private static bool IsPath(string text) => text.Contains('/', StringComparison.Ordinal);
@@ -115,10 +140,27 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
             throw ApiStatus.InvalidArgument(field, $"a request has at most {max} items, this one {count}");
     }
 
+    private static void Validate(RepeatedField<string> cids, PinWait? wait)
+    {
+        ThrowIfTooMany(cids.Count, MaxBatchSize, "cids");
+        PinStatusReader.Validate(wait);
+    }
+
+    /// <summary>Validates a request and returns its call; null for a path, which has a method of its own.</summary>
+    private static V1.Call? CreatePinCall(CreatePinRequest request, PinWait? wait)
+    {
+        var options = ApiPinMapper.ToMessage(request.Options);
+        PinStatusReader.Validate(wait, options);
+        return IsPath(request.Cid) ? null : new() { Pin = new() { Cid = ApiFields.ParseCid(request.Cid, "cid"), Options = options } };
+    }
+
+    private static V1.Call? CreateUnpinCall(string text) =>
+        IsPath(text) ? null : new() { Unpin = new() { Cid = ApiFields.ParseCid(text, "cid") } };
+
     private static PinError ToError(RpcException error)
     {
-        var status = ApiStatus.WithDetails(error).Status;
-        return new PinError { Status = ApiStatus.GetName(status.StatusCode), Message = status.Detail };
+        error = ApiStatus.WithDetails(error);
+        return new() { Status = ApiStatus.GetName(error.StatusCode), Message = error.Status.Detail, Reason = ApiStatus.GetReason(error) };
     }
 
     private Task<T> CallAsync<T>(string name, Func<CallOptions, AsyncUnaryCall<T>> send, CancellationToken cancellationToken) =>
@@ -129,45 +171,41 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
 
     private async ValueTask<V1.Pin> PinAsync(CreatePinRequest request, PinWait? wait, CancellationToken cancellationToken)
     {
-        var options = ApiPinMapper.ToMessage(request.Options);
-        PinStatusReader.Validate(wait, options);
-        if (IsPath(request.Cid))
-        {
-            var path = new V1.PinPathRequest { Path = request.Cid, Options = options };
-            return await CallAsync("PinPath", call => peer.Cluster.PinPathAsync(path, call), cancellationToken);
-        }
-
-        var pin = new V1.PinRequest { Cid = ApiFields.ParseCid(request.Cid, "cid"), Options = options };
-        return (await peer.CallAsync(new() { Pin = pin }, cancellationToken)).Pin;
+        if (CreatePinCall(request, wait) is { } pin)
+            return (await peer.CallAsync(pin, cancellationToken)).Pin;
+        var path = new V1.PinPathRequest { Path = request.Cid, Options = ApiPinMapper.ToMessage(request.Options) };
+        return await CallAsync("PinPath", call => peer.Cluster.PinPathAsync(path, call), cancellationToken);
     }
 
-    private async ValueTask<V1.Pin> UnpinAsync(string text, CancellationToken cancellationToken) => IsPath(text)
-        ? await CallAsync("UnpinPath", call => peer.Cluster.UnpinPathAsync(new() { Path = text }, call), cancellationToken)
-        : (await peer.CallAsync(new() { Unpin = new() { Cid = ApiFields.ParseCid(text, "cid") } }, cancellationToken)).Pin;
+    private async ValueTask<V1.Pin> UnpinAsync(string text, CancellationToken cancellationToken) => CreateUnpinCall(text) is { } unpin
+        ? (await peer.CallAsync(unpin, cancellationToken)).Pin
+        : await CallAsync("UnpinPath", call => peer.Cluster.UnpinPathAsync(new() { Path = text }, call), cancellationToken);
 
-    private async Task<ByteString> RetryAsync(string text, CancellationToken cancellationToken)
+    private async ValueTask<V1.Pin> RetryAsync(string text, CancellationToken cancellationToken)
     {
         var cid = ApiFields.ParseCid(text, "cid");
         var status = (await peer.CallAsync(new() { Recover = new() { Cid = cid } }, cancellationToken)).Status;
-        return status.InPinset || status.Peers.Any(info => info.Status != V1.TrackerStatus.Unpinned) ? cid : throw CreateNotFound();
+        return status.InPinset || status.Peers.Any(info => info.Status != V1.TrackerStatus.Unpinned)
+            ? new() { Cid = cid }
+            : throw CreateNotFound();
     }
 
-    private async Task<BatchPinsResponse> RunBatchAsync(
+    private static async Task<BatchPinsResponse> RunBatchAsync(
         RepeatedField<string> items,
-        Func<int, Task<ByteString>> writeAsync,
+        Func<int, ValueTask<V1.Pin>> writeAsync,
         Func<string, bool> isSlow,
         PinWait? wait,
+        Func<V1.Pin[], PinWait, CancellationToken, Task<RpcException?[]>> waitAsync,
         CancellationToken cancellationToken)
     {
-        PinStatusReader.Validate(wait);
         using var slots = new SemaphoreSlim(MaxConcurrentItems);
+        var written = new V1.Pin?[items.Count];
         var results = await Task.WhenAll(items.Select(RunAsync));
         if (wait is not null)
         {
-            var written = results.Where(result => result.Error is null).ToList();
-            var statuses = await _statuses.ReadAsync(written.Select(result => result.Cid), wait, cancellationToken);
-            foreach (var result in written)
-                result.Error = PinStatusReader.GetError(statuses[result.Cid], wait) is { } error ? ToError(error) : null;
+            var errors = await waitAsync([.. written.OfType<V1.Pin>()], wait, cancellationToken);
+            foreach (var (result, error) in Array.FindAll(results, result => result.Error is null).Zip(errors))
+                result.Error = error is null ? null : ToError(error);
         }
 
         return new BatchPinsResponse { Results = { results } };
@@ -178,7 +216,11 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
                 await slots.WaitAsync(cancellationToken);
             try
             {
-                return new PinResult { Cid = ApiFields.FormatCid(await writeAsync(index)) };
+                var pin = written[index] = await writeAsync(index);
+
+                // A wait may be long, and the options of a pin large.
+                pin.Options = null;
+                return new PinResult { Cid = ApiFields.FormatCid(pin.Cid) };
             }
             catch (RpcException error)
             {

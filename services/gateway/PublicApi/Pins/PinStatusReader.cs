@@ -6,7 +6,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Pins;
 
-/// <summary>Reads the statuses of pins, and waits for their copies.</summary>
+/// <summary>Reads the statuses of pins, and waits until their copies are made or removed.</summary>
 internal sealed class PinStatusReader(ServiceClients peer)
 {
     public const int MaxCids = 200;
@@ -51,26 +51,64 @@ internal sealed class PinStatusReader(ServiceClients peer)
     public async Task<Dictionary<string, PinStatus>> ReadAsync(IEnumerable<string> cids, PinWait? wait, CancellationToken cancellationToken)
     {
         var statuses = new Dictionary<string, PinStatus>();
-        var pending = cids.Distinct().ToList();
+        await PollAsync([.. cids.Distinct()], wait, async chunk =>
+        {
+            var request = new V1.CountPinsRequest { Cids = { chunk.Select(cid => ApiFields.ParseCid(cid, "cids")) } };
+            var response = await peer.UnaryAsync(
+                "CountPins", call => peer.Search.CountPinsAsync(request, call), ServiceClients.CallDeadline, cancellationToken);
+            foreach (var (cid, count) in chunk.Zip(response.Counts))
+                statuses[cid] = ApiPinMapper.ToApi(cid, count);
+            return chunk.Where(cid => wait is not null && IsWaiting(statuses[cid], wait));
+        }, cancellationToken);
+        return statuses;
+    }
+
+    /// <summary>Waits for the copies of pins, and returns the error of each, if it has one.</summary>
+    public async Task<RpcException?[]> WaitForCopiesAsync(V1.Pin[] pins, PinWait wait, CancellationToken cancellationToken)
+    {
+        var cids = Array.ConvertAll(pins, pin => ApiFields.FormatCid(pin.Cid));
+        var statuses = await ReadAsync(cids, wait, cancellationToken);
+        return Array.ConvertAll(cids, cid => GetError(statuses[cid], wait));
+    }
+
+    /// <summary>Waits until the holders of removed pins have unpinned them, and returns the error of each, if it has one.</summary>
+    public async Task<RpcException?[]> WaitForUnpinsAsync(V1.Pin[] pins, PinWait wait, CancellationToken cancellationToken)
+    {
+        var checks = new V1.UnpinCheck[pins.Length];
+        await PollAsync([.. Enumerable.Range(0, pins.Length)], wait, async chunk =>
+        {
+            var request = new V1.CheckUnpinsRequest { Pins = { chunk.Select(index => new V1.Pin(pins[index]) { Options = null }) } };
+            var response = await peer.UnaryAsync(
+                "CheckUnpins", call => peer.Search.CheckUnpinsAsync(request, call), ServiceClients.CallDeadline, cancellationToken);
+            foreach (var (index, check) in chunk.Zip(response.Checks))
+                checks[index] = check;
+            return chunk.Where(index => IsWaiting(checks[index], wait));
+        }, cancellationToken);
+        return Array.ConvertAll(checks, check => check.Error.Length > 0 ? ApiStatus.Create(StatusCode.Aborted, "COPIES_REMAIN", check.Error)
+            : !IsWaiting(check, wait) ? null
+            : ApiStatus.Create(StatusCode.DeadlineExceeded, "COPIES_REMAIN", "it left the pinset; " + string.Join("; ", check.Pending)));
+    }
+
+    /// <summary>Repeats a check, which returns the items that are still pending, until there are none or the wait times out.</summary>
+    private async Task PollAsync<T>(
+        List<T> pending, PinWait? wait, Func<T[], Task<IEnumerable<T>>> check, CancellationToken cancellationToken)
+    {
         var started = peer.Time.GetTimestamp();
         for (var interval = MinPollInterval; ; interval = interval * 1.5 < MaxPollInterval ? interval * 1.5 : MaxPollInterval)
         {
-            foreach (var chunk in pending.Chunk(MaxCids))
-            {
-                var request = new V1.CountPinsRequest { Cids = { chunk.Select(cid => ApiFields.ParseCid(cid, "cids")) } };
-                var response = await peer.UnaryAsync(
-                    "CountPins", call => peer.Search.CountPinsAsync(request, call), ServiceClients.CallDeadline, cancellationToken);
-                foreach (var (cid, count) in chunk.Zip(response.Counts))
-                    statuses[cid] = ApiPinMapper.ToApi(cid, count);
-            }
-
-            pending.RemoveAll(cid => wait is null || !IsWaiting(statuses[cid], wait));
+            var chunks = pending.Chunk(MaxCids);
+            pending = [];
+            foreach (var chunk in chunks)
+                pending.AddRange(await check(chunk));
             var left = (wait?.Timeout?.ToTimeSpan() ?? DefaultTimeout) - peer.Time.GetElapsedTime(started);
             if (pending.Count == 0 || left <= TimeSpan.Zero)
-                return statuses;
+                return;
             await Task.Delay(interval < left ? interval : left, peer.Time, cancellationToken);
         }
     }
+
+    private static bool IsWaiting(V1.UnpinCheck check, PinWait wait) =>
+        check.Pending.Count > 0 && (wait.Copies == 0 || check.Completed < wait.Copies);
 
     private static bool IsWaiting(PinStatus status, PinWait wait) =>
         status is { Found: true, Error: "" } && status.GoodCopies < GetGoal(status, wait);

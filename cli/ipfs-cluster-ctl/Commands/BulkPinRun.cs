@@ -1,0 +1,88 @@
+using Cluster.CommandLine;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Output;
+using Cluster.Ctl.PinLists;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+
+namespace Cluster.Ctl.Commands;
+
+/// <summary>Sends the batches of a list, and shows progress and each item's result. Disposing of it prints the sum.</summary>
+internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int total, bool isRemoval) : IAsyncDisposable
+{
+    private readonly ProgressBar _bar = ProgressBar.Create(invocation, context);
+    private List<PinListItem>? _awaited = !isRemoval && invocation.Boolean("wait") ? [] : null;
+    private long? _waitStarted;
+    private int _done;
+    private int _absent;
+    private int _failed;
+    private int _late;
+
+    /// <summary>Returns a wait for the time that is left of <c>--wait-timeout</c>; null without <c>--wait</c>.</summary>
+    public PinWait? CreateWait()
+    {
+        var timeout = invocation.Duration("wait-timeout").ToTimeSpan();
+        _waitStarted ??= context.Clock.GetTimestamp();
+        var left = timeout > TimeSpan.Zero ? timeout - context.Clock.GetElapsedTime(_waitStarted.Value) : TimeSpan.MaxValue;
+        return !invocation.Boolean("wait") ? null : new()
+        {
+            Copies = Math.Max(0, invocation.Integer("wait-limit")),
+            Timeout = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, TimeSpan.TicksPerDay)).ToDuration(),
+        };
+    }
+
+    /// <summary>Returns the accepted pins whose results depend on a wait. Later results are final.</summary>
+    public List<PinListItem> TakeAwaited() => Interlocked.Exchange(ref _awaited, null) ?? [];
+
+    public async Task SendAsync(IEnumerable<PinListItem> items, IMessage request, CancellationToken cancellationToken)
+    {
+        _bar.Report(_done + _absent + _failed + (_awaited?.Count ?? 0), total);
+        var response = await context.Client.CallAsync<BatchPinsResponse>(request, cancellationToken);
+        foreach (var (item, result) in items.Zip(response.Results))
+        {
+            if (result.Error is null && _awaited is not null)
+                _awaited.Add(item with { Target = result.Cid });
+            else
+                await ReportAsync(item, result);
+        }
+    }
+
+    public void ThrowIfFailed()
+    {
+        if (_late > 0 && _late == _failed)
+            throw new CommandException("waiting for pin status", $"{_late} of {total} items are not complete", ExitCodes.WaitTimeout);
+        if (_failed > 0)
+            throw new CommandException(isRemoval ? "unpinning" : "pinning", $"{_failed} of {total} items failed", ExitCodes.PeerError);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _bar.Clear();
+        _bar.Dispose();
+        var rest = _absent > 0 ? $"; {_absent} not in the pinset" : "";
+        if (!context.Json)
+            await invocation.Output.WriteAsync($"{(isRemoval ? "Unpinned" : "Pinned")}: {_done} of {total}{rest}\n");
+    }
+
+    private async Task ReportAsync(PinListItem item, PinResult result)
+    {
+        if (context.Json)
+            await invocation.Output.WriteAsync(ApiJson.Formatter.Format(result) + "\n");
+        switch (result.Error)
+        {
+            case null:
+                _done++;
+                break;
+            case { Status: "NOT_FOUND" } when isRemoval:
+                _absent++;
+                break;
+            default:
+                _failed++;
+                _late += result.Error.Reason is "TOO_FEW_COPIES" or "COPIES_REMAIN" && result.Error.Status == "DEADLINE_EXCEEDED" ? 1 : 0;
+                _bar.Clear();
+                await invocation.Error.WriteAsync($"line {item.Line}: {TerminalText.Escape($"{item.Target}: {result.Error.Message}")}\n");
+                break;
+        }
+    }
+}
