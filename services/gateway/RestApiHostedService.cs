@@ -2,6 +2,7 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
+using Cluster.Gateway.WebConsole;
 using Cluster.Hosting;
 using Cluster.Hosting.Batching;
 using Cluster.IpfsUploads;
@@ -25,10 +26,12 @@ internal sealed class RestApiHostedService(ServiceContext context, ServiceClient
         {
             ApiServerOptions options = await ApiServerOptionsFactory.FromAsync(section, new RestErrors(), cancellationToken).ConfigureAwait(false);
             options = options with { Extension = publicApi, Hosts = section.Console.Hosts };
+            if (section.Console.Enabled) options = options with { FindPage = ConsoleEndpoints.FromResources().Find };
             AccessLog log = section.HttpLogPath.Length > 0 ? new AccessLog(section.HttpLogPath, context.Logger("restapilog"), time) : new AccessLog(context.Logger("restapilog"), time);
             var api = new RestApi(peer, context.Loggers);
             face = new ApiServer(options with { Keys = keys }, new Router(api.Routes), log, context.Loggers, time);
             await face.StartAsync(cancellationToken).ConfigureAwait(false);
+            if (section.Console.Enabled && face.Url is { } url) ConsoleLog.Serving(context.Logger("restapi"), ConsoleEndpoints.GetUrl(url));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Security.Cryptography.CryptographicException or InvalidOperationException)
         {

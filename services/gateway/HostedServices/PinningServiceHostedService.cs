@@ -12,6 +12,9 @@ internal sealed class PinningServiceHostedService(ServiceContext context, Servic
 {
     private ApiServer? server;
 
+    /// <inheritdoc cref="ApiServer.Url"/>
+    public string? Url => server?.Url;
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         if (!context.Configuration.RunsPinSvcApi) return;

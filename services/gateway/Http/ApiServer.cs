@@ -87,6 +87,9 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     /// <summary>The addresses with their actual ports, after <see cref="StartAsync"/>.</summary>
     public IReadOnlyCollection<string> Addresses => server.Features.Get<IServerAddressesFeature>()?.Addresses.Where(address => !address.EndsWith($"//{streams.EndPoint}", StringComparison.Ordinal)).ToArray() ?? [];
 
+    /// <summary>The URL of the first TCP listener, after <see cref="StartAsync"/>; null if there is none.</summary>
+    public string? Url => Addresses.FirstOrDefault(static address => !address.Contains("://unix:", StringComparison.Ordinal));
+
     /// <summary>Addresses of the API's own libp2p host, after <see cref="StartAsync"/>.</summary>
     public IReadOnlyList<Libp2p.Multiaddr> Libp2pAddresses => libp2p?.Addresses ?? [];
 
@@ -251,6 +254,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         // Their handlers write the chunks and trailers of HTTP/1.1 themselves.
         if (routes == router && exchange.Protocol == "HTTP/2") return exchange.SendErrorAsync(505, "this route needs HTTP/1.1");
         Router.RouteMatch match = routes.Find(exchange.Method, exchange.Path, out Route? route, out RouteParameters parameters);
+        if (match == Router.RouteMatch.NotFound && options.FindPage?.Invoke(exchange) is { } page) (match, route) = (Router.RouteMatch.Found, page);
         // Browsers send no credentials with a preflight.
         Permission permission = route?.Permission ?? (exchange.Method == "OPTIONS" ? Permission.Public : options.Fallback is null ? Permission.Authenticated : Permission.Admin);
         if (permission != Permission.Public)

@@ -47,6 +47,9 @@ public sealed record ApiServerOptions
     /// <summary>Handles requests that no route matches, exactly as they were received; null responds with 404 or 405.</summary>
     public RequestHandler? Fallback { get; init; }
 
+    /// <summary>Finds the route of a web page for a path that the API does not have; null if no pages are served.</summary>
+    public Func<RequestContext, Route?>? FindPage { get; init; }
+
     /// <summary>A second API on the same listeners; null if there is none.</summary>
     public IApiExtension? Extension { get; init; }
 

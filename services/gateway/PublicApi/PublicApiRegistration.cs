@@ -21,13 +21,17 @@ internal static class PublicApiRegistration
         var peer = provider.GetRequiredService<ServiceClients>();
         var stopping = provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var directory = new Operations.PeerDirectory(peer, stopping);
+        var pinningService = provider.GetServices<IHostedService>().OfType<HostedServices.PinningServiceHostedService>().FirstOrDefault();
         return
         [
             new Operations.PeerApi(peer, directory).Service,
             new Operations.CopyApi(peer).Service,
             new Operations.JobApi(peer).Service,
             new Operations.RemovedPinApi(peer).Service,
-            new Monitoring.OverviewApi(peer, directory, provider.GetRequiredService<ServiceContext>().Configuration, stopping).Service,
+            new Monitoring.OverviewApi(peer, directory, provider.GetRequiredService<ServiceContext>().Configuration, stopping)
+            {
+                GetPinningServiceUrl = () => pinningService?.Url,
+            }.Service,
             new Content.ContentApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
             new Events.WebhookApi(peer).Service,

@@ -22,7 +22,8 @@ export function addMethods(document, { services, types }) {
   for (const service of services) {
     document.tags.push({ name: service.name, description: service.comment });
     for (const method of service.methods) {
-      (document.paths[method.path] ??= {})[method.verb] = { tags: [service.name], ...operation(method, types) };
+      document.paths[method.path] ??= {};
+      document.paths[method.path][method.verb] = { tags: [service.name], ...operation(method, types) };
     }
   }
 

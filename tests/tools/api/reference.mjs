@@ -1,5 +1,5 @@
 // Formats the public API as one page of Markdown.
-const escape = (text) => text.replace(/[|<*[\\]/g, '\\$&');
+const escapeText = (text) => text.replace(/[|<*[\\]/g, '\\$&');
 const link = (name) => `[${name}](#${name.toLowerCase().replaceAll('.', '')})`;
 const table = (head, rows) => rows.length > 0 && [head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 
@@ -14,19 +14,19 @@ written \`"1.5s"\`. Fields that are neither in the path nor in the body go into 
 
 export function formatReference({ services, types }) {
   const typeLink = (name) => (types.has(name) ? link(name) : name.replace('google.protobuf.', ''));
-  const fieldRow = ({ name, type, shape, comment }) => [`\`${name}\``, (shape && `${shape} of `) + typeLink(type), escape(comment)];
+  const fieldRow = ({ name, type, shape, comment }) => [`\`${name}\``, (shape && `${shape} of `) + typeLink(type), escapeText(comment)];
   const formatMethod = (method) => [
     `### ${method.name}`,
     `\`${method.verb.toUpperCase()} ${method.path}\` ${method.clientStreaming ? 'takes a stream of requests and ' : ''}returns ` +
       `${method.serverStreaming ? 'a stream of ' : ''}${typeLink(method.output)}. Roles: ${method.roles}.`,
-    escape(`${method.comment} ${types.get(method.input).comment}`.trim()),
+    escapeText(`${method.comment} ${types.get(method.input).comment}`.trim()),
     table(['Request', 'Type', 'Meaning'], types.get(method.input).fields.map(fieldRow)),
   ];
   const formatType = ([name, { comment, fields, values }]) => [
     `### ${name}`,
-    escape(comment),
+    escapeText(comment),
     values
-      ? table(['Value', 'Meaning'], values.map((value) => [`\`${value.name}\``, escape(value.comment)]))
+      ? table(['Value', 'Meaning'], values.map((value) => [`\`${value.name}\``, escapeText(value.comment)]))
       : table(['Field', 'Type', 'Meaning'], fields.map(fieldRow)) || 'No fields.',
   ];
   const linked = new Set([
@@ -38,7 +38,7 @@ export function formatReference({ services, types }) {
     table(['Service', 'Methods'], services.map(({ name, methods }) => [link(name), methods.map((each) => link(each.name)).join(', ')])),
     services.map(({ name, comment, file, methods }) => [
       `## ${name}`,
-      `${escape(comment)} ([proto](../protos/${file}))`,
+      `${escapeText(comment)} ([proto](../protos/${file}))`,
       methods.map(formatMethod),
     ]),
     '## Types',

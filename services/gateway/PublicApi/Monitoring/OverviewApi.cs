@@ -19,6 +19,8 @@ internal sealed class OverviewApi(
     private readonly SharedResult<Overview> _overview =
         new(new OverviewBuilder(clients, directory, configuration.Cluster.FollowerMode, stopping).BuildAsync, 0, clients.Time);
 
+    public Func<string?>? GetPinningServiceUrl { get; init; }
+
     public ApiService Service => new(OverviewService.Descriptor, binder => OverviewService.BindService(binder, this), new()
     {
         [nameof(GetOverview)] = Permission.Authenticated,
@@ -39,6 +41,7 @@ internal sealed class OverviewApi(
             : new Overview { CreateTime = clients.Time.GetUtcNow().ToTimestamp() };
         overview.Caller = new() { User = CurrentCaller.Value?.User ?? string.Empty, Role = CallerRole.ToString().ToLowerInvariant() };
         overview.Gateways.Add(configuration.RestApi.Console.Gateways);
+        overview.PinningServiceUrl = SeesCluster ? GetPinningServiceUrl?.Invoke() ?? string.Empty : string.Empty;
         overview.Follower = configuration.Cluster.FollowerMode;
         (overview.MinCopies, overview.MaxCopies) = configuration.Cluster.Replication;
         return overview;

@@ -1,0 +1,60 @@
+import { ArrowRightLeft, type IconNode, Pencil, Pin, PinOff } from 'lucide';
+import type { ComponentChildren } from 'preact';
+import type { Event } from '../api/schema';
+import { text } from '../text';
+import { Icon } from '../ui/Icon';
+import { SIGNS, type Tone } from '../ui/Status';
+import { UserText } from '../ui/UserText';
+import { PeerLink, PinLink } from '../ui/values';
+
+function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
+  const words = text.activity.events;
+  const pin = <PinLink cid={event.cid} name={event.name} />;
+  const peer = event.peer && <PeerLink id={event.peer} name={event.peerName} />;
+  switch (event.type) {
+    case 'pin.added':
+      if (event.change === 'allocations') return ['neutral', words.moved(pin), ArrowRightLeft];
+      return event.change === 'options' ? ['neutral', words.changed(pin), Pencil] : ['busy', words.pinned(pin), Pin];
+    case 'pin.removed':
+      return ['neutral', words.unpinned(pin), PinOff];
+    case 'request.added':
+      return ['busy', words.requested(pin), Pin];
+    case 'request.removed':
+      return ['neutral', words.withdrawn(pin), PinOff];
+    case 'pin.replicated':
+      return ['good', words.copies(pin, event.goodCopies, event.neededCopies)];
+    case 'pin.degraded':
+      return ['warning', words.copies(pin, event.goodCopies, event.neededCopies)];
+    case 'pin.failed':
+    case 'request.failed':
+      return ['bad', words.failed(pin, peer)];
+    case 'peer.away':
+      return ['bad', words.away(peer)];
+    case 'peer.back':
+      return ['good', words.back(peer)];
+    case 'job.ended':
+      return [event.reason ? 'warning' : 'good', words.ended(event.job, event.cid ? pin : peer)];
+    default:
+      return ['neutral', event.type === 'reset' ? words.reset : event.type];
+  }
+}
+
+export function EventSentence({ event }: { event: Event }) {
+  const [tone, sentence, icon = SIGNS[tone]] = describe(event);
+  return (
+    <div class={`status event ${tone}`}>
+      <Icon shape={icon} />
+      <div>
+        <p>
+          {sentence}
+          {event.similarCount > 0 && text.activity.similar(event.similarCount)}
+        </p>
+        {event.reason && (
+          <small>
+            <UserText>{event.reason}</UserText>
+          </small>
+        )}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,43 @@
+import { useState } from 'preact/hooks';
+import type { RestorePinsResponse } from '../api/schema';
+import { stream } from '../api/stream';
+import { useCall } from '../state/useCall';
+import { text } from '../text';
+import { FormDialog } from '../ui/FormDialog';
+import { Select } from '../ui/fields';
+import { Loaded } from '../ui/Loaded';
+import { notify } from '../ui/Toast';
+
+export function RestoreDialog() {
+  const [maxAge, setMaxAge] = useState('900s');
+  const [progress, setProgress] = useState('');
+  const preview = useCall('RemovedPinService/ListRemovedPins', { maxAge, pageSize: 1000 });
+
+  async function restore() {
+    let [all, skipped] = [0, 0];
+    for await (const { removedPins } of stream<RestorePinsResponse>('removedPins:restore', {
+      method: 'POST',
+      body: JSON.stringify({ maxAge }),
+    })) {
+      all += removedPins.length;
+      skipped += removedPins.filter((pin) => pin.skipReason).length;
+      setProgress(text.restore.done(all - skipped, skipped));
+    }
+    notify(text.restore.done(all - skipped, skipped));
+  }
+
+  return (
+    <FormDialog
+      title={text.restore.open}
+      attempt={text.attempts.restore}
+      confirm={text.restore.start}
+      isBlocked={!preview.data?.removedPins.length}
+      action={restore}
+    >
+      <Select label={text.restore.span} options={text.spans} value={maxAge} onChange={setMaxAge} />
+      <Loaded query={preview}>
+        {({ removedPins, nextPageToken }) => <p>{progress || text.restore.preview(removedPins.length, nextPageToken !== '')}</p>}
+      </Loaded>
+    </FormDialog>
+  );
+}

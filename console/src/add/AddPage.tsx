@@ -1,0 +1,93 @@
+import { useMemo, useState } from 'preact/hooks';
+import { useLocation } from 'preact-iso';
+import { sendBatches } from '../api/batches';
+import { call } from '../api/client';
+import { findCid, links } from '../links';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { Copyable } from '../ui/Copyable';
+import { Failure } from '../ui/Failure';
+import { LinesField } from '../ui/fields';
+import { Page } from '../ui/layout';
+import { Notice } from '../ui/Status';
+import { notify } from '../ui/Toast';
+import { useAction } from '../ui/useAction';
+import { type Draft, EMPTY_DRAFT, toLines, toOptions } from './draft';
+import { FileChooser } from './FileChooser';
+import { chosenEntries, type Entry, entriesToSend, findRepeatedPath, MAX_FILES } from './files';
+import { MoreFields } from './MoreFields';
+import { OptionFields } from './OptionFields';
+import { Plan } from './Plan';
+import { UploadStatus } from './UploadStatus';
+import { startUpload, suggestName, upload } from './upload';
+
+function findObstacle(entries: Entry[]) {
+  if (entries.length > MAX_FILES)
+    return (
+      <>
+        {text.add.tooMany(MAX_FILES)}
+        <Copyable name={text.command} value="ipfs-cluster-ctl add -r --cid-version 1 FOLDER" />
+      </>
+    );
+  const repeated = findRepeatedPath(entries);
+  return repeated && text.add.repeated(repeated);
+}
+
+export function AddPage() {
+  const { query, route } = useLocation();
+  const [cids, setCids] = useState(query.cid ?? '');
+  const [draft, setDraft] = useState(EMPTY_DRAFT);
+  const change = (changed: Partial<Draft>) => setDraft((last) => ({ ...last, ...changed }));
+  const chosen = chosenEntries.value;
+  const hasFiles = chosen.length > 0;
+  const [obstacle, suggestion] = useMemo(() => [findObstacle(chosen), suggestName(chosen)] as const, [chosen]);
+
+  function clearForm() {
+    if (chosenEntries.value !== chosen) return;
+    chosenEntries.value = [];
+    change({ name: '' });
+  }
+
+  async function pinCids() {
+    const [items, options] = [[...new Set(toLines(cids))], toOptions(draft)];
+    const { done, failed } = await sendBatches(items, (part) =>
+      call('PinService/BatchCreatePins', { requests: part.map((item) => ({ cid: findCid(item) ?? item, options })) }),
+    );
+    if (done.length > 0) notify(text.add.pinned(done.length));
+    setCids(failed.map(({ item }) => item).join('\n'));
+    if (failed[0]) throw new Error(text.partlyFailed(failed.length, items.length, failed[0].item, failed[0].reason));
+    route(done[0] && done.length === 1 ? links.pin(done[0]) : links.pins());
+  }
+
+  const { run, isBusy, error } = useAction(() => (hasFiles ? startUpload(entriesToSend.value, draft, clearForm) : pinCids()));
+  const isBlocked = isBusy || (hasFiles ? Boolean(obstacle) || upload.value?.isRunning : !cids.trim());
+  return (
+    <Page title={text.add.title}>
+      <form class="card" onSubmit={run}>
+        <div class="halves">
+          <div class="stack">
+            <FileChooser />
+            {obstacle && (
+              <Notice tone="warning" role="alert">
+                {obstacle}
+              </Notice>
+            )}
+            {!hasFiles && <LinesField label={text.add.cids} hint={text.add.cidsHint} value={cids} onChange={setCids} />}
+          </div>
+          <div class="stack">
+            <OptionFields draft={draft} onChange={change} namePlaceholder={suggestion} />
+            <MoreFields draft={draft} onChange={change} hasFiles={hasFiles} />
+          </div>
+        </div>
+        <UploadStatus />
+        {error && <Failure attempt={text.attempts.pin} error={error} onRetry={run} />}
+        <footer class="row end">
+          <Plan draft={draft} />
+          <Button kind="primary" isBlocked={isBlocked}>
+            {hasFiles ? text.add.upload : text.add.pin}
+          </Button>
+        </footer>
+      </form>
+    </Page>
+  );
+}

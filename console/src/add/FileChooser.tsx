@@ -1,0 +1,70 @@
+import { Files, Upload, X } from 'lucide';
+import { useRef } from 'preact/hooks';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { Checkbox } from '../ui/fields';
+import { Icon } from '../ui/Icon';
+import { UserText } from '../ui/UserText';
+import { chosenEntries, entriesToSend, fromFiles, includesHidden, isHidden, totalBytes } from './files';
+import { suggestName } from './upload';
+
+function ChooseButton({ isFolder = false }: { isFolder?: boolean }) {
+  const input = useRef<HTMLInputElement>(null);
+  function take({ currentTarget }: { currentTarget: HTMLInputElement }) {
+    chosenEntries.value = fromFiles(currentTarget.files ?? []);
+    currentTarget.value = '';
+  }
+  return (
+    <>
+      <Button onClick={() => input.current?.click()}>{isFolder ? text.add.chooseFolder : text.add.chooseFiles}</Button>
+      <input ref={input} type="file" hidden multiple onChange={take} {...{ webkitdirectory: isFolder }} />
+    </>
+  );
+}
+
+export function FileChooser() {
+  const entries = entriesToSend.value;
+  const hidden = chosenEntries.value.filter(isHidden).length;
+  return (
+    <div class="empty drop-zone">
+      <Icon shape={entries.length > 0 ? Files : Upload} />
+      <p>
+        {entries.length > 0 ? (
+          <>
+            <b>
+              <UserText>{suggestName(entries)}</UserText>
+            </b>
+            <br />
+            {text.add.chosen(entries.filter(({ file }) => file).length, totalBytes(entries))}
+          </>
+        ) : (
+          text.add.drop
+        )}
+      </p>
+      {hidden > 0 && (
+        <Checkbox
+          label={text.add.hidden(hidden)}
+          value={includesHidden.value}
+          onChange={(isOn) => {
+            includesHidden.value = isOn;
+          }}
+        />
+      )}
+      <div class="row">
+        <ChooseButton />
+        <ChooseButton isFolder />
+        {entries.length > 0 && (
+          <Button
+            kind="quiet"
+            icon={X}
+            onClick={() => {
+              chosenEntries.value = [];
+            }}
+          >
+            {text.add.clear}
+          </Button>
+        )}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,69 @@
+import { Plus, X } from 'lucide';
+import { date } from '../format';
+import { seesCluster, settings } from '../state/cluster';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { NumberField, Select, TextField } from '../ui/fields';
+import type { DraftProps } from './draft';
+
+const words = text.options;
+
+function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
+  return (
+    <fieldset class="field">
+      <legend>{text.columns.metadata}</legend>
+      {metadata.map(([key, value], i) => (
+        <div key={i} class="pair">
+          <TextField
+            hidesLabel
+            label={`${words.key} ${i + 1}`}
+            placeholder={words.key}
+            required={value !== ''}
+            value={key}
+            onChange={(typed) => onChange({ metadata: metadata.with(i, [typed, value]) })}
+          />
+          =
+          <TextField
+            hidesLabel
+            label={`${words.value} ${i + 1}`}
+            placeholder={words.value}
+            value={value}
+            onChange={(typed) => onChange({ metadata: metadata.with(i, [key, typed]) })}
+          />
+          <Button kind="quiet" icon={X} label={words.removeEntry(i + 1)} onClick={() => onChange({ metadata: metadata.toSpliced(i, 1) })} />
+        </div>
+      ))}
+      <div>
+        <Button kind="quiet" icon={Plus} onClick={() => onChange({ metadata: [...metadata, ['', '']] })}>
+          {words.addEntry}
+        </Button>
+      </div>
+    </fieldset>
+  );
+}
+
+export function OptionFields({ draft, onChange, namePlaceholder }: DraftProps & { namePlaceholder?: string }) {
+  const { minCopies = 0, maxCopies = 0 } = settings.value ?? {};
+  // A user's limit can lower the default.
+  const copies = { default: words.default(seesCluster.value ? words.range(minCopies, maxCopies) : ''), ...words.copies };
+  const expiries = { ...(draft.keptExpireTime && { kept: date(draft.keptExpireTime) }), ...text.expiries, days: words.otherExpiry };
+  return (
+    <>
+      <TextField label={text.columns.name} placeholder={namePlaceholder} value={draft.name} onChange={(name) => onChange({ name })} />
+      <div class="fields">
+        <Select label={text.columns.copies} options={copies} value={draft.copies} onChange={(chosen) => onChange({ copies: chosen })} />
+        {draft.copies === 'range' && (
+          <>
+            <NumberField required min={1} label={words.min} value={draft.min} onChange={(min) => onChange({ min })} />
+            <NumberField required min={Number(draft.min)} label={words.max} value={draft.max} onChange={(max) => onChange({ max })} />
+          </>
+        )}
+        <Select label={text.columns.expires} options={expiries} value={draft.expiry} onChange={(expiry) => onChange({ expiry })} />
+        {draft.expiry === 'days' && (
+          <NumberField required min={1} label={words.days} value={draft.days} onChange={(days) => onChange({ days })} />
+        )}
+      </div>
+      <MetadataFields draft={draft} onChange={onChange} />
+    </>
+  );
+}

@@ -1,0 +1,31 @@
+import { peerName } from '../state/cluster';
+import { useCall } from '../state/useCall';
+import { text } from '../text';
+import { Status } from '../ui/Status';
+import { UserText } from '../ui/UserText';
+import { type Draft, toPlacement } from './draft';
+
+/** Says where a pin with these options would go, or why it would be rejected. */
+export function Plan({ draft }: { draft: Draft }) {
+  const placement = toPlacement(draft);
+  const { data, error } = useCall('OverviewService/PlanPin', placement.minCopies <= placement.maxCopies && placement, 10_000);
+  if (error)
+    return (
+      <Status tone="bad">
+        <UserText>{error.message}</UserText>
+      </Status>
+    );
+  if (!data) return null;
+  if (!data.possible) return <Status tone="bad">{text.add.tooFew(data.needed, data.available)}</Status>;
+  return (
+    <small>
+      {text.add.goesTo(
+        data.available,
+        data.peers
+          .map(({ id, name }) => peerName(id, name))
+          .sort()
+          .slice(0, 5),
+      )}
+    </small>
+  );
+}

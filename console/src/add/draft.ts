@@ -1,0 +1,63 @@
+import type { Pin, PinOptions } from '../api/schema';
+import { now } from '../state/cluster';
+
+/** The options of a pin as its form holds them. */
+export const EMPTY_DRAFT = {
+  name: '',
+  copies: 'default',
+  min: '2',
+  max: '3',
+  /** Empty for never, a duration of the API, "days" or "kept". */
+  expiry: '',
+  days: '90',
+  keptExpireTime: '',
+  metadata: [['', '']] as [string, string][],
+  preferredPeers: [] as string[],
+  origins: '',
+  chunker: '',
+};
+
+export type Draft = typeof EMPTY_DRAFT;
+
+export interface DraftProps {
+  draft: Draft;
+  onChange: (changed: Partial<Draft>) => void;
+}
+
+export const toLines = (value: string) =>
+  value
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(Boolean);
+
+export const fromPin = (pin: Pin): Draft => ({
+  ...EMPTY_DRAFT,
+  name: pin.name,
+  ...(pin.minCopies > 0
+    ? { copies: 'range', min: String(pin.minCopies), max: String(pin.maxCopies) }
+    : { copies: pin.minCopies < 0 ? 'all' : 'default' }),
+  ...(pin.expireTime && { expiry: 'kept', keptExpireTime: pin.expireTime }),
+  metadata: Object.entries(pin.metadata),
+  origins: pin.origins.join('\n'),
+});
+
+export function toPlacement({ copies, min, max, preferredPeers }: Draft) {
+  const factor = (typed: string) => (copies === 'range' ? Number(typed) : copies === 'all' ? -1 : 0);
+  return { minCopies: factor(min), maxCopies: factor(max), preferredPeers };
+}
+
+function toExpireTime({ expiry, days, keptExpireTime }: Draft) {
+  if (expiry === 'kept') return keptExpireTime;
+  return expiry
+    ? new Date(now() + 1000 * (expiry === 'days' ? Number(days) * 86_400 : Number.parseFloat(expiry))).toISOString()
+    : undefined;
+}
+
+export const toOptions = (draft: Draft): PinOptions => ({
+  ...toPlacement(draft),
+  name: draft.name,
+  metadata: Object.fromEntries(draft.metadata.filter(([key]) => key)),
+  expireTime: toExpireTime(draft),
+  origins: toLines(draft.origins),
+  direct: false,
+});

@@ -1,0 +1,53 @@
+import { computed, signal } from '@preact/signals';
+
+export const MAX_FILES = 50_000;
+
+/** A file, or without one an empty directory. */
+export interface Entry {
+  path: string;
+  file?: File;
+}
+
+export const chosenEntries = signal<Entry[]>([]);
+export const includesHidden = signal(false);
+
+export const isHidden = ({ path }: Entry) => path.includes('/.');
+export const totalBytes = (entries: Entry[]) => entries.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
+export const topNames = (entries: Entry[]) => [...new Set(entries.map(({ path }) => path.replace(/\/.*/s, '')))];
+
+/** The entries in the order of a walk. As with ipfs-cluster-ctl, a hidden file is left out but its directory stays. */
+export const entriesToSend = computed(() => {
+  const kept = chosenEntries.value.map(
+    (entry): Entry => (includesHidden.value || !isHidden(entry) ? entry : { path: entry.path.replace(/\/\..*/s, '') }),
+  );
+  const byKey = new Map(kept.map((entry) => [entry.path.replaceAll('/', '\0'), entry]));
+  return [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, entry]) => entry);
+});
+
+export const fromFiles = (files: Iterable<File>) => Array.from(files, (file) => ({ path: file.webkitRelativePath || file.name, file }));
+
+/** Walks what was dropped, and stops once there is too much for an upload. */
+export async function fromDrop(transfer: DataTransfer) {
+  const queue = [...transfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
+  if (!queue.some((item) => item.isDirectory)) return fromFiles(transfer.files);
+  const entries: Entry[] = [];
+  for (let item = queue.pop(); item && entries.length <= MAX_FILES; item = queue.pop()) {
+    const path = item.fullPath.slice(1);
+    if (item.isFile) {
+      entries.push({ path, file: await new Promise((resolve, reject) => (item as FileSystemFileEntry).file(resolve, reject)) });
+      continue;
+    }
+    const reader = (item as FileSystemDirectoryEntry).createReader();
+    const read = () => new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
+    let children = await read();
+    if (children.length === 0) entries.push({ path });
+    for (; children.length > 0; children = await read()) queue.push(...children);
+  }
+  return entries;
+}
+
+/** Returns a path that two of the entries have: one file would replace the other. */
+export function findRepeatedPath(entries: Entry[]) {
+  const paths = entries.map(({ path }) => path).sort();
+  return paths.find((path, i) => path === paths[i + 1]);
+}

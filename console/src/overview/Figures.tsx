@@ -1,0 +1,34 @@
+import type { Overview } from '../api/schema';
+import { bytes, number } from '../format';
+import { secondsSince } from '../state/cluster';
+import { text } from '../text';
+import { Fact } from '../ui/layout';
+
+const Figure = ({ title, value = '–', note }: { title: string; value?: string; note?: string }) => (
+  <Fact title={title}>
+    <b class="figure">{value}</b> <small>{note}</small>
+  </Fact>
+);
+
+export function Figures({ cluster }: { cluster: Overview }) {
+  const { counts, waitingTimeLeft, peers } = cluster;
+  const words = text.overview;
+  const reporting = words.reporting(peers.filter((peer) => peer.counts).length, peers.length);
+  return (
+    <dl class="card figures">
+      <Figure title={text.pins.title} value={number(cluster.pinCount)} note={counts && words.copies(counts.copies)} />
+      <Figure
+        title={text.columns.waiting}
+        value={counts && number(Number(counts.waiting) + Number(counts.pinning))}
+        note={waitingTimeLeft ? words.doneIn(waitingTimeLeft) : reporting}
+      />
+      <Figure title={text.columns.failed} value={counts && number(counts.failed)} note={reporting} />
+      <Figure title={text.charts.free} value={bytes(cluster.freeBytes)} note={words.ofCapacity(cluster.capacityBytes)} />
+      <Figure
+        title={words.oldestScrub}
+        value={counts?.oldestScrubTime && text.ago(secondsSince(counts.oldestScrubTime))}
+        note={words.scrubMeaning}
+      />
+    </dl>
+  );
+}

@@ -1,0 +1,71 @@
+import { call } from '../api/client';
+import type { Job, JobType } from '../api/schema';
+import { share } from '../format';
+import { mayManage, peerName } from '../state/cluster';
+import { text } from '../text';
+import { ActionButton } from '../ui/ActionButton';
+import { Bar } from '../ui/Bar';
+import { Card } from '../ui/layout';
+import { Status } from '../ui/Status';
+import { Table } from '../ui/Table';
+import { Time } from '../ui/values';
+
+const CANCELLATIONS: Partial<Record<JobType, (peer: string) => Promise<unknown>>> = {
+  JOB_TYPE_DRAIN: (peer) => call('JobService/CancelDrain', { peer }),
+  JOB_TYPE_MAINTENANCE: (peer) => call('JobService/CancelMaintenance', { peer }),
+  JOB_TYPE_REBALANCE: () => call('JobService/CancelRebalance', {}),
+  JOB_TYPE_REPAIR: () => call('JobService/CancelRepair', {}),
+};
+
+export function StopJobButton({ type, peer, children = text.stop }: { type: JobType; peer: string; children?: string }) {
+  const cancel = CANCELLATIONS[type];
+  return cancel ? (
+    <ActionButton attempt={text.attempts.stopJob} action={() => cancel(peer)} done={text.jobs.stopped}>
+      {children}
+    </ActionButton>
+  ) : null;
+}
+
+function Progress({ job: { progress, endTime } }: { job: Job }) {
+  if (endTime)
+    return (
+      <>
+        {text.jobs.until} <Time value={endTime} />
+      </>
+    );
+  if (!progress) return <Status tone="neutral">{text.jobs.counting}</Status>;
+  if (progress.settled)
+    return progress.blockedPins === '0' ? (
+      <Status tone="good">{text.jobs.done}</Status>
+    ) : (
+      <Status tone="warning">{text.jobs.blocked(progress.blockedPins)}</Status>
+    );
+  return (
+    <div class="gauge">
+      <Bar fraction={1 - share(progress.remainingPins, progress.totalPins)} />
+      {text.jobs.left(progress.remainingPins, progress.remainingBytes, progress.timeLeft)}
+    </div>
+  );
+}
+
+export function Jobs({ jobs }: { jobs: Job[] }) {
+  if (jobs.length === 0) return null;
+  return (
+    <Card title={text.jobs.title}>
+      <Table
+        rows={jobs}
+        rowKey={(job) => job.type + job.peer}
+        columns={[
+          { title: text.columns.job, cell: (job) => <b>{text.jobs.name(text.jobs.types[job.type], peerName(job.peer))}</b> },
+          { title: text.columns.progress, kind: 'wide', cell: (job) => <Progress job={job} /> },
+          { title: text.columns.since, cell: (job) => <Time value={job.startTime} /> },
+          mayManage.value && {
+            title: text.columns.actions,
+            kind: 'actions',
+            cell: (job) => <StopJobButton type={job.type} peer={job.peer} />,
+          },
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,34 @@
+import type { Peer } from '../api/schema';
+import { StopJobButton } from '../overview/Jobs';
+import { isFollower, mayManage } from '../state/cluster';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { openDialog } from '../ui/Dialog';
+import { DrainDialog } from './DrainDialog';
+import { MaintenanceDialog } from './MaintenanceDialog';
+import { StopCheckDialog } from './StopCheckDialog';
+
+export function PeerActions({ peer: { id, draining, maintenanceEndTime } }: { peer: Peer }) {
+  if (isFollower.value) return null;
+  const maintenance = maintenanceEndTime ? (
+    <StopJobButton type="JOB_TYPE_MAINTENANCE" peer={id}>
+      {text.maintenance.stop}
+    </StopJobButton>
+  ) : (
+    <Button onClick={() => openDialog(<MaintenanceDialog peer={id} />)}>{text.maintenance.open}</Button>
+  );
+  const drain = draining ? (
+    <StopJobButton type="JOB_TYPE_DRAIN" peer={id}>
+      {text.drain.stop}
+    </StopJobButton>
+  ) : (
+    <Button onClick={() => openDialog(<DrainDialog peer={id} />)}>{text.drain.start}</Button>
+  );
+  return (
+    <>
+      <Button onClick={() => openDialog(<StopCheckDialog peer={id} />)}>{text.stopCheck.open}</Button>
+      {mayManage.value && maintenance}
+      {mayManage.value && drain}
+    </>
+  );
+}

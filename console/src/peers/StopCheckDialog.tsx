@@ -1,0 +1,37 @@
+import { peerName } from '../state/cluster';
+import { useCall } from '../state/useCall';
+import { text } from '../text';
+import { InfoDialog } from '../ui/Dialog';
+import { Loaded } from '../ui/Loaded';
+import { Notice } from '../ui/Status';
+import { PinLink } from '../ui/values';
+
+export function StopCheckDialog({ peer }: { peer: string }) {
+  const check = useCall('CopyService/CheckStop', { peers: [peer] });
+  const isUnsafe = check.data?.ok === false;
+  const examples = useCall('CopyService/ListCopies', isUnsafe && { stoppingPeers: [peer], pageSize: 5 });
+  return (
+    <InfoDialog title={text.stopCheck.title(peerName(peer))}>
+      <Loaded query={check}>
+        {({ ok, lastCopies }) => (
+          <Notice tone={ok ? 'good' : 'bad'} role="alert">
+            {ok ? text.stopCheck.yes : text.stopCheck.no(lastCopies)}
+          </Notice>
+        )}
+      </Loaded>
+      {isUnsafe && (
+        <Loaded query={examples}>
+          {({ pins }) => (
+            <ul class="examples">
+              {pins.map((pin) => (
+                <li key={pin.cid}>
+                  <PinLink {...pin} />
+                </li>
+              ))}
+            </ul>
+          )}
+        </Loaded>
+      )}
+    </InfoDialog>
+  );
+}

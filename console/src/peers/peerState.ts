@@ -1,0 +1,32 @@
+import type { Peer } from '../api/schema';
+import { share } from '../format';
+import { overview, secondsSince } from '../state/cluster';
+import { text } from '../text';
+import type { Tone } from '../ui/Status';
+
+export const isAway = (peer: Peer) => peer.state === 'PEER_STATE_UNREACHABLE' || peer.state === 'PEER_STATE_IPFS_DOWN';
+export const freeBytes = ({ space }: Peer) => (space ? Math.max(0, Number(space.capacityBytes) - Number(space.usedBytes)) : 0);
+
+export function fullness(peer?: Peer) {
+  if (!peer?.space) return 0;
+  return freeBytes(peer) === 0 ? 1 : share(peer.space.usedBytes, peer.space.capacityBytes);
+}
+
+const weight = (peer: Peer) => (isAway(peer) ? 4 : 0) + (Number(peer.counts?.failed) > 0 ? 2 : 0) + Math.floor(fullness(peer) * 100) / 100;
+export const worstFirst = (a: Peer, b: Peer) => weight(b) - weight(a);
+
+export function describePeer(peer: Peer): [Tone, string] {
+  const words = text.peers.states;
+  const tone = peer.maintenanceEndTime ? 'warning' : 'bad';
+  if (peer.state === 'PEER_STATE_UNREACHABLE') return [tone, words.away(peer.lastSeenTime ? secondsSince(peer.lastSeenTime) : 0)];
+  if (peer.state === 'PEER_STATE_IPFS_DOWN') return [tone, words.ipfsDown];
+  if (peer.state === 'PEER_STATE_REJECTING') return ['neutral', words.rejecting];
+  if (peer.draining) {
+    const progress = overview.value?.jobs.find((job) => job.type === 'JOB_TYPE_DRAIN' && job.peer === peer.id)?.progress;
+    if (progress?.settled) return progress.blockedPins === '0' ? ['neutral', words.drained] : ['warning', words.drainBlocked];
+    return ['busy', words.draining(progress ? share(progress.remainingPins, progress.totalPins) : 1)];
+  }
+  if (peer.maintenanceEndTime) return ['busy', words.maintenance];
+  if (fullness(peer) >= 0.9) return ['warning', fullness(peer) >= 1 ? words.full : words.nearlyFull];
+  return ['good', words.answers];
+}

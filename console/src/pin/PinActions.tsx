@@ -1,0 +1,63 @@
+import { Pencil, PinOff, RotateCw, Share2 } from 'lucide';
+import { call } from '../api/client';
+import type { Pin } from '../api/schema';
+import { shortId } from '../format';
+import { mayPin, seesCluster } from '../state/cluster';
+import { text } from '../text';
+import { ActionButton } from '../ui/ActionButton';
+import { Button } from '../ui/Button';
+import { openDialog } from '../ui/Dialog';
+import { FormDialog } from '../ui/FormDialog';
+import { Notice } from '../ui/Status';
+import { ChangeDialog } from './ChangeDialog';
+import { ShareDialog } from './ShareDialog';
+
+const UnpinDialog = ({ pin: { cid, name, status, owners } }: { pin: Pin }) => (
+  <FormDialog
+    isDangerous
+    title={text.pin.unpinTitle(name || shortId(cid))}
+    attempt={text.attempts.unpin}
+    confirm={text.pin.unpin}
+    cancel={text.keep}
+    action={() => call('PinService/DeletePin', { cid })}
+  >
+    <p>{text.pin.unpinMeaning(status?.copies.length || status?.neededCopies || 0)}</p>
+    {seesCluster.value && owners.length > 0 && <Notice tone="warning">{text.pin.ownersLose(owners)}</Notice>}
+  </FormDialog>
+);
+
+export function PinActions({ pin }: { pin: Pin }) {
+  const { cid, type, status } = pin;
+  const isComplete = status?.copies.every((copy) => copy.state === 'PIN_COPY_STATE_PINNED');
+  const share = (
+    <Button icon={Share2} onClick={() => openDialog(<ShareDialog cid={cid} />)}>
+      {text.share.title}
+    </Button>
+  );
+  if (!mayPin.value) return share;
+  return (
+    <>
+      {share}
+      {!isComplete && (
+        <ActionButton
+          icon={RotateCw}
+          attempt={text.attempts.retry}
+          action={() => call('PinService/RetryPin', { cid })}
+          done={text.pin.retried}
+        >
+          {text.pin.retry}
+        </ActionButton>
+      )}
+      {type === 'PIN_TYPE_DATA' && (
+        <Button icon={Pencil} onClick={() => openDialog(<ChangeDialog pin={pin} />)}>
+          {text.change}
+        </Button>
+      )}
+      {(type === 'PIN_TYPE_DATA' || type === 'PIN_TYPE_META') && (
+        <Button icon={PinOff} onClick={() => openDialog(<UnpinDialog pin={pin} />)}>
+          {text.pin.unpin}
+        </Button>
+      )}
+    </>
+  );
+}

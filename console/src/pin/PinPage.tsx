@@ -1,0 +1,33 @@
+import { useRoute } from 'preact-iso';
+import { hasStatus } from '../api/ApiError';
+import { shortId } from '../format';
+import { useCall } from '../state/useCall';
+import { Loaded } from '../ui/Loaded';
+import { Page } from '../ui/layout';
+import { Copies } from './Copies';
+import { NotPinned } from './NotPinned';
+import { PinActions } from './PinActions';
+import { PinFacts } from './PinFacts';
+
+export function PinPage() {
+  const { cid = '' } = useRoute().params;
+  const query = useCall('PinService/GetPin', { cid }, 2000);
+  const isMissing = hasStatus(query.error, 404);
+  const pin = isMissing ? undefined : query.data;
+  return (
+    <Page key={cid} title={pin?.name || shortId(cid)} actions={pin && <PinActions pin={pin} />}>
+      {isMissing ? (
+        <NotPinned cid={cid} />
+      ) : (
+        <Loaded query={query}>
+          {(found) => (
+            <>
+              {found.status && <Copies status={found.status} />}
+              <PinFacts pin={found} />
+            </>
+          )}
+        </Loaded>
+      )}
+    </Page>
+  );
+}

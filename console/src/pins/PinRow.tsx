@@ -1,0 +1,53 @@
+import type { Pin, PinStatus } from '../api/schema';
+import { bytes, shortId, visible } from '../format';
+import { judgeCopies } from '../pin/copyState';
+import { text } from '../text';
+import { Checkbox } from '../ui/fields';
+import { Status } from '../ui/Status';
+import { Absent, PinLink, Tags, Time } from '../ui/values';
+
+interface Props {
+  pin: Pin;
+  position: number;
+  status?: PinStatus;
+  isSelected: boolean;
+  onSelect: (isSelected: boolean) => void;
+}
+
+function Copies({ status }: { status: PinStatus }) {
+  const { tone, word, wanted } = judgeCopies(status);
+  return (
+    <Status tone={tone}>
+      {wanted > 0 && text.of(status.goodCopies, wanted)} <small>{word}</small>
+    </Status>
+  );
+}
+
+export const PinRow = ({ pin, position, status, isSelected, onSelect }: Props) => (
+  <tr aria-rowindex={position} class={isSelected ? 'selected' : undefined}>
+    <td class="choice">
+      <Checkbox hidesLabel label={text.pins.select(visible(pin.name.slice(0, 200)) || pin.cid)} value={isSelected} onChange={onSelect} />
+    </td>
+    <td class="pin-name">
+      <PinLink cid={pin.cid} name={pin.name} />
+    </td>
+    <td class="pin-cid">
+      <code title={pin.cid}>{shortId(pin.cid)}</code>
+    </td>
+    <td class="pin-copies">{status && <Copies status={status} />}</td>
+    <td class="pin-size">{status && (status.sizeBytes === '0' ? <Absent /> : bytes(status.sizeBytes))}</td>
+    <td class="pin-added">
+      <Time isInList value={pin.createTime} />
+    </td>
+    <td class="pin-expires">
+      <Time isInList value={pin.expireTime} absent={text.never} />
+    </td>
+    <td class="pin-metadata">
+      <Tags
+        entries={Object.entries(pin.metadata)
+          .slice(0, 3)
+          .map(([key, value]) => [key.slice(0, 100), value.slice(0, 100)])}
+      />
+    </td>
+  </tr>
+);

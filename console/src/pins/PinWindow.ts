@@ -1,0 +1,95 @@
+import { signal } from '@preact/signals';
+import { toError } from '../api/ApiError';
+import { call } from '../api/client';
+import type { ListPinsResponse, Pin } from '../api/schema';
+import { changes } from '../state/changes';
+import type { PinFilter } from './filter';
+
+const PAGE_SIZE = 100;
+const MAX_ROWS = 2000;
+
+type Direction = 'next' | 'previous';
+
+interface State {
+  rows: Pin[];
+  /** The position of the first row in the whole list. */
+  offset: number;
+  /** The token of the following page: empty for the first, absent at the end. */
+  next?: string;
+  previous?: string;
+  searched: number;
+  total: number;
+  phase: 'idle' | 'loading' | 'stopped';
+  error?: Error;
+}
+
+/** A bounded part of a list of pins. As it grows at one end, it drops pages at the other. */
+export class PinWindow {
+  readonly state = signal<State>({ rows: [], offset: 0, next: '', searched: 0, total: 0, phase: 'idle' });
+  readonly addedAtStart = changes.peek().added;
+  private pages: ListPinsResponse[] = [];
+  private direction: Direction = 'next';
+  private running = new AbortController();
+
+  constructor(readonly filter: PinFilter) {}
+
+  /** Adds about a page of rows, which can take a search many steps. */
+  async extend(direction: Direction) {
+    if (this.state.peek().phase !== 'idle' || this.state.peek()[direction] === undefined) return;
+    this.direction = direction;
+    await this.resume();
+  }
+
+  resume = async () => {
+    this.running = new AbortController();
+    const { signal } = this.running;
+    this.update({ phase: 'loading', error: undefined });
+    try {
+      for (let found = 0; found < PAGE_SIZE && this.state.peek()[this.direction] !== undefined; ) {
+        const page = await call(
+          'PinService/ListPins',
+          { ...this.filter, pageSize: PAGE_SIZE, pageToken: this.state.peek()[this.direction] },
+          signal,
+        );
+        found += page.pins.length;
+        this.add(page);
+      }
+      this.update({ phase: 'idle' });
+    } catch (error) {
+      this.update({ phase: 'stopped', error: signal.aborted ? undefined : toError(error) });
+    }
+  };
+
+  stop = () => this.running.abort();
+
+  private add(response: ListPinsResponse) {
+    let { rows, offset, next, previous, searched } = this.state.peek();
+    // A pin that was changed meanwhile comes again at its new place.
+    const known = new Set(rows.map((pin) => pin.cid));
+    const pins = response.pins.filter((pin) => !known.has(pin.cid));
+    const added = pins.length > 0 ? [{ ...response, pins }] : [];
+    const isTooLong = () => this.pages.reduce((sum, page) => sum + page.pins.length, 0) > MAX_ROWS;
+    if (this.direction === 'next') {
+      this.pages.push(...added);
+      next = response.nextPageToken || undefined;
+      searched += Number(response.searchedCount);
+      while (isTooLong()) {
+        offset += this.pages.shift()?.pins.length ?? 0;
+        previous = this.pages[0]?.previousPageToken;
+      }
+    } else {
+      this.pages.unshift(...added);
+      previous = response.previousPageToken || undefined;
+      offset -= pins.length;
+      while (isTooLong()) {
+        this.pages.pop();
+        next = this.pages.at(-1)?.nextPageToken;
+      }
+    }
+    this.update({ rows: this.pages.flatMap((page) => page.pins), offset, next, previous, searched, total: Number(response.totalCount) });
+  }
+
+  private update(changed: Partial<State>) {
+    this.state.value = { ...this.state.peek(), ...changed };
+  }
+}

@@ -1,0 +1,93 @@
+import { RefreshCw, SearchX } from 'lucide';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useLocation } from 'preact-iso';
+import { links } from '../links';
+import { changes } from '../state/changes';
+import { seesCluster } from '../state/cluster';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { Failure } from '../ui/Failure';
+import { Loading } from '../ui/Loaded';
+import { Empty, Page } from '../ui/layout';
+import { OwnUsage } from '../users/Usage';
+import { toFilter } from './filter';
+import { NoPins } from './NoPins';
+import { PinFilters } from './PinFilters';
+import { PinTable } from './PinTable';
+import { PinWindow } from './PinWindow';
+import { Selection } from './Selection';
+import { SelectionBar } from './SelectionBar';
+
+function SearchProgress({ list }: { list: PinWindow }) {
+  const { rows, offset, next, searched, total, phase } = list.state.value;
+  if (phase === 'idle') return <small>{text.pins.found(offset + rows.length, next !== undefined)}</small>;
+  return (
+    <div class="row">
+      {total > 0 && <small>{text.pins.searched(Math.min(searched, total), total)}</small>}
+      <Button onClick={phase === 'loading' ? list.stop : list.resume}>{phase === 'loading' ? text.stop : text.pins.resume}</Button>
+    </div>
+  );
+}
+
+export function PinsPage() {
+  const { url, query } = useLocation();
+  const [generation, setGeneration] = useState(0);
+  const reload = () => setGeneration((last) => last + 1);
+  const list = useMemo(() => new PinWindow(toFilter(query)), [url, generation]);
+  const selection = useMemo(() => new Selection(list.filter), [list]);
+  useEffect(() => {
+    void list.extend('next');
+    return () => {
+      list.stop();
+      selection.stop();
+    };
+  }, [list]);
+
+  const { rows, next, total, phase, error } = list.state.value;
+  const isSearch = Boolean(query.query || query.status || query.peer || query.owner);
+  const added = changes.value.added - list.addedAtStart;
+  const nothing =
+    isSearch || total > 0 ? (
+      <Empty
+        icon={SearchX}
+        actions={
+          <a class="button" href={links.pins()}>
+            {text.pins.clearSearch}
+          </a>
+        }
+      >
+        {text.pins.noMatch(query.query)}
+      </Empty>
+    ) : (
+      <NoPins />
+    );
+  return (
+    <Page
+      title={text.pins.title}
+      actions={
+        added > 0 && (
+          <Button icon={RefreshCw} onClick={reload}>
+            {text.pins.showNew(added)}
+          </Button>
+        )
+      }
+    >
+      {!seesCluster.value && <OwnUsage />}
+      <div class="card">
+        <div class="toolbar row apart">
+          <PinFilters />
+          {isSearch ? <SearchProgress list={list} /> : total > 0 && <small>{text.pins.total(total)}</small>}
+        </div>
+        <SelectionBar selection={selection} onUnpinned={reload} />
+        {rows.length > 0 ? (
+          <PinTable list={list} selection={selection} />
+        ) : next === undefined ? (
+          nothing
+        ) : (
+          phase !== 'stopped' && <Loading />
+        )}
+        {error && <Failure attempt={text.attempts.load} error={error} onRetry={list.resume} />}
+      </div>
+    </Page>
+  );
+}

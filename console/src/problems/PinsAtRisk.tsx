@@ -1,0 +1,49 @@
+import type { CountedPin, PinHealth } from '../api/schema';
+import { RepairDialog } from '../peers/RepairDialog';
+import { mayManage, peerName } from '../state/cluster';
+import { useCall } from '../state/useCall';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { openDialog } from '../ui/Dialog';
+import { Loaded } from '../ui/Loaded';
+import { Card } from '../ui/layout';
+import { Pager, usePages } from '../ui/Pager';
+import { Table } from '../ui/Table';
+import { PinLink } from '../ui/values';
+
+const describeFaults = ({ copies }: CountedPin) =>
+  copies.map(({ peer, health }) => {
+    const fault = text.problems.faults[health];
+    return (
+      fault && (
+        <span key={peer?.id} class="tag">
+          {text.problems.fault(peerName(peer?.id, peer?.name), fault)}
+        </span>
+      )
+    );
+  });
+
+export function PinsAtRisk({ health, title }: { health: PinHealth; title: string }) {
+  const pages = usePages();
+  // A page can cost the peers a pass over the pinset.
+  const list = useCall('CopyService/ListCopies', { health, pageSize: 10, pageToken: pages.token }, 60_000);
+  const mayRepair = mayManage.value && health === 'PIN_HEALTH_DEGRADED';
+  return (
+    <Card title={title} actions={mayRepair && <Button onClick={() => openDialog(<RepairDialog />)}>{text.repair.open}</Button>}>
+      <Loaded query={list}>
+        {({ pins }) => (
+          <Table
+            rows={pins}
+            rowKey={(pin) => pin.cid}
+            columns={[
+              { title: text.columns.name, cell: (pin) => <PinLink {...pin} /> },
+              { title: text.columns.copies, cell: (pin) => text.of(pin.good, pin.needed) },
+              { title: text.columns.cause, kind: 'wide', cell: describeFaults },
+            ]}
+          />
+        )}
+      </Loaded>
+      <Pager pages={pages} next={list.data?.nextPageToken} />
+    </Card>
+  );
+}

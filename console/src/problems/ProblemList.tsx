@@ -1,0 +1,52 @@
+import type { Problem } from '../api/schema';
+import { links } from '../links';
+import { findPeer, peerName, secondsSince } from '../state/cluster';
+import { text } from '../text';
+import { Notice } from '../ui/Status';
+import { UserText } from '../ui/UserText';
+
+function describe({ type, count, message, peer: subject }: Problem) {
+  const peer = findPeer(subject?.id);
+  const name = peerName(subject?.id, subject?.name);
+  if (type === 'PROBLEM_TYPE_PEER_AWAY') return text.problems.away(name, peer?.lastSeenTime ? secondsSince(peer.lastSeenTime) : 0, count);
+  if (type === 'PROBLEM_TYPE_IPFS_DOWN') return text.problems.ipfsDown(name);
+  if (type === 'PROBLEM_TYPE_COPIES_FAILED') return text.problems.copiesFail(name, count);
+  if (type === 'PROBLEM_TYPE_PEER_FULL' && peer?.space && Number(count) >= 100)
+    return text.problems.full(name, peer.space.usedBytes, peer.space.capacityBytes);
+  return <UserText>{message}</UserText>;
+}
+
+function linkTo({ type, peer }: Problem) {
+  if (type === 'PROBLEM_TYPE_PINS_UNAVAILABLE' || type === 'PROBLEM_TYPE_PINS_DEGRADED' || type === 'PROBLEM_TYPE_COPIES_FAILED') {
+    return (
+      location.pathname !== links.problems && (
+        <a class="button" href={links.problems}>
+          {text.problems.showThem}
+        </a>
+      )
+    );
+  }
+  const href = peer ? links.peer(peer.id) : links.peers;
+  return (
+    location.pathname !== href && (
+      <a class="button" href={href}>
+        <span>{peer ? text.problems.showPeer(peerName(peer.id, peer.name)) : text.problems.showPeers}</span>
+      </a>
+    )
+  );
+}
+
+export function ProblemList({ problems }: { problems: Problem[] }) {
+  if (problems.length === 0) return null;
+  return (
+    <ul class="problems">
+      {problems.map((problem) => (
+        <li key={problem.type + problem.peer?.id}>
+          <Notice tone={problem.severity === 'VERDICT_CRITICAL' ? 'bad' : 'warning'} actions={linkTo(problem)}>
+            {describe(problem)}
+          </Notice>
+        </li>
+      ))}
+    </ul>
+  );
+}

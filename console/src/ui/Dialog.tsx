@@ -1,0 +1,56 @@
+import { signal } from '@preact/signals';
+import type { ComponentChildren, VNode } from 'preact';
+import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { text } from '../text';
+import { Button } from './Button';
+
+/** The open dialog. It lives outside the pages, whose rows come and go. */
+export const currentDialog = signal<VNode | null>(null);
+export const openDialog = (dialog: VNode) => {
+  currentDialog.value = dialog;
+};
+export const closeDialog = () => {
+  currentDialog.value = null;
+};
+export const DialogHost = () => currentDialog.value;
+
+interface Props {
+  title: ComponentChildren;
+  children: ComponentChildren;
+}
+
+export function Dialog({ title, children, isRequired }: Props & { isRequired?: boolean }) {
+  const element = useRef<HTMLDialogElement>(null);
+  const id = useId();
+  useLayoutEffect(() => {
+    const dialog = element.current;
+    if (!dialog) return;
+    dialog.showModal();
+    return () => {
+      dialog.onclose = null;
+      // Gives the focus back to the button that opened it.
+      dialog.close();
+    };
+  }, []);
+  useLayoutEffect(() => {
+    const dialog = element.current;
+    if (dialog) dialog.onclose = isRequired ? () => dialog.showModal() : closeDialog;
+  }, [isRequired]);
+  return (
+    <dialog ref={element} aria-labelledby={id}>
+      <h2 id={id}>{title}</h2>
+      {children}
+    </dialog>
+  );
+}
+
+export const InfoDialog = ({ title, children }: Props) => (
+  <Dialog title={title}>
+    <div class="stack">
+      {children}
+      <div class="row end">
+        <Button onClick={closeDialog}>{text.close}</Button>
+      </div>
+    </div>
+  </Dialog>
+);

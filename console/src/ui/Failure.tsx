@@ -1,0 +1,19 @@
+import { text } from '../text';
+import { Button } from './Button';
+import { CopyButton } from './CopyButton';
+import { Notice } from './Status';
+
+export function Failure({ attempt, error, onRetry }: { attempt: string; error: Error; onRetry: () => void }) {
+  const details = () => [attempt, error.message, location.href, new Date().toISOString()].join('\n');
+  const actions = (
+    <>
+      <Button onClick={onRetry}>{text.tryAgain}</Button>
+      <CopyButton value={details} label={text.copyDetails} showsLabel />
+    </>
+  );
+  return (
+    <Notice tone="bad" role="alert" actions={actions}>
+      {text.failed(attempt, error.message)}
+    </Notice>
+  );
+}

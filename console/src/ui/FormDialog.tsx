@@ -1,0 +1,48 @@
+import type { ComponentChildren } from 'preact';
+import { text } from '../text';
+import { Button } from './Button';
+import { closeDialog, currentDialog, Dialog } from './Dialog';
+import { Failure } from './Failure';
+import { useAction } from './useAction';
+
+interface Props {
+  title: ComponentChildren;
+  children: ComponentChildren;
+  attempt: string;
+  confirm: string;
+  cancel?: string;
+  isDangerous?: boolean;
+  isBlocked?: boolean;
+  action: () => Promise<unknown>;
+  /** Ends a running action early. */
+  onStop?: () => void;
+}
+
+/** Asks before a change, and stays open until it has succeeded or failed. */
+export function FormDialog({ title, children, attempt, confirm, cancel = text.cancel, isDangerous, isBlocked, action, onStop }: Props) {
+  const { run, isBusy, error } = useAction(async () => {
+    const own = currentDialog.value;
+    await action();
+    if (currentDialog.value === own) closeDialog();
+  });
+  return (
+    <Dialog title={title} isRequired={isBusy}>
+      <form class="stack" onSubmit={run}>
+        {children}
+        {error && <Failure attempt={attempt} error={error} onRetry={run} />}
+        <div class="row end">
+          {isBusy && onStop ? (
+            <Button onClick={onStop}>{text.stop}</Button>
+          ) : (
+            <Button isBlocked={isBusy} onClick={closeDialog}>
+              {cancel}
+            </Button>
+          )}
+          <Button kind={isDangerous ? 'danger' : 'primary'} isBlocked={isBusy || isBlocked}>
+            {confirm}
+          </Button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}

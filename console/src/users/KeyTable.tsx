@@ -1,0 +1,63 @@
+import { KeyRound } from 'lucide';
+import { call } from '../api/client';
+import type { Key } from '../api/schema';
+import { secondsSince } from '../state/cluster';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { openDialog } from '../ui/Dialog';
+import { FormDialog } from '../ui/FormDialog';
+import { Empty } from '../ui/layout';
+import { Status } from '../ui/Status';
+import { Table } from '../ui/Table';
+import { UserText } from '../ui/UserText';
+import { Time } from '../ui/values';
+
+const RevokeDialog = ({ id, label, user }: Key) => (
+  <FormDialog
+    isDangerous
+    title={text.keys.revokeTitle(label || id, user)}
+    attempt={text.attempts.revoke}
+    confirm={text.keys.revoke}
+    cancel={text.keep}
+    action={() => call('UserService/RevokeKey', { id })}
+  >
+    <p>{text.keys.revokeMeaning}</p>
+  </FormDialog>
+);
+
+export function KeyTable({ keys }: { keys: Key[] }) {
+  if (keys.length === 0) return <Empty icon={KeyRound}>{text.keys.none}</Empty>;
+  return (
+    <Table
+      rows={keys}
+      rowKey={(key) => key.id}
+      columns={[
+        {
+          title: text.columns.user,
+          cell: (key) => (
+            <b>
+              <UserText>{key.user}</UserText>
+            </b>
+          ),
+        },
+        { title: text.keys.label, cell: (key) => <UserText>{key.label}</UserText> },
+        { title: text.keys.id, cell: (key) => <code>{key.id}</code> },
+        { title: text.columns.added, cell: (key) => <Time isInList value={key.createTime} /> },
+        {
+          title: text.columns.expires,
+          cell: ({ expireTime }) =>
+            expireTime && secondsSince(expireTime) > 0 ? (
+              <Status tone="warning">{text.keys.expired}</Status>
+            ) : (
+              <Time isInList value={expireTime} absent={text.never} />
+            ),
+        },
+        {
+          title: text.columns.actions,
+          kind: 'actions',
+          cell: (key) => <Button onClick={() => openDialog(<RevokeDialog {...key} />)}>{text.keys.revoke}</Button>,
+        },
+      ]}
+    />
+  );
+}

@@ -1,0 +1,62 @@
+import { useState } from 'preact/hooks';
+import { call } from '../api/client';
+import type { User, UserRole } from '../api/schema';
+import { token } from '../api/session';
+import { text } from '../text';
+import { FormDialog } from '../ui/FormDialog';
+import { NumberField, Select, TextField } from '../ui/fields';
+
+/** The size of each field's unit: gigabytes and hours are typed, bytes and seconds are sent. */
+const UNITS = { maxPins: 1, maxBytes: 1e9, maxReplication: 1, fetchTimeout: 3600, maxRequestsPerSecond: 1 };
+type Limit = keyof typeof UNITS;
+
+/** Changes a user, or without one creates it. */
+export function UserDialog({ user }: { user?: User }) {
+  const [name, setName] = useState(user?.name ?? '');
+  const [role, setRole] = useState<UserRole>(user?.role ?? (token.value ? 'USER_ROLE_PIN' : 'USER_ROLE_ADMIN'));
+  const [typed, setTyped] = useState<Partial<Record<Limit, string>>>({});
+  const shown = (role === 'USER_ROLE_PIN' ? Object.keys(UNITS) : ['maxRequestsPerSecond']) as Limit[];
+  const field = (limit: Limit) => typed[limit] ?? String(Number.parseFloat(String(user?.limits?.[limit])) / UNITS[limit] || '');
+  const value = (limit: Limit) => (shown.includes(limit) ? Math.round(Number(field(limit)) * UNITS[limit]) : 0);
+
+  function save() {
+    const limits = {
+      maxPins: String(value('maxPins')),
+      maxBytes: String(value('maxBytes')),
+      maxReplication: value('maxReplication'),
+      maxRequestsPerSecond: value('maxRequestsPerSecond'),
+      fetchTimeout: `${value('fetchTimeout')}s`,
+    };
+    return call(user ? 'UserService/UpdateUser' : 'UserService/CreateUser', { name: name.trim(), role, limits });
+  }
+
+  return (
+    <FormDialog
+      title={user ? text.users.changeTitle(user.name) : text.users.create}
+      attempt={text.attempts.save}
+      confirm={text.save}
+      action={save}
+    >
+      {!user && <TextField required label={text.columns.name} value={name} onChange={setName} />}
+      <Select
+        label={text.users.role}
+        hint={text.users.rights[role]}
+        options={text.users.roles}
+        value={role}
+        onChange={(chosen) => setRole(chosen as UserRole)}
+      />
+      <div class="fields">
+        {shown.map((limit) => (
+          <NumberField
+            key={limit}
+            label={text.users.limits[limit]}
+            placeholder={text.users.noLimit}
+            step={UNITS[limit] > 1 ? 'any' : undefined}
+            value={field(limit)}
+            onChange={(next) => setTyped({ ...typed, [limit]: next })}
+          />
+        ))}
+      </div>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,50 @@
+import type { User } from '../api/schema';
+import { bytes, number } from '../format';
+import { links } from '../links';
+import { text } from '../text';
+import { Button } from '../ui/Button';
+import { openDialog } from '../ui/Dialog';
+import { Table } from '../ui/Table';
+import { UserText } from '../ui/UserText';
+import { KeyDialog } from './KeyDialog';
+import { RemoveUserDialog } from './RemoveUserDialog';
+import { Quota } from './Usage';
+import { UserDialog } from './UserDialog';
+
+const ownsPins = (user: User) => user.role === 'USER_ROLE_PIN';
+
+export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: boolean }) {
+  const actions = (user: User) => (
+    <>
+      <Button onClick={() => openDialog(<KeyDialog user={user.name} isFirst={isFirstKey} />)}>{text.keys.create}</Button>
+      <Button onClick={() => openDialog(<UserDialog user={user} />)}>{text.change}</Button>
+      <Button onClick={() => openDialog(<RemoveUserDialog user={user} />)}>{text.users.remove}</Button>
+    </>
+  );
+  return (
+    <Table
+      rows={users}
+      rowKey={(user) => user.name}
+      columns={[
+        {
+          title: text.columns.user,
+          cell: (user) => (
+            <a class="name" href={ownsPins(user) ? links.pins({ owner: user.name }) : links.activity({ author: user.name })}>
+              <UserText>{user.name}</UserText>
+            </a>
+          ),
+        },
+        { title: text.users.role, cell: (user) => <span class="tag">{text.users.roles[user.role]}</span> },
+        {
+          title: text.pins.title,
+          cell: (user) => ownsPins(user) && <Quota used={user.usedPins} max={user.limits?.maxPins} format={number} />,
+        },
+        {
+          title: text.users.storage,
+          cell: (user) => ownsPins(user) && <Quota used={user.usedBytes} max={user.limits?.maxBytes} format={bytes} />,
+        },
+        { title: text.columns.actions, kind: 'actions', cell: actions },
+      ]}
+    />
+  );
+}
