@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
+using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.History;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.Keys;
@@ -21,7 +22,7 @@ namespace Cluster.Pinset;
 public sealed class PinStore
 {
     /// <summary>The format of a database that holds a pinset; see <see cref="DatabaseOptions.Format"/>.</summary>
-    public static readonly FormatVersion Format = new("consensus", 1);
+    public static readonly FormatVersion Format = new("consensus", 2) { MinVersion = 1 };
 
     /// <summary>Name of the folder of the database.</summary>
     public const string FolderName = "consensus";
@@ -116,6 +117,7 @@ public sealed class PinStore
         }
 
         var store = new PinStore(database, options ?? new PinStoreOptions(), totals);
+        CrdtMigration.Run(database, store.DagKeyPrefix);
         store.OpenSystemRecords();
         return store;
     }

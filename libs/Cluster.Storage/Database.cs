@@ -284,6 +284,14 @@ public sealed partial class Database : IDisposable
     /// <summary>Rewrites all files without what was overwritten or removed.</summary>
     public unsafe void Compact() => RocksDb.rocksdb_compact_range(_handle, null, 0, null, 0);
 
+    /// <summary>Rewrites the files that hold keys with a prefix.</summary>
+    public unsafe void Compact(ReadOnlySpan<byte> prefix)
+    {
+        ReadOnlySpan<byte> end = KeyRange.EndOfPrefix(prefix);
+        fixed (byte* s = prefix, e = end)
+            RocksDb.rocksdb_compact_range(_handle, s, (nuint)prefix.Length, e, (nuint)end.Length);
+    }
+
     /// <summary>Returns a property of RocksDB ("rocksdb.estimate-num-keys"), or null if it does not exist.</summary>
     public string? Property(string name)
     {
@@ -354,12 +362,19 @@ public sealed partial class Database : IDisposable
         }
 
         var found = Encoding.UTF8.GetString(stored);
-        for (var older = 1; older < options.Format.Version && options is { Migrate: { } migrate, ReadOnly: false }; older++)
+        for (var older = 1; older < options.Format.Version; older++)
         {
             if (found != string.Create(CultureInfo.InvariantCulture, $"{options.Format.Name} {older}"))
                 continue;
-            migrate(this, older);
-            Put(FormatKey, Encoding.UTF8.GetBytes(expected), Durability.Synced);
+            if (older < options.Format.MinVersion)
+            {
+                if (options is not { Migrate: { } migrate, ReadOnly: false })
+                    break;
+                migrate(this, older);
+            }
+
+            if (!options.ReadOnly)
+                Put(FormatKey, Encoding.UTF8.GetBytes(expected), Durability.Synced);
             return;
         }
 

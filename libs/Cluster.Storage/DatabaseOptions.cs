@@ -19,7 +19,11 @@ public enum Compression
 /// <summary>Format of the stored data; stored with it and checked at every open.</summary>
 /// <param name="Name">Kind of data, such as "pinset".</param>
 /// <param name="Version">Increased with every change that older programs cannot read.</param>
-public sealed record FormatVersion(string Name, int Version);
+public sealed record FormatVersion(string Name, int Version)
+{
+    /// <summary>The oldest version that the owner reads, or converts itself. An open for writing raises it, to keep older programs out.</summary>
+    public int MinVersion { get; init; } = Version;
+}
 
 /// <summary>Options of a database. The defaults need about 16 MiB of memory during writes, and half of it when idle.</summary>
 public sealed record DatabaseOptions

@@ -13,7 +13,7 @@ public sealed class CrdtOutput
     /// <summary>Changes of the set, in order; several of one key are possible.</summary>
     public List<KeyChange> Changes { get; } = [];
 
-    /// <summary>Keys that got an addition which lost against their value, and so is not among the changes.</summary>
+    /// <summary>Keys that are not among the changes, but got an addition which lost against their value, or were passed by a state merge.</summary>
     public List<string> Outranked { get; } = [];
 
     /// <summary>Blocks to fetch from other replicas; report each with <c>BlockArrived</c> or <c>BlockUnavailable</c>.</summary>

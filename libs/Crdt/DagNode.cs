@@ -71,17 +71,6 @@ public sealed class DagNode
         return links;
     }
 
-    /// <summary>Parses only the links and the height of a node.</summary>
-    /// <exception cref="CrdtFormatException">As for <see cref="Parse"/>, except for errors in single changes.</exception>
-    public static (IReadOnlyList<BlockId> Links, ulong Height) ParsePlace(ReadOnlySpan<byte> bytes)
-    {
-        ReadOnlySpan<byte> data = default;
-        var reader = new ProtobufReader(bytes);
-        while (reader.Next())
-            if (reader is { Field: 1, IsBytes: true }) data = reader.Bytes;
-        return (ParseLinks(bytes), Delta.ParsePriority(data));
-    }
-
     private static BlockId ParseLink(ReadOnlySpan<byte> bytes)
     {
         var reader = new ProtobufReader(bytes);

@@ -19,12 +19,21 @@ public sealed class DagNodeWriter(MerkleCrdt core, ICrdtTransaction transaction,
         _builder.Put(key, value);
     }
 
+    /// <summary>Sets the value of a key and removes earlier additions in one node, so that no replica sees the key without a value.</summary>
+    public void Replace(string key, ReadOnlyMemory<byte> value, IEnumerable<NodeRef> earlier)
+    {
+        DeltaTombstone[] tombstones = [.. earlier.Select(node => DeltaTombstone.Create(key, node))];
+        MakeRoom(Delta.SizeOf(new DeltaElement(key, value)) + tombstones.Sum(Delta.SizeOf));
+        foreach (var tombstone in tombstones) _builder.Remove(tombstone);
+        _builder.Put(key, value);
+    }
+
     /// <summary>Removes what is known of a key, the additions made here included.</summary>
     public void Remove(string key)
     {
         _builder.DropElements(key);
-        foreach (var id in DeltaBuilder.CommittedAdditions(transaction, key))
-            Remove(new DeltaTombstone(key, id));
+        foreach (var tombstone in DeltaBuilder.CreateTombstones(transaction, key))
+            Remove(tombstone);
     }
 
     /// <summary>Removes one addition, which need not be merged yet.</summary>

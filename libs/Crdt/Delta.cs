@@ -11,13 +11,31 @@ public readonly record struct DeltaElement(string Key, ReadOnlyMemory<byte> Valu
 /// <summary>A removal of one addition of a key.</summary>
 /// <param name="Key">Datastore key with its leading slash.</param>
 /// <param name="Id">Id of the addition with its leading slash; other replicas compare it as text.</param>
-public readonly record struct DeltaTombstone(string Key, string Id);
+public readonly record struct DeltaTombstone(string Key, string Id)
+{
+    /// <summary>The stamp of the addition's node.</summary>
+    public Stamp Stamp { get; init; }
+
+    /// <summary>Returns the removal of a node's addition of a key.</summary>
+    public static DeltaTombstone Create(string key, NodeRef node) => new(key, node.Id.ToElementId()) { Stamp = node.Stamp };
+}
 
 /// <summary>The changes of one node.</summary>
 public sealed class Delta
 {
     /// <summary>Maximum size of a node's delta in bytes: 1 MiB, which bitswap of every peer transfers.</summary>
     public const int MaxSize = 1 << 20;
+
+    // Fields that go-ds-crdt passes over.
+    private const int StampField = 100;
+    private const int LinkStampField = 101;
+    private const int StampFieldSize = 3 + Stamp.Length;
+
+    /// <summary>The stamp of the node.</summary>
+    public Stamp Stamp { get; init; }
+
+    /// <summary>The stamps of the node's links, in their order.</summary>
+    public IReadOnlyList<Stamp> LinkStamps { get; init; } = [];
 
     /// <summary>Additions in the order of the calls.</summary>
     public IReadOnlyList<DeltaElement> Elements { get; init; } = [];
@@ -32,10 +50,11 @@ public sealed class Delta
     public static int SizeOf(DeltaElement element) => ProtobufWriter.SizeOfBytes(ContentSize(element.Key, null, element.Value.Length));
 
     /// <summary>Bytes that a removal adds to the encoding.</summary>
-    public static int SizeOf(DeltaTombstone tombstone) => ProtobufWriter.SizeOfBytes(ContentSize(tombstone.Key, tombstone.Id, 0));
+    public static int SizeOf(DeltaTombstone tombstone) => ProtobufWriter.SizeOfBytes(ContentSize(tombstone));
 
     /// <summary>Bytes of the encoding.</summary>
-    public int Size => Elements.Sum(SizeOf) + Tombstones.Sum(SizeOf) + (Priority == 0 ? 0 : 1 + ProtobufWriter.SizeOfVarint(Priority));
+    public int Size => Elements.Sum(SizeOf) + Tombstones.Sum(SizeOf) + (Priority == 0 ? 0 : 1 + ProtobufWriter.SizeOfVarint(Priority))
+        + (((Stamp.IsDefined ? 1 : 0) + LinkStamps.Count) * StampFieldSize);
 
     /// <summary>Writes the protobuf form, with the same fields in the same order as go-ds-crdt.</summary>
     public void WriteTo(ArrayBufferWriter<byte> output)
@@ -48,58 +67,70 @@ public sealed class Delta
         }
         foreach (var tombstone in Tombstones)
         {
-            ProtobufWriter.Begin(output, 2, ContentSize(tombstone.Key, tombstone.Id, 0));
+            ProtobufWriter.Begin(output, 2, ContentSize(tombstone));
             ProtobufWriter.Text(output, 1, tombstone.Key);
             ProtobufWriter.Text(output, 2, tombstone.Id);
+            if (tombstone.Stamp.IsDefined) WriteStamp(output, StampField, tombstone.Stamp);
         }
-        if (Priority == 0) return;
-        ProtobufWriter.Varint(output, 3 << 3);
-        ProtobufWriter.Varint(output, Priority);
+        if (Priority != 0) ProtobufWriter.Number(output, 3, Priority);
+        if (Stamp.IsDefined) WriteStamp(output, StampField, Stamp);
+        foreach (var stamp in LinkStamps) WriteStamp(output, LinkStampField, stamp);
     }
 
     /// <summary>Reads the protobuf form; unknown fields are passed over.</summary>
     /// <exception cref="CrdtFormatException">Not such a message.</exception>
-    public static Delta Parse(ReadOnlyMemory<byte> bytes)
+    public static Delta Parse(ReadOnlyMemory<byte> bytes) => Parse(bytes.Span, withChanges: true);
+
+    internal static Delta Parse(ReadOnlySpan<byte> bytes, bool withChanges)
     {
+        Stamp stamp = default;
+        List<Stamp> linkStamps = [];
         List<DeltaElement> elements = [];
         List<DeltaTombstone> tombstones = [];
         ulong priority = 0;
-        var reader = new ProtobufReader(bytes.Span);
+        var reader = new ProtobufReader(bytes);
         while (reader.Next())
         {
-            if (reader is { Field: 1, IsBytes: true })
+            if (withChanges && reader is { Field: 1, IsBytes: true })
             {
-                var (key, _, value) = ParseElement(reader.Bytes);
+                var (key, _, value, _) = ParseElement(reader.Bytes);
                 elements.Add(new DeltaElement(key, value));
             }
-            else if (reader is { Field: 2, IsBytes: true })
+            else if (withChanges && reader is { Field: 2, IsBytes: true })
             {
-                var (key, id, _) = ParseElement(reader.Bytes);
-                tombstones.Add(new DeltaTombstone(key, id));
+                var (key, id, _, target) = ParseElement(reader.Bytes);
+                tombstones.Add(new DeltaTombstone(key, id) { Stamp = target });
             }
             else if (reader is { Field: 3, IsBytes: false })
             {
                 priority = reader.Number;
             }
+            else if (reader.Field == StampField)
+            {
+                stamp = Stamp.FromBytes(reader.Bytes);
+            }
+            else if (reader.Field == LinkStampField && linkStamps.Count < DagNode.MaxLinks)
+            {
+                linkStamps.Add(Stamp.FromBytes(reader.Bytes));
+            }
         }
-        return new Delta { Elements = elements, Tombstones = tombstones, Priority = priority };
+        return new Delta { Elements = elements, Tombstones = tombstones, Priority = priority, Stamp = stamp, LinkStamps = linkStamps };
     }
 
-    /// <summary>Reads the priority alone.</summary>
-    /// <exception cref="CrdtFormatException">Not such a message.</exception>
-    internal static ulong ParsePriority(ReadOnlySpan<byte> bytes)
+    internal Stamp GetLinkStamp(int index) => index < LinkStamps.Count ? LinkStamps[index] : default;
+
+    private static void WriteStamp(ArrayBufferWriter<byte> output, int field, Stamp stamp)
     {
-        ulong priority = 0;
-        var reader = new ProtobufReader(bytes);
-        while (reader.Next())
-            if (reader is { Field: 3, IsBytes: false }) priority = reader.Number;
-        return priority;
+        ProtobufWriter.Begin(output, field, Stamp.Length);
+        stamp.Write(output.GetSpan(Stamp.Length));
+        output.Advance(Stamp.Length);
     }
 
-    private static (string Key, string Id, byte[] Value) ParseElement(ReadOnlySpan<byte> bytes)
+    private static (string Key, string Id, byte[] Value, Stamp Stamp) ParseElement(ReadOnlySpan<byte> bytes)
     {
         string key = "", id = "";
         byte[] value = [];
+        Stamp stamp = default;
         var reader = new ProtobufReader(bytes);
         while (reader.Next())
         {
@@ -107,9 +138,13 @@ public sealed class Delta
             if (reader.Field == 1) key = reader.Text;
             else if (reader.Field == 2) id = reader.Text;
             else if (reader.Field == 3) value = reader.Bytes.ToArray();
+            else if (reader.Field == StampField) stamp = Stamp.FromBytes(reader.Bytes);
         }
-        return (key, id, value);
+        return (key, id, value, stamp);
     }
+
+    private static int ContentSize(DeltaTombstone tombstone) =>
+        ContentSize(tombstone.Key, tombstone.Id, 0) + (tombstone.Stamp.IsDefined ? StampFieldSize : 0);
 
     private static int ContentSize(string key, string? id, int value) =>
         ProtobufWriter.SizeOfBytes(Encoding.UTF8.GetByteCount(key))

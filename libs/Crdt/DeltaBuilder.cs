@@ -46,13 +46,16 @@ public sealed class DeltaBuilder
     public bool Remove(ICrdtTransaction transaction, string key)
     {
         DropElements(key);
-        var ids = CommittedAdditions(transaction, key);
-        foreach (var id in ids) Remove(new DeltaTombstone(key, id));
-        return ids.Length > 0;
+        var tombstones = CreateTombstones(transaction, key);
+        foreach (var tombstone in tombstones) Remove(tombstone);
+        return tombstones.Length > 0;
     }
 
-    internal static string[] CommittedAdditions(ICrdtTransaction transaction, string key) =>
-        KeyValueSet.Find(transaction, key)?.Additions.Select(id => id.ToElementId()).Order(StringComparer.Ordinal).ToArray() ?? [];
+    internal static DeltaTombstone[] CreateTombstones(ICrdtTransaction transaction, string key) =>
+    [
+        .. KeyRecord.Load(transaction, key).Additions.Select(entry => DeltaTombstone.Create(key, entry.Node))
+            .OrderBy(tombstone => tombstone.Id, StringComparer.Ordinal),
+    ];
 
     internal void Remove(DeltaTombstone tombstone)
     {
@@ -72,10 +75,12 @@ public sealed class DeltaBuilder
         }
     }
 
-    internal Delta Build(ulong priority) => new()
+    internal Delta Build(ulong priority, Stamp stamp, Stamp[] linkStamps) => new()
     {
         Elements = [.. _elements.Where(element => element is not null).Select(element => element!.Value)],
         Tombstones = [.. _tombstones],
         Priority = priority,
+        Stamp = stamp,
+        LinkStamps = linkStamps,
     };
 }

@@ -20,4 +20,14 @@ public interface ICrdtTransaction
 
     /// <summary>Returns all entries whose keys have a prefix, in the order of the keys' bytes.</summary>
     IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlyMemory<byte> prefix);
+
+    /// <summary>Returns those of them from a key on, which has the prefix. Writes during a scan must not concern keys ahead of it.</summary>
+    IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> start) =>
+        Scan(prefix).SkipWhile(row => start.Span.SequenceCompareTo(row.Key) > 0);
+
+    /// <summary>Removes all keys with a prefix.</summary>
+    void DeletePrefix(ReadOnlySpan<byte> prefix)
+    {
+        foreach (var (key, _) in Scan(prefix.ToArray())) Delete(key);
+    }
 }

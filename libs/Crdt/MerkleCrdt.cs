@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Crdt.States;
 
 namespace Crdt;
 
@@ -11,7 +12,7 @@ namespace Crdt;
 /// go-ds-crdt forgets an interrupted traversal until another node links to it. Here the missing blocks are stored in the transaction that
 /// found them, so that the traversal continues after a restart or when a peer returns.
 /// </remarks>
-public sealed class MerkleCrdt
+public sealed partial class MerkleCrdt
 {
     private readonly SortedDictionary<BlockId, ulong> _heads = [];
     private readonly Dictionary<BlockId, PendingRoot> _roots = [];
@@ -47,7 +48,7 @@ public sealed class MerkleCrdt
     public IReadOnlyCollection<BlockId> Missing => _missing.Keys;
 
     /// <summary>Whether received heads or their ancestors are awaited. Ancestors no longer count once one could not be had.</summary>
-    public bool IsFetching => _announced.Count > 0 || (_missing.Count > 0 && !IsDirty);
+    public bool IsFetching => _announced.Count > 0 || IsCatchingUp;
 
     /// <summary>Whether a block could not be had, so that a repair is due.</summary>
     public bool IsDirty { get; private set; }
@@ -62,11 +63,12 @@ public sealed class MerkleCrdt
             core._roots.Add(CrdtKeys.Id(key), PendingRoot.Parse(value));
         foreach (var (key, value) in store.Scan(CrdtKeys.Missing.ToArray()))
         {
-            var (block, root) = (CrdtKeys.Id(key), BlockId.FromDigest(value));
+            var (block, root) = (CrdtKeys.Id(key), BlockId.FromDigest(value.AsSpan(0, BlockId.DigestLength)));
             core._missing.Add(block, root);
             if (core._roots.TryGetValue(root, out var record)) record.Missing.Add(block);
         }
         core.IsDirty = store.TryGet(CrdtKeys.Dirty, out _);
+        core.IsMergingState = StateMerge.IsRunning(store);
         return core;
     }
 
@@ -76,20 +78,23 @@ public sealed class MerkleCrdt
     /// <summary>Returns the key of a block, for owners of a store that read it without a copy.</summary>
     public static byte[] KeyOfBlock(BlockId id) => CrdtKeys.Block(id);
 
-    /// <summary>Whether a block is merged.</summary>
-    public static bool IsMerged(ICrdtTransaction store, BlockId id) => store.TryGet(CrdtKeys.Processed(id), out _);
+    /// <summary>Whether a block is merged; false if it had a stamp and is deleted.</summary>
+    public static bool IsMerged(ICrdtTransaction store, BlockId id) => SeenSet.Contains(store, new NodeRef(id));
+
+    /// <summary>Whether a node is merged, or is part of a state that is being merged.</summary>
+    public static bool IsMerged(ICrdtTransaction store, NodeRef node) => SeenSet.Contains(store, node);
 
     /// <summary>The value of a key, or null.</summary>
-    public static byte[]? Get(ICrdtTransaction store, string key) => KeyValueSet.Find(store, key)?.Value;
+    public static byte[]? Get(ICrdtTransaction store, string key) => KeyRecord.Load(store, key).Value;
 
     /// <summary>The priority of a key's value; 0 without one.</summary>
-    public static ulong GetPriority(ICrdtTransaction store, string key) => KeyValueSet.Find(store, key)?.Priority ?? 0;
+    public static ulong GetPriority(ICrdtTransaction store, string key) => KeyRecord.Load(store, key).Priority;
 
     /// <summary>All keys with a value, ascending by their bytes.</summary>
     public static IEnumerable<KeyValuePair<string, byte[]>> All(ICrdtTransaction store)
     {
         foreach (var (key, bytes) in store.Scan(CrdtKeys.KeyRecords.ToArray()))
-            if (KeyRecord.Parse(bytes).Value is { } value)
+            if (KeyRecord.Parse(store, key, bytes).Value is { } value)
                 yield return new(System.Text.Encoding.UTF8.GetString(key.AsSpan(1)), value);
     }
 
@@ -97,10 +102,10 @@ public sealed class MerkleCrdt
     /// <returns>The node.</returns>
     public BlockId Commit(ICrdtTransaction transaction, DeltaBuilder builder, CrdtOutput output)
     {
-        var node = new DagNode { Links = [.. _heads.Keys], Delta = builder.Build(MaxHeight + 1) };
+        var node = new DagNode { Links = [.. _heads.Keys], Delta = BuildDelta(transaction, builder) };
         var bytes = node.Encode();
         var id = BlockId.FromBlock(bytes);
-        transaction.Put(CrdtKeys.Block(id), bytes);
+        BlockHistory.Add(transaction, id, node.Delta.Priority, bytes);
 
         // Another replica may have made the very same node of the same heads (both removed the same key), and a walk of ours may wait
         // for it: then it is a part of that walk, and the walk's root is the head.
@@ -117,7 +122,7 @@ public sealed class MerkleCrdt
         foreach (var head in received)
         {
             _seenInBroadcasts.Add(head);
-            if (store.TryGet(CrdtKeys.Processed(head), out _))
+            if (IsMerged(store, head))
             {
                 if (_roots.TryGetValue(head, out var root)) output.Fetches.AddRange(root.Missing);
                 continue;
@@ -141,15 +146,21 @@ public sealed class MerkleCrdt
         if (!isMissing && !_announced.Contains(id)) return;
         if (BlockId.FromBlock(bytes.Span) != id) throw new CrdtFormatException($"the bytes are not those of block {id}");
         var node = DagNode.Parse(bytes);
+        var isMerged = IsMerged(transaction, new NodeRef(id, node.Delta.Stamp));
         if (_announced.Remove(id) && !isMissing)
         {
             root = id;
-            if (_adoptable.Remove(id) && !transaction.TryGet(CrdtKeys.Processed(id), out _)) SetHead(transaction, id, node.Delta.Priority);
+            if (_adoptable.Remove(id) && !isMerged) SetHead(transaction, id, node.Delta.Priority);
         }
         _adoptable.Remove(id);
-        if (transaction.TryGet(CrdtKeys.Processed(id), out _)) return;
-        transaction.Put(CrdtKeys.Block(id), bytes.Span);
         var height = root == id ? node.Delta.Priority : _roots[root].Height;
+        if (isMerged)
+        {
+            // A broadcast, or a link of an older replica, has named a deleted block without its stamp.
+            if (isMissing) Walk(transaction, new NodeRef(id), [], root, height, output);
+            return;
+        }
+        BlockHistory.Add(transaction, id, node.Delta.Priority, bytes.Span);
         Merge(transaction, id, node, root, height, output);
     }
 
@@ -193,20 +204,29 @@ public sealed class MerkleCrdt
         _seenInBroadcasts.Clear();
     }
 
+    internal ulong GetHeight(BlockId tip) => _heads.TryGetValue(tip, out var height) ? height : _roots[tip].Height;
+
     private void Merge(ICrdtTransaction transaction, BlockId id, DagNode node, BlockId root, ulong height, CrdtOutput output)
     {
         KeyValueSet.Merge(transaction, id, node.Delta, output);
-        transaction.Put(CrdtKeys.Processed(id), []);
+        var merged = new NodeRef(id, node.Delta.Stamp);
+        SeenSet.Add(transaction, merged);
         output.Merged.Add(id);
+        Walk(transaction, merged, [.. node.Links.Select((link, i) => new NodeRef(link, node.Delta.GetLinkStamp(i)))], root, height, output);
+    }
+
+    /// <summary>Continues the walk of a root with the links of a merged node.</summary>
+    private void Walk(ICrdtTransaction transaction, NodeRef node, NodeRef[] links, BlockId root, ulong height, CrdtOutput output)
+    {
+        var id = node.Id;
         if (_missing.Remove(id)) transaction.Delete(CrdtKeys.MissingBlock(id));
         if (_roots.TryGetValue(root, out var record)) record.Missing.Remove(id);
 
-        Span<byte> rootDigest = stackalloc byte[BlockId.DigestLength];
-        root.WriteDigest(rootDigest);
-        var attached = node.Links.Count == 0;
-        foreach (var link in node.Links)
+        var attached = links.Length == 0;
+        foreach (var target in links)
         {
-            var merged = transaction.TryGet(CrdtKeys.Processed(link), out _);
+            var link = target.Id;
+            var merged = _heads.ContainsKey(link) || IsMerged(transaction, target);
             if (_roots.TryGetValue(link, out var other) && !other.HasParent)
             {
                 other.HasParent = true;
@@ -228,10 +248,7 @@ public sealed class MerkleCrdt
                 _roots.Add(root, record);
                 transaction.Put(CrdtKeys.Root(root), record.Encode());
             }
-            record.Missing.Add(link);
-            _missing.Add(link, root);
-            transaction.Put(CrdtKeys.MissingBlock(link), rootDigest);
-            output.Fetches.Add(link);
+            AddMissing(transaction, new MissingLink(target, node), root, output);
         }
         if (attached && record is not { HasParent: true }) SetHead(transaction, root, height);
         if (record is { Missing.Count: 0 })
@@ -240,6 +257,14 @@ public sealed class MerkleCrdt
             transaction.Delete(CrdtKeys.Root(root));
         }
         if (IsDirty && _missing.Count == 0) MarkClean(transaction);
+    }
+
+    private void AddMissing(ICrdtTransaction transaction, MissingLink link, BlockId root, CrdtOutput output)
+    {
+        _roots[root].Missing.Add(link.Node.Id);
+        _missing.Add(link.Node.Id, root);
+        link.Write(transaction, root);
+        output.Fetches.Add(link.Node.Id);
     }
 
     private void SetHead(ICrdtTransaction transaction, BlockId id, ulong height)

@@ -24,6 +24,12 @@ internal static class ProtobufWriter
         output.Advance(at);
     }
 
+    public static void Number(ArrayBufferWriter<byte> output, int field, ulong value)
+    {
+        Varint(output, (ulong)(field << 3));
+        Varint(output, value);
+    }
+
     /// <summary>Tag and length of a length-delimited field; the caller writes the content.</summary>
     public static void Begin(ArrayBufferWriter<byte> output, int field, int length)
     {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Crdt.States;
 
 namespace Crdt;
 
@@ -29,7 +30,7 @@ public static class ReplicaPosition
         {
             var missing = Parse(position[(4 + length)..]);
             return Parse(position.Slice(4, length)).All(head => MerkleCrdt.IsMerged(store, head))
-                && Scan(store, CrdtKeys.Missing).All(missing.Contains);
+                && Scan(store, CrdtKeys.Missing).All(missing.Contains) && !StateMerge.IsRunning(store);
         }
         catch (CrdtFormatException)
         {

@@ -1,6 +1,7 @@
 namespace Crdt;
 
 /// <summary>Writes the state of a replica that another program has stored, so that <see cref="MerkleCrdt"/> continues as the same replica.</summary>
+/// <remarks><see cref="FormatMigration"/> completes the store.</remarks>
 public static class StoredReplica
 {
     /// <summary>Adds a node. Whether it is merged is recorded separately.</summary>
@@ -14,10 +15,10 @@ public static class StoredReplica
     }
 
     /// <summary>Records that a node is merged.</summary>
-    public static void PutMerged(ICrdtTransaction transaction, BlockId id)
+    public static void PutMerged(ICrdtTransaction transaction, BlockId id, Stamp stamp = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        transaction.Put(CrdtKeys.Processed(id), []);
+        transaction.Put(CrdtKeys.Processed(id), stamp.ToBytes());
     }
 
     /// <summary>Records a head.</summary>
@@ -50,12 +51,15 @@ public static class StoredReplica
     /// <param name="additions">Nodes that have added the key and whose addition is not removed.</param>
     /// <param name="removals">Nodes whose addition was removed.</param>
     public static void PutKey(
-        ICrdtTransaction transaction, string key, byte[]? value, ulong priority, IEnumerable<BlockId> additions, IEnumerable<BlockId> removals)
+        ICrdtTransaction transaction, string key, byte[]? value, ulong priority, IReadOnlyList<BlockId> additions, IEnumerable<BlockId> removals)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var record = new KeyRecord { Value = value, Priority = value is null ? 0 : priority };
-        record.Additions.AddRange(additions.Where(id => MerkleCrdt.IsMerged(transaction, id)));
-        record.EarlyTombstones.UnionWith(removals.Where(id => !MerkleCrdt.IsMerged(transaction, id)));
-        if (!record.IsEmpty) transaction.Put(CrdtKeys.KeyRecord(key), record.Encode());
+        var record = new LegacyKeyRecord(
+            value,
+            value is null ? 0 : priority,
+            [.. additions.Where(id => MerkleCrdt.IsMerged(transaction, id))],
+            [.. removals.Where(id => !MerkleCrdt.IsMerged(transaction, id))]);
+        if (record is not { Value: null, Additions: [], EarlyTombstones: [] })
+            FormatMigration.Convert(transaction, CrdtKeys.KeyRecord(key), record, record.IsPlain && additions.Count == 1);
     }
 }

@@ -108,6 +108,7 @@ public sealed class SettingEffectsTests
         consensus.crdt.cluster_name                          effect
         consensus.crdt.datastore_namespace                   explained
         consensus.crdt.peerset_metric                        effect
+        consensus.crdt.max_history_bytes                     effect
         consensus.crdt.rebroadcast_interval                  effect
         consensus.crdt.repair_interval                       effect
         consensus.crdt.trusted_peers                         effect

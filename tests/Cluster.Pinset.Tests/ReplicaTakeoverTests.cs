@@ -111,7 +111,7 @@ public sealed class ReplicaTakeoverTests : IDisposable
         {
             var delta = new DeltaBuilder();
             foreach (var pin in new[] { StateFixture.Pin(1), StateFixture.Pin(2) })
-                delta.Put(CrdtPinEntry.FromCid(pin.Cid), BasedOnCodec.Write(PinProtobuf.ToBytes(pin), node));
+                delta.Put(CrdtPinEntry.FromCid(pin.Cid), BasedOnCodec.Write(PinProtobuf.ToBytes(pin), new(node)));
             core.Commit(set, delta, output);
         });
         TakeOver(GoStore.From(_other));

@@ -66,8 +66,12 @@ internal sealed class SimDisk
 
         public void Delete(ReadOnlySpan<byte> key) => _writes.GetAlternateLookup<ReadOnlySpan<byte>>()[key] = null;
 
-        public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlyMemory<byte> prefix) =>
-            throw new NotSupportedException("the core scans only when it is opened");
+        public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlyMemory<byte> prefix)
+        {
+            var entries = new Dictionary<byte[], byte[]>(disk.Seen.Scan(prefix), KeyBytes.Instance);
+            Apply(entries, _writes);
+            return new Reader(entries).Scan(prefix);
+        }
 
         /// <summary>Seen by readers from now on; durable after <see cref="Sync"/>.</summary>
         public void Commit()

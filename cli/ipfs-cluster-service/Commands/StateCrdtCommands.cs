@@ -61,6 +61,10 @@ internal static class StateCrdtCommands
     private static async Task PrintInfoAsync(Invocation invocation, CommandContext run, PinStore store, CancellationToken cancellationToken)
     {
         var crdt = MerkleCrdt.Open(new CrdtStoreReader(store));
+
+        // In the log, because scripts read the output of v1.1.6.
+        if (BlockHistory.Read(new CrdtStoreReader(store)) is { Bytes: > 0 } history)
+            StateCommandLog.History(run.Loggers.CreateLogger("service"), history.Bytes, history.IsComplete ? "complete" : "older nodes are deleted");
         var heads = string.Join(' ', crdt.Heads.Keys.Select(static head => head.ToCid().ToString()));
         await invocation.Output.WriteAsync(
             $"Number of heads: {crdt.Heads.Count}. Current max-height: {crdt.MaxHeight}. Dirty: {(crdt.IsDirty ? "true" : "false")}\nHeads: [{heads}]");

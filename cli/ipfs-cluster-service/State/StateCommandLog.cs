@@ -53,6 +53,9 @@ internal static partial class StateCommandLog
     [LoggerMessage(8216, LogLevel.Information, "imported {Count} pins")]
     internal static partial void ImportedPins(ILogger service, ulong count);
 
+    [LoggerMessage(8239, LogLevel.Information, "history: {Bytes} bytes, {Extent}")]
+    internal static partial void History(ILogger service, long bytes, string extent);
+
     [LoggerMessage(8217, LogLevel.Error, "could not import the entry at line {Line}; the pinset is unchanged")]
     internal static partial void InvalidEntry(ILogger service, long line);
 

@@ -18,7 +18,13 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     /// <summary>First byte of the rows that name conflicts; the key follows. A row may outlast its conflict.</summary>
     public const byte ConflictPrefix = (byte)'C';
 
+    /// <summary>Earlier additions that one write removes at most, so that it fits into a node.</summary>
+    private const int MaxReplaced = 256;
+
     private readonly AdditionReader _additions = new(set);
+
+    /// <summary>Whether <see cref="Put"/> removes earlier additions. v1.1.6 unpins at every tombstone, so not beside it.</summary>
+    public bool ReplacesAdditions { get; init; }
 
     /// <summary>Whether this transaction has recorded a conflict.</summary>
     public bool FoundConflict { get; private set; }
@@ -77,6 +83,32 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         }
     }
 
+    /// <summary>
+    /// Writes a value. A user's pin replaces all earlier additions, a hold the holds and what is based on them, and an automatic write
+    /// those with its base.
+    /// </summary>
+    public void Put(string key, ReadOnlyMemory<byte> value, DagNodeWriter nodes)
+    {
+        if (!ReplacesAdditions)
+        {
+            nodes.Put(key, value);
+            return;
+        }
+
+        var earlier = _additions.Read(key);
+        if (BasedOnCodec.Read(value.Span) is { } basedOn)
+        {
+            earlier = earlier.Where(each => BasedOnCodec.Read(each.Value)?.Id == basedOn.Id);
+        }
+        else if (HoldCodec.IsHold(value.Span))
+        {
+            var holds = earlier.Where(each => HoldCodec.IsHold(each.Value)).Take(MaxReplaced).Select(each => each.Node).ToHashSet();
+            earlier = earlier.Where(each => holds.Contains(GetBase(each).Id));
+        }
+
+        nodes.Replace(key, value, earlier.Take(MaxReplaced).Select(each => new NodeRef(each.Node, each.Stamp)));
+    }
+
     /// <summary>Writes new allocations if the visible pin is the expected one. Earlier writes of the key must be flushed.</summary>
     public bool TryReallocate(AllocationChange change, DagNodeWriter nodes)
     {
@@ -87,7 +119,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
             return false;
         }
 
-        nodes.Put(key, BasedOnCodec.Write(PinProtobuf.ToBytes(pin), visible.Base));
+        Put(key, BasedOnCodec.Write(PinProtobuf.ToBytes(pin), visible.Base), nodes);
         return true;
     }
 
@@ -108,22 +140,27 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     /// <summary>Writes a user's unpin. It also covers the additions that the user has seen only through automatic writes.</summary>
     public void Unpin(string key, MerkleCrdt core, DagNodeWriter nodes)
     {
-        var awaited = core.Missing.Count > 0 && BasedOnCodec.Read(MerkleCrdt.Get(set, key)) is not null
-            ? Array.FindAll(Read(key, _additions.GetNodes(key)), addition => _additions.IsAwaited(key, GetBase(addition)))
+        NodeRef[] awaited = (core.Missing.Count > 0 || core.IsMergingState) && BasedOnCodec.Read(MerkleCrdt.Get(set, key)) is not null
+            ? [.. _additions.Read(key).Select(GetBase).Where(node => _additions.IsAwaited(key, node))]
             : [];
         nodes.Remove(key);
-        foreach (var addition in awaited)
-            nodes.Remove(new DeltaTombstone(key, GetBase(addition).ToElementId()));
+        foreach (var node in awaited)
+            nodes.Remove(DeltaTombstone.Create(key, node));
     }
 
     private static bool MayBeHidden(ReadOnlySpan<byte> winner) => HoldCodec.IsHold(winner) || BasedOnCodec.Read(winner) is not null;
 
-    private static Addition? SelectBest(IEnumerable<Addition> additions) =>
-        additions.Where(IsByUser).Order(Addition.Rank).Aggregate((Addition?)null, static (best, next) =>
-            best is not null && HoldCodec.IsHold(next.Value) && PinProtobuf.TryParse(next.Value, out var hold, out _)
+    private static Addition? SelectBest(IEnumerable<Addition> additions)
+    {
+        // A pin replaces all below it, so only the holds above the highest one are compared.
+        var byUsers = additions.Where(IsByUser);
+        var pin = byUsers.Where(each => !HoldCodec.IsHold(each.Value)).Max(Addition.Rank);
+        return byUsers.Where(each => pin is null || Addition.Rank.Compare(each, pin) > 0).Order(Addition.Rank).Aggregate(pin, static (best, next) =>
+            best is not null && PinProtobuf.TryParse(next.Value, out var hold, out _)
             && PinProtobuf.TryParse(best.Value, out var other, out _) && !HoldRule.MayReplace(hold!, other!) ? best : next);
+    }
 
-    private static BlockId GetBase(Addition addition) => BasedOnCodec.Read(addition.Value) ?? addition.Node;
+    private static NodeRef GetBase(Addition addition) => BasedOnCodec.Read(addition.Value) ?? new(addition.Node, addition.Stamp);
 
     private static bool IsByUser(Addition addition) => BasedOnCodec.Read(addition.Value) is null;
 
@@ -132,27 +169,18 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         ? new(key, value, Existed: true, Restored: true)
         : new(key, Value: default, Existed: true, Restored: false);
 
-    private Addition[] Read(string key, IEnumerable<BlockId> nodes) => [.. nodes.Select(node => _additions.Read(key, node))];
-
-    private (byte[] Value, BlockId Base)? Select(string key)
+    private (byte[] Value, NodeRef Base)? Select(string key)
     {
-        var nodes = _additions.GetNodes(key);
-        if (nodes.Count == 0 || MerkleCrdt.Get(set, key) is not { } winner)
+        if (MerkleCrdt.Get(set, key) is not { } winner)
             return null;
-        if (!MayBeHidden(winner) || (nodes.Count == 1 && BasedOnCodec.Read(winner) is null))
-            return (winner, nodes.Count == 1 ? nodes[0] : Read(key, nodes).Where(IsByUser).Max(Addition.Rank)?.Node ?? nodes[0]);
-
-        // Most pins have one user's addition. Its block, which may hold thousands of pins, is not read then.
-        if (BasedOnCodec.Read(winner) is { } basedOn && nodes.Contains(basedOn)
-            && (nodes.Count == 2 || !Read(key, nodes.Where(node => node != basedOn)).Any(IsByUser)))
-        {
-            return (winner, basedOn);
-        }
+        var additions = _additions.Read(key);
+        if (!MayBeHidden(winner))
+            return additions.Where(IsByUser).Max(Addition.Rank) is { } top ? (winner, GetBase(top)) : null;
 
         // Nodes arrive out of order: a base that is not merged yet may be the best.
-        var additions = Read(key, nodes);
         var best = SelectBest(additions)?.Node;
-        var visible = additions.Where(each => GetBase(each) == best || _additions.IsAwaited(key, GetBase(each))).Max(Addition.Rank);
+        var visible = additions.Where(each => GetBase(each).Id == best || (!IsByUser(each) && _additions.IsAwaited(key, GetBase(each))))
+            .Max(Addition.Rank);
         return visible is null ? null : (visible.Value, GetBase(visible));
     }
 }

@@ -4,19 +4,17 @@ using ProtobufReader = Cluster.Model.ProtobufReader;
 namespace Cluster.Pinset.CrdtStore;
 
 /// <summary>
-/// The field <c>based_on</c> (100) of an automatic write: the digest of the node with the user's addition that it derives from. It is
-/// always the last field, so that users' writes are recognized without parsing.
+/// The field <c>based_on</c> (100) of an automatic write: digest and stamp of the node with the user's addition that it derives from.
+/// It is always the last field, so that users' writes are recognized without parsing.
 /// </summary>
 public static class BasedOnCodec
 {
-    private const int FieldLength = 3 + BlockId.DigestLength;
-
-    private static ReadOnlySpan<byte> Header => [0xA2, 0x06, BlockId.DigestLength];
+    private const int HeaderLength = 3;
 
     /// <summary>Returns the base of a value; null for a user's write and for a malformed value.</summary>
-    public static BlockId? Read(ReadOnlySpan<byte> value)
+    public static NodeRef? Read(ReadOnlySpan<byte> value)
     {
-        if (value.Length < FieldLength || !value[^FieldLength..].StartsWith(Header))
+        if (!EndsWithField(value, BlockId.DigestLength) && !EndsWithField(value, NodeRef.MaxLength))
             return null;
         try
         {
@@ -25,7 +23,7 @@ public static class BasedOnCodec
             var lastLength = 0;
             while (reader.Next())
                 lastLength = reader.RawField.Length;
-            return lastLength == FieldLength ? BlockId.FromDigest(value[^BlockId.DigestLength..]) : null;
+            return EndsWithField(value, lastLength - HeaderLength) ? NodeRef.Parse(value[^(lastLength - HeaderLength)..]) : null;
         }
         catch (FormatException)
         {
@@ -35,10 +33,12 @@ public static class BasedOnCodec
     }
 
     /// <summary>Returns a value with a base, in place of the one that it has.</summary>
-    public static byte[] Write(ReadOnlySpan<byte> value, BlockId basedOn)
+    public static byte[] Write(ReadOnlySpan<byte> value, NodeRef basedOn)
     {
-        Span<byte> digest = stackalloc byte[BlockId.DigestLength];
-        basedOn.WriteDigest(digest);
-        return [.. Read(value) is null ? value : value[..^FieldLength], .. Header, .. digest];
+        var node = basedOn.ToBytes();
+        return [.. Read(value) is { } old ? value[..^(HeaderLength + old.ToBytes().Length)] : value, 0xA2, 0x06, (byte)node.Length, .. node];
     }
+
+    private static bool EndsWithField(ReadOnlySpan<byte> value, int length) =>
+        value.Length >= HeaderLength + length && value[^(HeaderLength + length)..] is [0xA2, 0x06, var found, ..] && found == length;
 }

@@ -32,7 +32,7 @@ public sealed class ConflictCorrector(PinStore store, Func<Func<Cid, bool>>? get
     public void OnIntervalElapsed() => _requested |= Pass.AfterInterval;
 
     /// <summary>Returns whether there is a page to handle. Ancestors that are being fetched may hold the corrections already.</summary>
-    public bool IsDue(MerkleCrdt core) => (_requested | _running) != Pass.None && (core.Missing.Count == 0 || core.IsDirty);
+    public bool IsDue(MerkleCrdt core) => (_requested | _running) != Pass.None && !core.IsCatchingUp;
 
     /// <summary>Handles the next page of committed rows, and returns the number of corrections.</summary>
     public int CorrectPage(MerkleCrdt core, ICrdtTransaction set, DagNodeWriter nodes)

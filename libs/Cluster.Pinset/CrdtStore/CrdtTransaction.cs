@@ -14,6 +14,8 @@ public sealed class CrdtTransaction : ICrdtTransaction
     private readonly WriteBatch _batch;
     private readonly Dictionary<byte[], byte[]?> _staged = new(ByteArrayComparer.Instance); // without the first byte; null: removed
     private readonly Dictionary<byte[], byte[]?>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
+    private readonly List<byte[]> _deletedPrefixes = [];
+    private SortedSet<byte[]>? _sorted; // the staged keys, from the first scan on
     private byte[] _key = new byte[256];
 
     /// <param name="database">What is committed.</param>
@@ -27,35 +29,67 @@ public sealed class CrdtTransaction : ICrdtTransaction
         _lookup = _staged.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
 
+    /// <summary>Whether writes reach the batch only with <see cref="Flush"/>, each key once. Thousands of nodes may change one key.</summary>
+    public bool DefersWrites { get; init; }
+
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out byte[]? value)
     {
         if (_lookup.TryGetValue(key, out value))
             return value is not null;
-        value = _database.GetBytes(WithPrefix(key));
+        value = IsInDeletedPrefix(key) ? null : _database.GetBytes(WithPrefix(key));
         return value is not null;
     }
 
     /// <inheritdoc/>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        _batch.Put(WithPrefix(key), value);
+        if (!DefersWrites)
+            _batch.Put(WithPrefix(key), value);
         _lookup[key] = value.ToArray();
+        _sorted?.Add(key.ToArray());
     }
 
     /// <inheritdoc/>
     public void Delete(ReadOnlySpan<byte> key)
     {
-        _batch.Delete(WithPrefix(key));
+        if (!DefersWrites)
+            _batch.Delete(WithPrefix(key));
         _lookup[key] = null;
+        _sorted?.Add(key.ToArray());
     }
 
     /// <inheritdoc/>
-    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlyMemory<byte> prefix)
+    public void DeletePrefix(ReadOnlySpan<byte> prefix)
     {
-        var staged = _staged.Where(entry => entry.Key.AsSpan().StartsWith(prefix.Span)).OrderBy(entry => entry.Key, ByteArrayComparer.Order).ToArray();
+        _batch.DeletePrefix(WithPrefix(prefix));
+        _deletedPrefixes.Add(prefix.ToArray());
+        foreach (var (key, _) in GetStaged(prefix.ToArray(), prefix.ToArray()))
+            _staged[key] = null;
+    }
+
+    /// <summary>Adds the deferred writes to the batch.</summary>
+    public void Flush()
+    {
+        foreach (var (key, value) in _staged)
+        {
+            if (value is null)
+                _batch.Delete(WithPrefix(key));
+            else
+                _batch.Put(WithPrefix(key), value);
+        }
+    }
+
+    /// <inheritdoc/>
+    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlyMemory<byte> prefix) => Scan(prefix, prefix);
+
+    /// <inheritdoc/>
+    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> start)
+    {
+        var staged = GetStaged(prefix, start);
         var next = 0;
-        using var cursor = _database.CreateCursor(CursorRange.Prefix(WithPrefix(prefix.Span)), fillCache: false);
+        var end = KeyRange.EndOfPrefix(WithPrefix(prefix.Span));
+        using var cursor = _database.CreateCursor(CursorRange.FromRange(WithPrefix(start.Span), end), fillCache: false);
         while (cursor.MoveNext())
         {
             var (key, value) = (cursor.Key[1..].ToArray(), cursor.Value.ToArray());
@@ -65,7 +99,7 @@ public sealed class CrdtTransaction : ICrdtTransaction
                     yield return new(staged[next].Key, written);
             }
 
-            if (!_staged.ContainsKey(key))
+            if ((next == staged.Length || !key.AsSpan().SequenceEqual(staged[next].Key)) && !IsInDeletedPrefix(key))
                 yield return new(key, value);
         }
 
@@ -77,7 +111,32 @@ public sealed class CrdtTransaction : ICrdtTransaction
     }
 
     /// <summary>The owner has written the batch and cleared it: what was staged is read from the database from now on.</summary>
-    public void Written() => _staged.Clear();
+    public void Written()
+    {
+        _staged.Clear();
+        _deletedPrefixes.Clear();
+        _sorted = null;
+    }
+
+    private (byte[] Key, byte[]? Value)[] GetStaged(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> start)
+    {
+        if (_staged.Count == 0)
+            return [];
+        _sorted ??= new(_staged.Keys, ByteArrayComparer.Order);
+        var keys = _sorted.GetViewBetween(start.ToArray(), KeyRange.EndOfPrefix(prefix.Span) ?? [byte.MaxValue]);
+        return [.. keys.Where(key => key.AsSpan().StartsWith(prefix.Span)).Select(key => (key, _staged[key]))];
+    }
+
+    private bool IsInDeletedPrefix(ReadOnlySpan<byte> key)
+    {
+        foreach (var prefix in _deletedPrefixes)
+        {
+            if (key.StartsWith(prefix))
+                return true;
+        }
+
+        return false;
+    }
 
     private ReadOnlySpan<byte> WithPrefix(ReadOnlySpan<byte> key)
     {

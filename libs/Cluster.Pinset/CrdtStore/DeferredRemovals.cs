@@ -37,7 +37,7 @@ public sealed class DeferredRemovals
     /// <returns>Whether more removals are due than fit into this transaction.</returns>
     public bool Reorder(MerkleCrdt core, ICrdtTransaction set, WriteBatch batch, List<KeyChange> changes)
     {
-        if (core.Missing.Count == 0 || core.IsDirty)
+        if (!core.IsCatchingUp)
             return _start < _end && Release(set, batch, changes);
         Defer(batch, changes);
         return false;

@@ -84,8 +84,10 @@ internal sealed class ReplicaTakeover : IDisposable
             if (MerkleCrdt.IsMerged(_set, id))
             {
                 merged--;
-                var (links, height) = DagNode.ParsePlace(bytes);
-                foreach (var link in links)
+                var (stamp, height, links) = NodeHeader.Parse(bytes);
+                if (stamp.IsDefined)
+                    StoredReplica.PutMerged(_set, id, stamp);
+                foreach (var (link, _) in links)
                 {
                     if (!MerkleCrdt.IsMerged(_set, link))
                         missing.TryAdd(link, (id, height));
@@ -104,7 +106,7 @@ internal sealed class ReplicaTakeover : IDisposable
                 throw new UnreadableDataException($"the head {head} of the replicated set is missing");
 
             // The recorded height of a head can be wrong after a repair by v1.1.6.
-            StoredReplica.PutHead(_set, head, DagNode.ParsePlace(block).Height);
+            StoredReplica.PutHead(_set, head, NodeHeader.Parse(block).Height);
         }
 
         foreach (var (link, (parent, height)) in missing)
@@ -126,7 +128,7 @@ internal sealed class ReplicaTakeover : IDisposable
 
     private void CopyKeys(CrdtData source, CancellationToken cancellationToken)
     {
-        var writes = new AutomaticWrites(_set);
+        var hasAutomaticWrites = false;
         foreach (var key in source.ReadKeys())
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -134,16 +136,39 @@ internal sealed class ReplicaTakeover : IDisposable
             var additions = key.Additions.Select(Parse).Where(id => !removals.Contains(id)).ToList();
             _unfinished.UnionWith(additions.Where(id => !MerkleCrdt.IsMerged(_set, id)));
             StoredReplica.PutKey(_set, key.Key, key.Value, key.Priority, additions, removals);
-            if ((BasedOnCodec.Read(key.Value) is null ? key.Value : writes.Resolve(key.Key)) is { } value)
-            {
-                if (CrdtPinEntry.TryRead(key.Key, value, out _, out var pin, out var error))
-                    _pins.Add(pin!);
-                else
-                    _unreadable(key.Key, error);
-            }
-
+            if (BasedOnCodec.Read(key.Value) is null)
+                AddPin(key.Key, key.Value);
+            else
+                hasAutomaticWrites = true;
             Write();
         }
+
+        FormatMigration.Run(_set, () =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Write();
+        });
+        if (!hasAutomaticWrites)
+            return;
+
+        // These depend on the additions that lost, which the migration has read.
+        var writes = new AutomaticWrites(_set);
+        foreach (var (key, _) in MerkleCrdt.All(_set).Where(static entry => BasedOnCodec.Read(entry.Value) is not null))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            AddPin(key, writes.Resolve(key));
+            Write();
+        }
+    }
+
+    private void AddPin(string key, byte[]? value)
+    {
+        if (value is null)
+            return;
+        if (CrdtPinEntry.TryRead(key, value, out _, out var pin, out var error))
+            _pins.Add(pin!);
+        else
+            _unreadable(key, error);
     }
 
     /// <summary>

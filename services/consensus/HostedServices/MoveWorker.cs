@@ -37,6 +37,7 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
                 if (!isCaughtUp)
                     await context.Consensus.CaughtUpAsync(cancellationToken);
                 isCaughtUp = true;
+                await context.Consensus.StateMergedAsync(cancellationToken);
                 delay = await step(cancellationToken) ? MinBackoff
                     : !isBusy() ? IdleInterval
                     : delay * 2 < MaxBackoff ? delay * 2 : MaxBackoff;

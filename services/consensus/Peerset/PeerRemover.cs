@@ -28,6 +28,8 @@ public sealed class PeerRemover(
         if (peer == self && consensus.HasExplicitPeerset)
             await guard.ForgetAsync(peer, cancellationToken);
         await consensus.RemovePeerAsync(peer, cancellationToken);
+        if (!consensus.HasExplicitPeerset)
+            return;
 
         // A caller that goes away now does not keep the repinning from starting.
         using var timeout = new CancellationTokenSource(RepinningTimeout, timeProvider);

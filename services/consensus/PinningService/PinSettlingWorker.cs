@@ -22,6 +22,7 @@ public sealed class PinSettlingWorker(
     /// <returns>Number of contents looked at.</returns>
     public async Task<int> RunOnceAsync(CancellationToken cancellationToken)
     {
+        await consensus.StateMergedAsync(cancellationToken);
         var now = GoTime.Now(timeProvider);
         IReadOnlyList<StateOperation> operations;
         using (var snapshot = consensus.State.CreateSnapshot())

@@ -26,6 +26,7 @@ public sealed class PeerRepinner(PlacementContext context) : IJobHandler
     /// <inheritdoc/>
     public async Task<JobProgress> StepAsync(JobKey job, JobProgress progress, CancellationToken cancellationToken)
     {
+        await context.Consensus.StateMergedAsync(cancellationToken);
         IndexPage page;
         using (var snapshot = context.Consensus.State.CreateSnapshot())
         using (var held = snapshot.AllocatedTo(job.Peer, progress.Cursor.Span))

@@ -41,6 +41,7 @@ public sealed class PinExpirer(
     /// <inheritdoc/>
     public async Task<JobProgress> StepAsync(JobKey job, JobProgress progress, CancellationToken cancellationToken)
     {
+        await consensus.StateMergedAsync(cancellationToken);
         var now = Now;
         var acts = await responsibility.DetermineClosestAsync(cancellationToken);
         IndexPage page;

@@ -30,6 +30,9 @@ public interface IConsensus : IAsyncDisposable
     /// <exception cref="ClusterException">As for <see cref="ReadyAsync"/>.</exception>
     Task CaughtUpAsync(CancellationToken cancellationToken) => ReadyAsync(cancellationToken);
 
+    /// <summary>Completes when no merge of another peer's state is due. Until then <see cref="State"/> is too stale for automatic writes.</summary>
+    Task StateMergedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>
     /// In Raft mode, waits until <see cref="State"/> has every change that any peer acknowledged before the call, and returns true. The other modes have no such
     /// moment: they return false.

@@ -61,6 +61,7 @@ internal sealed class ReplicatingTestPeer : IAsyncDisposable
     public async Task<ReplicatingTestPeer> StartAsync()
     {
         Consensus.Start(Asked);
+        Consensus.StartHistory(Network.Host);
         await Network.StartAsync(CancellationToken.None);
         return this;
     }

@@ -59,7 +59,8 @@ public sealed class RepinningTests : IAsyncLifetime
     [Fact]
     public async Task A_removal_moves_nothing_while_repinning_is_disabled()
     {
-        await using var peer = new TestPeer(wrap: static inner => new FakePeersetConsensus(inner, Self) { RemovalError = null });
+        await using var peer = new TestPeer(wrap: static inner =>
+            new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = true, Members = { Id(1), Id(2) }, RemovalError = null });
         peer.HaveFreeSpace(1, 2);
         await peer.PinAsync(Request(1, Factors(1, 1)));
         await peer.Membership.RemoveAsync(Id(1), default, force: true);

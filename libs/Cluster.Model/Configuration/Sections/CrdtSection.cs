@@ -28,6 +28,7 @@ public sealed record CrdtSection : ISection<CrdtSection>
         new("rebroadcast_interval", SettingKind.Text, OmitWhen.WhenDefault),
         new("peerset_metric", SettingKind.Text, OmitWhen.WhenDefault),
         new("datastore_namespace", SettingKind.Text, OmitWhen.WhenDefault),
+        new("max_history_bytes", SettingKind.Integer, OmitWhen.WhenDefault),
     ]);
 
     static Schema ISection<CrdtSection>.Schema => Keys;
@@ -51,6 +52,9 @@ public sealed record CrdtSection : ISection<CrdtSection>
     public string PeersetMetric { get; init; } = "ping";
 
     public string DatastoreNamespace { get; init; } = "/c";
+
+    /// <summary>Size of the DAG nodes that a peer keeps; 0 keeps all.</summary>
+    public long MaxHistoryBytes { get; init; }
 
     static CrdtSection ISection<CrdtSection>.CreateDefault(LoadingContext context) => new();
 
@@ -88,7 +92,10 @@ public sealed record CrdtSection : ISection<CrdtSection>
             DatastoreNamespace = raw.TextOr("datastore_namespace", DatastoreNamespace),
             RebroadcastInterval = rebroadcast,
             RepairInterval = repair,
+            MaxHistoryBytes = raw.Integer("max_history_bytes"),
         };
+        if (section.MaxHistoryBytes < 0)
+            throw new ConfigurationException("crdt.max_history_bytes is invalid: expected a number of bytes, or 0 to keep all history");
         if (section.RebroadcastInterval <= GoDuration.Zero)
             throw new ConfigurationException("crdt.rebroadcast_interval is invalid");
         if (section.Batching.MaxQueueSize <= 0)
@@ -119,5 +126,6 @@ public sealed record CrdtSection : ISection<CrdtSection>
         ["rebroadcast_interval"] = RebroadcastInterval.ToString(),
         ["peerset_metric"] = PeersetMetric,
         ["datastore_namespace"] = DatastoreNamespace,
+        ["max_history_bytes"] = MaxHistoryBytes,
     };
 }

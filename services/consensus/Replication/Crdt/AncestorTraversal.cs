@@ -30,7 +30,7 @@ internal sealed class AncestorTraversal(IBlockStore store)
         _isWaiting.Remove(node.Block);
         _waitingBytes -= node.Bytes.Length;
         foreach (var link in node.Links)
-            await AddAsync(link, height, cancellationToken);
+            await AddAsync(link.Id, height, cancellationToken);
         return node.Bytes;
     }
 
@@ -43,7 +43,7 @@ internal sealed class AncestorTraversal(IBlockStore store)
             return;
         }
 
-        var (links, height) = DagNode.ParsePlace(bytes.Span);
+        var (_, height, links) = NodeHeader.Parse(bytes.Span);
         if (height >= below)
             return;
         _waiting.Enqueue(new Node(block, bytes, links), height);
@@ -51,5 +51,5 @@ internal sealed class AncestorTraversal(IBlockStore store)
         _waitingBytes += bytes.Length;
     }
 
-    private readonly record struct Node(BlockId Block, ReadOnlyMemory<byte> Bytes, IReadOnlyList<BlockId> Links);
+    private readonly record struct Node(BlockId Block, ReadOnlyMemory<byte> Bytes, IReadOnlyList<NodeRef> Links);
 }

@@ -78,7 +78,7 @@ internal sealed partial class BlockFetcher
     private bool Accept(AncestorDownload telling, ReadOnlyMemory<byte> bytes)
     {
         var block = BlockId.FromBlock(bytes.Span);
-        var links = LinksOf(bytes);
+        var (stamp, _, links) = ReadHeader(bytes);
         lock (_lock)
         {
             if (telling.IsCancelled)
@@ -91,7 +91,7 @@ internal sealed partial class BlockFetcher
 
             if (telling.Expected.Count + links.Count > MaxExpectedBlocks)
                 throw new CrdtFormatException($"more than {MaxExpectedBlocks} blocks are expected");
-            var isNew = AcceptIfNew(telling, block, bytes);
+            var isNew = AcceptIfNew(telling, block, stamp, bytes);
             foreach (var link in links)
                 Expect(telling, link);
             return isNew;
@@ -99,11 +99,11 @@ internal sealed partial class BlockFetcher
     }
 
     /// <summary>Under the lock.</summary>
-    private bool AcceptIfNew(AncestorDownload telling, BlockId block, ReadOnlyMemory<byte> bytes)
+    private bool AcceptIfNew(AncestorDownload telling, BlockId block, Stamp stamp, ReadOnlyMemory<byte> bytes)
     {
         if (!_known.TryGetValue(block, out var quest))
         {
-            if (IsMerged(block))
+            if (IsMerged(new(block, stamp)))
                 return false;
             _known.Add(block, quest = new BlockRequest(block, telling.Reader.Peer, depth: 0));
         }
@@ -121,9 +121,10 @@ internal sealed partial class BlockFetcher
     }
 
     /// <summary>Expects a block from a peer, and requests it from no other unless that has started. Called under the lock.</summary>
-    private void Expect(AncestorDownload telling, BlockId block)
+    private void Expect(AncestorDownload telling, NodeRef link)
     {
-        if (telling.Expected.Add(block) && !_known.ContainsKey(block) && !IsMerged(block))
+        var block = link.Id;
+        if (telling.Expected.Add(block) && !_known.ContainsKey(block) && !IsMerged(link))
             _known.Add(block, new BlockRequest(block, telling.Reader.Peer, depth: 0) { State = BlockRequestState.Promised });
     }
 

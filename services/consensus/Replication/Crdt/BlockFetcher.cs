@@ -85,7 +85,7 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
             {
                 if (_known.TryGetValue(block, out var quest))
                     quest.From ??= from;
-                else if (!IsMerged(block))
+                else if (!IsMerged(new(block)))
                     Enqueue(new BlockRequest(block, from, depth: 0));
             }
         }
@@ -102,6 +102,24 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
             _unmergedBytes -= bytes + OverheadPerBlock;
             if (_unmergedBytes <= MaxUnmergedBytes)
                 _room?.TrySetResult();
+        }
+
+        StartNextRequests();
+    }
+
+    /// <summary>Takes up all room, so that no further block is requested until <see cref="Resume"/>.</summary>
+    internal void Pause()
+    {
+        lock (_lock)
+            _unmergedBytes += MaxUnmergedBytes + 1;
+    }
+
+    internal void Resume()
+    {
+        lock (_lock)
+        {
+            _unmergedBytes -= MaxUnmergedBytes + 1;
+            _room?.TrySetResult();
         }
 
         StartNextRequests();
@@ -138,7 +156,7 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
     }
 
     /// <summary>Whether a block is merged. Called under the lock: a block is merged before it is released, so none is missed between the two.</summary>
-    private bool IsMerged(BlockId block) => MerkleCrdt.IsMerged(_store, block);
+    private bool IsMerged(NodeRef block) => MerkleCrdt.IsMerged(_store, block);
 
     /// <summary>Under the lock.</summary>
     private void Enqueue(BlockRequest quest)
@@ -268,10 +286,10 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
         {
             if (_stop.IsCancellationRequested)
                 return;
-            BlockId[] links = [.. LinksOf(bytes).Where(link => !_known.ContainsKey(link) && !IsMerged(link)).Distinct()];
+            NodeRef[] links = [.. ReadHeader(bytes).Links.Where(link => !_known.ContainsKey(link.Id) && !IsMerged(link)).DistinctBy(link => link.Id)];
             if (links.Length == 0)
                 return;
-            if (quest.Depth + 1 >= MinChainLength && _downloads is null && _network.ReadAncestors(links, quest.From) is { } reader)
+            if (quest.Depth + 1 >= MinChainLength && _downloads is null && _network.ReadAncestors([.. links.Select(link => link.Id)], quest.From) is { } reader)
             {
                 telling = _downloads = new AncestorDownload(reader);
                 foreach (var link in links)
@@ -280,7 +298,7 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
             else
             {
                 foreach (var link in links)
-                    Enqueue(new BlockRequest(link, quest.From, quest.Depth + 1));
+                    Enqueue(new BlockRequest(link.Id, quest.From, quest.Depth + 1));
             }
         }
 
@@ -291,16 +309,16 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
             StartNextRequests();
     }
 
-    /// <summary>Returns the links of a node; none for an invalid one, whose error is reported when it is merged.</summary>
-    private static IReadOnlyList<BlockId> LinksOf(ReadOnlyMemory<byte> bytes)
+    /// <summary>Returns the header of a node; an empty one for an invalid one, whose error is reported when it is merged.</summary>
+    private static NodeHeader ReadHeader(ReadOnlyMemory<byte> bytes)
     {
         try
         {
-            return DagNode.ParseLinks(bytes.Span);
+            return NodeHeader.Parse(bytes.Span);
         }
         catch (CrdtFormatException)
         {
-            return [];
+            return new(default, 0, []);
         }
     }
 

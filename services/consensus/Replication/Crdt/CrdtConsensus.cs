@@ -17,7 +17,7 @@ namespace Cluster.Consensus.CrdtReplication;
 /// Consensus by a merkle-CRDT: each peer writes its own operations to its replica, durably, before it responds, and announces them. Announced heads of other
 /// peers are fetched and merged. Works without a network until <see cref="Start"/>.
 /// </summary>
-public sealed class CrdtConsensus : IConsensus, ICrdtReplica
+public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
 {
     /// <summary>Maximum size of a pin in bytes: larger ones are not transferred by bitswap of all peers.</summary>
     private const int MaxPinBytes = 2 << 20;
@@ -63,7 +63,11 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
             _trusted[peer] = true;
         _reader = new CrdtStoreReader(state);
         _inbox = new CrdtInputQueue(() => _commits!.RequestCommit());
-        _writer = new CrdtWriter(state, _inbox, logger, settings.IsFollower ? null : GetResponsibility);
+        _writer = new CrdtWriter(state, _inbox, logger, settings.IsFollower ? null : GetResponsibility)
+        {
+            ClockJumps = new ClockJumpDetector(clock),
+            ReplacesAdditions = settings.MaxHistoryBytes > 0 ? () => LegacyPeers is { AreAllCurrent: true } : null,
+        };
         Blocks = new CrdtBlockStore(_reader);
         var batching = settings.Batching;
         _commits = batching.IsEnabled
@@ -113,7 +117,11 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
         _capabilities?.SupportsAsync(kind, _getMembers(), cancellationToken) ?? new(OperationKinds.Current.Understood.Contains(kind));
 
     /// <inheritdoc/>
-    public Task CaughtUpAsync(CancellationToken cancellationToken) => _writer.CatchUp.WaitAsync(() => _writer.KnowsPeers, _clock, cancellationToken);
+    public async Task CaughtUpAsync(CancellationToken cancellationToken)
+    {
+        await _writer.CatchUp.WaitAsync(() => _writer.KnowsPeers, _clock, cancellationToken);
+        await StateMergedAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
@@ -167,10 +175,6 @@ public sealed class CrdtConsensus : IConsensus, ICrdtReplica
 
     /// <inheritdoc/>
     public Task AddPeerAsync(PeerId peer, CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task RemovePeerAsync(PeerId peer, CancellationToken cancellationToken) => throw new ClusterException(
-        ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
 
     /// <inheritdoc/>
     public async Task CleanAsync(CancellationToken cancellationToken)

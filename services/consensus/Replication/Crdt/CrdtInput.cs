@@ -28,6 +28,9 @@ internal abstract record CrdtInput
     /// <summary>Requests all missing blocks again.</summary>
     internal sealed record Repair : CrdtInput;
 
+    /// <summary>A bounded part of a state merge, or of the deletion of old blocks.</summary>
+    internal sealed record Step(Action<MerkleCrdt, ICrdtTransaction, CrdtOutput> Run, TaskCompletionSource Done) : CrdtInput;
+
     /// <summary>Replaces the state.</summary>
     internal sealed record ReplaceState(CrdtReplacement Replacement, TaskCompletionSource<ulong> Done) : CrdtInput;
 }

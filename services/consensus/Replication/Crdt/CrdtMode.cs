@@ -1,3 +1,4 @@
+using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;
@@ -28,10 +29,14 @@ internal sealed class CrdtMode : IConsensusMode
         var options = CrdtOptions.From(configuration.Crdt) with { IsFollower = configuration.Cluster.FollowerMode };
         var consensus = new CrdtConsensus(network.Host.Id, state, options, metrics, TimeProvider.System, Random.Shared, logger);
         consensus.Start(new CrdtNetwork(network, consensus, peering.ClusterName, OperationKinds.Current, service.Context.Loggers));
+        consensus.StartHistory(network.Host);
         Consensus = consensus;
     }
 
     public IConsensus Consensus { get; }
+
+    public void AddHostedServices(IServiceCollection services) => services.AddHostedService(
+        provider => new HistoryHostedService((CrdtConsensus)Consensus, provider.GetRequiredService<AlertList>(), TimeProvider.System));
 
     /// <summary>Opens the database of a peer in CRDT mode, after taking over the pinset of v1.1.6 if there is one.</summary>
     private static Database OpenDatabase(string folder, ClusterConfiguration configuration, ServiceOptions options, ILogger logger)

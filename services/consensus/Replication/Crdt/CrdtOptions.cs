@@ -27,6 +27,12 @@ public sealed record CrdtOptions
     /// <summary>Name of the metric whose publishers are the members.</summary>
     public string PeersetMetric { get; init; } = "ping";
 
+    /// <summary>Size of the blocks that are kept; 0 for all.</summary>
+    public long MaxHistoryBytes { get; init; }
+
+    /// <summary>Interval at which old blocks are deleted. The delays before a state merge derive from it.</summary>
+    public TimeSpan HistoryInterval { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>From the configuration.</summary>
     public static CrdtOptions From(CrdtSection section) => new()
     {
@@ -36,5 +42,6 @@ public sealed record CrdtOptions
         RepairInterval = section.RepairInterval.ToTimeSpan(),
         RebroadcastInterval = section.RebroadcastInterval.ToTimeSpan(),
         PeersetMetric = section.PeersetMetric,
+        MaxHistoryBytes = section.MaxHistoryBytes,
     };
 }

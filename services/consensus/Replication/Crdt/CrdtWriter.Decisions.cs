@@ -29,7 +29,7 @@ internal sealed partial class CrdtWriter
             var (present, isHold) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), true);
             var pin = HoldRule.Merge(present, wanted!);
             written[cid] = (pin, isHold);
-            write.Nodes.Put(CrdtPinEntry.FromCid(cid), isHold ? HoldCodec.Write(pin) : PinProtobuf.ToBytes(pin));
+            write.Automatic.Put(CrdtPinEntry.FromCid(cid), isHold ? HoldCodec.Write(pin) : PinProtobuf.ToBytes(pin), write.Nodes);
         }
     }
 
@@ -38,12 +38,15 @@ internal sealed partial class CrdtWriter
         foreach (var operation in operations)
         {
             write.Pins.Requests.Touch(operation.Cid);
-            if (!write.Pins.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
+
+            // A state that is merged in part may have brought a pin without its requests. The content stays unsettled.
+            if (_core.IsMergingState || _core.IsExpectingState || !write.Pins.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
                 continue;
+            var key = CrdtPinEntry.FromCid(operation.Cid);
             if (pin is null)
-                write.Nodes.Remove(CrdtPinEntry.FromCid(operation.Cid));
-            else
-                write.Nodes.Put(CrdtPinEntry.FromCid(operation.Cid), PinProtobuf.ToBytes(pin));
+                write.Nodes.Remove(key);
+            else if (write.Automatic.GetVisible(key) is not null) // else its removal is deferred, and a write would undo that
+                write.Automatic.Put(key, PinProtobuf.ToBytes(pin), write.Nodes);
         }
 
         Project(write);

@@ -41,6 +41,7 @@ internal sealed partial class CrdtWriter
             {
                 if (input is CrdtInput.BlockReceived arrived && e is not StorageException)
                     CrdtLog.BadBlock(_logger, arrived.Block.ToString(), e.Message);
+                (input as CrdtInput.Step)?.Done.TrySetException(e);
                 Complete(input);
             }
         }

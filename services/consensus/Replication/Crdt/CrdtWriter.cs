@@ -46,6 +46,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         _reader = new CrdtStoreReader(store);
         _core = MerkleCrdt.Open(_reader);
         MigratePins();
+        SetStateDue(_core.IsMergingState);
         _removals = new DeferredRemovals(store);
         _corrector = new ConflictCorrector(store, getResponsibility);
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
@@ -136,6 +137,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     {
         foreach (var input in inputs)
             Complete(input);
+        PublishHistory();
         if (_logger.IsEnabled(LogLevel.Debug))
             output.Merged.ForEach(block => CrdtLog.Merged(_logger, block.ToString()));
         _heads = HeadsBroadcast.Encode(_core.HeadsToBroadcast);
@@ -195,12 +197,13 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
 
     private ulong WriteAsOne(List<CrdtInput> inputs, IReadOnlyList<CommitRequest> requests, CrdtOutput output)
     {
+        PrepareCore();
         var wasDirty = _core.IsDirty;
         using var transaction = _store.Begin();
-        var set = new CrdtTransaction(_store.Database, transaction.Batch, transaction.DagKeyPrefix);
+        var set = new CrdtTransaction(_store.Database, transaction.Batch, transaction.DagKeyPrefix) { DefersWrites = true };
         foreach (var input in inputs)
             Apply(input, set, output);
-        var automatic = new AutomaticWrites(set, transaction);
+        var automatic = new AutomaticWrites(set, transaction) { ReplacesAdditions = ReplacesAdditions?.Invoke() == true };
         automatic.Resolve(output);
         if (_removals.Reorder(_core, set, transaction.Batch, output.Changes))
             _inbox.SignalWriter();
@@ -220,7 +223,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                 switch (request.Operations[i].Kind)
                 {
                     case StateOperationKind.Pin:
-                        nodes.Put(key, request.Values![i]);
+                        automatic.Put(key, request.Values![i], nodes);
                         break;
                     case StateOperationKind.Unpin:
                         automatic.Unpin(key, _core, nodes);
@@ -248,6 +251,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         if (reallocations is not null)
             Reallocate(reallocations, write);
         Correct(write);
+        set.Flush();
 
         // The tracker acts on these changes and remembers its position: they must be durable.
         var sequence = transaction.Batch.Count == 0
@@ -285,7 +289,11 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
             case CrdtInput.BlockUnavailable unavailable:
                 MarkUnavailable(set, unavailable.Block);
                 break;
+            case CrdtInput.Step step:
+                step.Run(_core, set, output);
+                break;
             case CrdtInput.Rebroadcast:
+                SuggestLimit(set);
                 _corrector.OnIntervalElapsed();
                 _core.Rebroadcast(output);
                 _core.RetryMissing(output);
@@ -415,6 +423,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     {
         if (input is CrdtInput.BlockReceived arrived)
             _links?.Fetcher.Settled(arrived.Block, arrived.Bytes.Length);
+        (input as CrdtInput.Step)?.Done.TrySetResult();
     }
 
     /// <summary>A pinset without a DAG was written when this peer was alone: its pins become the first nodes.</summary>

@@ -93,15 +93,16 @@ public sealed class AutomaticWriteTests
         {
             var noise = new byte[random.Next(80)];
             random.NextBytes(noise);
-            var node = BlockId.FromBlock(noise);
+            var node = new NodeRef(BlockId.FromBlock(noise), random.Next(2) == 0 ? default : new(Guid.AllBitsSet, 1));
+            var length = 3 + node.ToBytes().Length;
             var value = PinProtobuf.ToBytes(Put(i, Convert.ToHexString(noise)).Pin!);
             var automatic = BasedOnCodec.Write(BasedOnCodec.Write(value, default), node);
             Assert.Null(BasedOnCodec.Read(value));
             Assert.Equal(node, BasedOnCodec.Read(automatic));
             Assert.Equal(BasedOnCodec.Write(value, node), automatic);
             Assert.Equal(value, PinProtobuf.ToBytes(PinProtobuf.Parse(automatic)));
-            Assert.Null(BasedOnCodec.Read([.. value, 0x2A, 35, .. automatic[^35..]]));
-            Assert.Equal(node, BasedOnCodec.Read([.. noise, .. automatic[^35..]]) ?? node);
+            Assert.Null(BasedOnCodec.Read([.. value, 0x2A, (byte)length, .. automatic[^length..]]));
+            Assert.Equal(node, BasedOnCodec.Read([.. noise, .. automatic[^length..]]) ?? node);
         }
     }
 

@@ -1,0 +1,40 @@
+using Libp2p;
+
+namespace Cluster.Consensus.CrdtReplication;
+
+/// <content>Bounds the history.</content>
+public sealed partial class CrdtConsensus
+{
+    private StateFetcher? _states;
+
+    /// <summary>The peers that need all history; null before <see cref="StartHistory"/>.</summary>
+    internal LegacyPeerWatcher? LegacyPeers { get; private set; }
+
+    internal long StateMerges => _states?.Merges ?? 0;
+
+    /// <inheritdoc/>
+    public Task StateMergedAsync(CancellationToken cancellationToken) => _writer.WhenStateMerged.WaitAsync(cancellationToken);
+
+    /// <summary>Forgets a departed peer that keeps the limit of the history from being applied. Members cannot be removed.</summary>
+    public Task RemovePeerAsync(PeerId peer, CancellationToken cancellationToken) =>
+        _settings.MaxHistoryBytes > 0 && !_getMembers().Contains(peer) && LegacyPeers?.TryForget(peer) == true
+            ? Task.CompletedTask
+            : throw new ClusterException(ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
+
+    /// <summary>Begins to serve and merge states and to delete blocks. Once, after <see cref="Start"/> and before the host listens.</summary>
+    internal void StartHistory(Libp2pHost host)
+    {
+        var protocol = new StateProtocol(host, State, IsTrusted, _logger);
+        protocol.Serve();
+        LegacyPeers = new LegacyPeerWatcher(host, State, IsTrusted, _getMembers, _logger);
+        var dependencies = new HistoryDependencies(State, _writer, LegacyPeers, _settings, _clock, _logger);
+        _states = new StateFetcher(dependencies, protocol, _fetcher!);
+        _loops = Task.WhenAll(_loops, RunAsync());
+
+        async Task RunAsync()
+        {
+            using var observing = host.Observe(LegacyPeers);
+            await Task.WhenAll(_states.RunAsync(_stop.Token), new HistoryTrimmer(dependencies).RunAsync(_stop.Token));
+        }
+    }
+}

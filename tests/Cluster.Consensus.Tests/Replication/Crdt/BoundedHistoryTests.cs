@@ -1,0 +1,203 @@
+using Cluster.Consensus.Alerts;
+using Cluster.Consensus.CrdtReplication;
+using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Tests.Peering;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+using Cluster.Pinset.CrdtStore;
+using Cluster.Pinset.SystemRecords;
+using Cluster.Storage;
+using Crdt;
+using Crdt.States;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Consensus.Tests.CrdtReplication;
+
+public sealed class BoundedHistoryTests
+{
+    private static readonly CrdtOptions Unlimited = new() { HistoryInterval = TimeSpan.FromMilliseconds(50) };
+    private static readonly CrdtOptions Limited = Unlimited with { MaxHistoryBytes = 1 };
+
+    [Fact]
+    public async Task Both_sides_of_a_partition_keep_their_pins_and_unpins_without_history()
+    {
+        await using var a = await new ReplicatingTestPeer(10, settings: Limited).StartAsync();
+        await using var b = await new ReplicatingTestPeer(10, settings: Limited).StartAsync();
+        var before = b.State.Totals;
+        var mark = new Mark(MarkType.Drain, a.Id);
+        await CommitAsync(a, Unpin(1), Unpin(2), StateOperation.Put(mark.ToPin()), Pin(20), Pin(21));
+        await CommitAsync(b, Unpin(3), Pin(2), Pin(30), Pin(31));
+        await Task.WhenAll(UntilTrimmedAsync(a), UntilTrimmedAsync(b));
+
+        await b.DialAsync(a);
+
+        int[] expected = [0, 2, 4, 5, 6, 7, 8, 9, 20, 21, 30, 31];
+        foreach (var peer in new[] { a, b })
+        {
+            await peer.UntilAsync(() => Enumerable.Range(0, 40).Where(i => peer.State.Contains(TestPeer.Cid(i))).SequenceEqual(expected));
+            await peer.UntilAsync(() => peer.Consensus.StateMerges == 1 && peer.State.Totals.Count == 12);
+        }
+
+        await b.CatchUpAsync(a);
+        Assert.Equal([mark], b.State.Marks.All);
+        Assert.Equal(before.Epoch.ToArray(), b.State.Totals.Epoch.ToArray());
+
+        // The tracker learns of the removal as of any other, and after all additions.
+        List<Pinset.Changes.StateChange> changes = [];
+        Assert.True(b.State.TryReadChanges(before.Sequence, 100, int.MaxValue, changes));
+        Assert.Equal(Pinset.Changes.ChangeKind.Removed, changes[^1].Kind);
+    }
+
+    [Fact]
+    public async Task A_follower_without_a_limit_joins_by_a_state_and_gives_none()
+    {
+        await using var source = await new ReplicatingTestPeer(3000, settings: Limited with { TrustAll = false }).StartAsync();
+        await UntilTrimmedAsync(source);
+        await using var follower = await new ReplicatingTestPeer(settings: Unlimited).StartAsync();
+        await follower.DialAsync(source);
+        await follower.UntilAsync(() => follower.Consensus.StateMerges == 1);
+        await follower.CatchUpAsync(source);
+        Assert.False(ReadHistory(follower).IsComplete);
+        Assert.False(StateMerge.HasStagedPages(new CrdtStoreReader(follower.State)));
+        Assert.Empty(new StateProtocol(source.Network.Host, source.State, source.Consensus.IsTrusted, NullLogger.Instance).GetSources());
+    }
+
+    [Fact]
+    public async Task A_merge_continues_after_a_kill_and_settles_no_pin_until_its_end()
+    {
+        await using var source = await new ReplicatingTestPeer(5).StartAsync();
+        await CommitAsync(source, Unpin(1), Pin(20));
+        await using var peer = new CrdtTestPeer(1, new InMemoryCrdtNetwork(), Unlimited);
+        var settle = StateOperation.Settle(TestPeer.Cid(30), GoTime.FromUnix(1_700_000_000));
+        await peer.Consensus.CommitAsync([StateOperation.Put(RequestedContent.Mark(CrdtTestPeer.Pin(30)))], default);
+        await peer.Consensus.ShutdownAsync(default);
+        BeginMerge(peer.State, source.State);
+        await peer.CrashAsync();
+
+        await peer.Consensus.CommitAsync([settle], default);
+        Assert.True(RequestedContent.IsMarked(peer.State.Find(TestPeer.Cid(30))!));
+        Assert.False(peer.Consensus.StateMergedAsync(default).IsCompleted);
+        Assert.False(peer.Consensus.Includes(source.Consensus.GetPosition()));
+
+        await using var unconnected = new ReplicatingTestPeer();
+        peer.Consensus.StartHistory(unconnected.Network.Host);
+        await peer.UntilAsync(() => peer.Consensus.StateMergedAsync(default).IsCompleted);
+        Assert.Equal([0, 2, 3, 4, 20, 30], Enumerable.Range(0, 40).Where(i => peer.State.Contains(TestPeer.Cid(i))));
+        Assert.True(peer.Consensus.Includes(source.Consensus.GetPosition()));
+        await peer.Consensus.CommitAsync([settle], default);
+        Assert.False(peer.State.Find(TestPeer.Cid(30)) is { } pin && RequestedContent.IsMarked(pin));
+    }
+
+    [Fact]
+    public async Task An_old_trusted_peer_suspends_the_limit_until_it_is_removed()
+    {
+        await using var peer = await new ReplicatingTestPeer(settings: Limited).StartAsync();
+        await using (var old = await StartOldAsync())
+        {
+            await old.DialAsync(peer);
+            await peer.UntilAsync(() => peer.Log.Lines.Any(line => line.Text.Contains($"not applied: {old.Id}", StringComparison.Ordinal)));
+        }
+
+        await CommitAsync(peer, Pin(1), Pin(1), Pin(1));
+        Assert.Equal(3, CountAdditions(peer, 1));
+        Assert.True(ReadHistory(peer).IsComplete);
+        var restarted = new LegacyPeerWatcher(peer.Network.Host, peer.State, static _ => true, static () => [], NullLogger.Instance);
+
+        await peer.Consensus.RemovePeerAsync(Assert.Single(await restarted.FindBlockersAsync(default)), default);
+
+        await UntilTrimmedAsync(peer);
+        await peer.UntilAsync(() => peer.Consensus.LegacyPeers!.AreAllCurrent);
+        await CommitAsync(peer, Pin(1));
+        Assert.Equal(1, CountAdditions(peer, 1));
+    }
+
+    [Fact]
+    public async Task An_untrusted_old_peer_raises_an_alert_and_suspends_nothing()
+    {
+        await using var peer = await new ReplicatingTestPeer(settings: Limited with { TrustAll = false }).StartAsync();
+        var alerts = new AlertList();
+        using var reporter = new HistoryHostedService(peer.Consensus, alerts, TimeProvider.System);
+        await using var old = await StartOldAsync();
+        await old.DialAsync(peer);
+        await CommitAsync(peer, Pin(1), Pin(2));
+        await UntilTrimmedAsync(peer);
+        await peer.UntilAsync(() => alerts.NewestFirst().Count > 0);
+        Assert.Equal(old.Id.Bytes.ToArray(), Assert.Single(alerts.NewestFirst()).Metric.Peer.ToByteArray());
+    }
+
+    [Fact]
+    public async Task A_repeated_pin_writes_a_constant_number_of_bytes()
+    {
+        await using var peer = new CrdtTestPeer(1, new InMemoryCrdtNetwork());
+        List<long> written = [];
+        for (var i = 0; i < 100; i++)
+        {
+            var before = peer.LogBytes();
+            await peer.PinAsync(1);
+            written.Add(peer.LogBytes() - before);
+        }
+
+        Assert.InRange(written[^1], 1, written[10] + 32);
+        await peer.UnpinAsync(1);
+        Assert.Empty(MerkleCrdt.All(peer.Set));
+    }
+
+    [Fact]
+    public void A_jump_of_the_wall_clock_is_detected_once()
+    {
+        var timeProvider = new JumpingTimeProvider();
+        var detector = new ClockJumpDetector(timeProvider);
+        Assert.False(detector.HasJumped());
+        timeProvider.Now += TimeSpan.FromHours(1);
+        Assert.True(detector.HasJumped());
+        Assert.False(detector.HasJumped());
+    }
+
+    private static StateOperation Pin(int number) => StateOperation.Put(CrdtTestPeer.Pin(number));
+
+    private static StateOperation Unpin(int number) => StateOperation.Remove(TestPeer.Cid(number));
+
+    private static BlockHistory ReadHistory(ReplicatingTestPeer peer) => BlockHistory.Read(new CrdtStoreReader(peer.State));
+
+    private static int CountAdditions(ReplicatingTestPeer peer, int number) =>
+        new AdditionReader(new CrdtStoreReader(peer.State)).Read(CrdtPinEntry.FromCid(TestPeer.Cid(number))).Count();
+
+    private static Task UntilTrimmedAsync(ReplicatingTestPeer peer) => peer.UntilAsync(
+        () => ReadHistory(peer).Bytes == peer.Heads.Keys.Sum(head => new CrdtStoreReader(peer.State).SizeOf(MerkleCrdt.KeyOfBlock(head))));
+
+    private static async Task CommitAsync(ReplicatingTestPeer peer, params StateOperation[] operations)
+    {
+        foreach (var operation in operations)
+            await peer.Consensus.CommitAsync([operation], default);
+    }
+
+    private static async Task<ReplicatingTestPeer> StartOldAsync()
+    {
+        var old = await new ReplicatingTestPeer().StartAsync();
+        old.Network.Host.RemoveHandler(StateProtocol.Protocol);
+        old.Network.Host.Handle(PeerRpcClient.Protocol, static (_, _) => Task.CompletedTask);
+        return old;
+    }
+
+    private static void BeginMerge(PinStore store, PinStore source)
+    {
+        using var transaction = store.Begin();
+        var set = new CrdtTransaction(store.Database, transaction.Batch, transaction.DagKeyPrefix);
+        var pages = 0;
+        foreach (var page in StateSource.ReadPages(new CrdtStoreReader(source)).SkipLast(1))
+            StateMerge.Stage(set, pages++, page);
+        MerkleCrdt.Open(set).BeginStateMerge(set, pages, new CrdtOutput());
+        transaction.Commit(Durability.Synced);
+    }
+
+    private sealed class JumpingTimeProvider : TimeProvider
+    {
+        public DateTimeOffset Now { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => Now;
+
+        public override long GetTimestamp() => 0;
+    }
+}
