@@ -137,16 +137,21 @@ public sealed partial class PinReplacement : IDisposable
         }
 
         RemoveEarlier(pin.Cid);
+        WriteRows(pin, _batch, _batch, _batch);
+        foreach (var records in _systemRecords)
+            records.OnPinAdded(pin);
+    }
+
+    private void WriteRows(Pin pin, IRowWriter pins, IRowWriter log, IRowWriter indexes)
+    {
         var record = PinRecord.ToBytes(pin);
         var number = ++_sequence;
         var value = new byte[record.Length + 8];
         BinaryPrimitives.WriteUInt64LittleEndian(value, number);
         record.CopyTo(value.AsSpan(8));
-        _batch.Put(_key.Begin(_after.Generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
-        _batch.Put(_key.Begin(_after.Generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
-        _indexes.Add(_after.Generation, new PinRecordView(record));
-        foreach (var records in _systemRecords)
-            records.OnPinAdded(pin);
+        pins.Put(_key.Begin(_after.Generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
+        log.Put(_key.Begin(_after.Generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
+        _indexes.Add(_after.Generation, new PinRecordView(record), indexes);
         _counts[pin.Type.ToStoredIndex()]++;
     }
 

@@ -86,6 +86,14 @@ public sealed partial class Database
         RocksDb.rocksdb_options_set_max_total_wal_size(native, (ulong)options.MaxWalBytes);
         RocksDb.rocksdb_options_set_level_compaction_dynamic_level_bytes(native, 1);
 
+        // Larger files in deeper levels, so that all stay open: a lookup in a closed one reads its index first.
+        RocksDb.rocksdb_options_set_target_file_size_multiplier(native, 2);
+
+        // Compactions end a file where the first byte of the keys changes, so that unused ranges are free for a bulk load.
+        var partitioner = RocksDb.rocksdb_sst_partitioner_fixed_prefix_factory_create(1);
+        RocksDb.rocksdb_options_set_sst_partitioner_factory(native, partitioner);
+        RocksDb.rocksdb_sst_partitioner_factory_destroy(partitioner);
+
         // Most pins are new: a filter for the memtable avoids a search in its skip list.
         RocksDb.rocksdb_options_set_memtable_whole_key_filtering(native, 1);
         RocksDb.rocksdb_options_set_memtable_prefix_bloom_size_ratio(native, 0.02);

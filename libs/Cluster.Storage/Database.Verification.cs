@@ -12,15 +12,36 @@ public sealed partial class Database
     /// <summary>Bytes of checksum, length and type before a record of a log. A record begins with the number of its write.</summary>
     private const int RecordHeaderBytes = 7;
 
+    private readonly Lock _verificationLock = new();
+
+    /// <summary>Whether the open left the tables out. Each read checks its blocks, so damage never looks like absence.</summary>
+    public bool HasUnverifiedTables { get; private init; }
+
     /// <summary>Returns whether a folder holds a database, or the remains of one.</summary>
     public static bool Exists(string path) => Directory.Exists(path) && new DirectoryInfo(path).EnumerateFiles()
         .Any(static file => file.Name is "CURRENT" or SyncMark.FileName || file.Extension is ".sst" or ".log");
 
-    private static void Verify(string path, DatabaseOptions options)
+    /// <summary>Reads all tables of the open database and compares their checksums. A disposal waits for it.</summary>
+    /// <exception cref="StorageException">Corruption: a table is damaged or missing.</exception>
+    public void VerifyTables()
     {
         try
         {
-            VerifyFiles(path, options with { ReadOnly = true });
+            lock (_verificationLock)
+                VerifyTables(_handle, Path);
+        }
+        catch (StorageException e) when (e.MeansDamagedFile)
+        {
+            throw StorageException.FromDamage(Path, e.Message);
+        }
+    }
+
+    /// <returns>Whether the tables were checked too.</returns>
+    private static bool Verify(string path, DatabaseOptions options)
+    {
+        try
+        {
+            return VerifyFiles(path, options with { ReadOnly = true });
         }
         catch (Exception e) when (e is StorageException or IOException)
         {
@@ -32,7 +53,7 @@ public sealed partial class Database
         }
     }
 
-    private static void VerifyFiles(string path, DatabaseOptions options)
+    private static bool VerifyFiles(string path, DatabaseOptions options)
     {
         var synced = SyncMark.Read(path);
         using var handle = OpenHandle(path, options, native =>
@@ -46,6 +67,14 @@ public sealed partial class Database
             throw StorageException.FromDamage(path, $"it can be read up to write {last}, but {synced} writes were stored");
         if (ReadFirstLogged(path) is { } first && first <= last && ReadLastFlushed(path, options) + 1 < first)
             throw StorageException.FromDamage(path, $"writes before number {first} are missing");
+        if (new DirectoryInfo(path).EnumerateFiles("*.sst").Sum(static table => table.Length) > options.MaxVerifiedBytes)
+            return false;
+        VerifyTables(handle, path);
+        return true;
+    }
+
+    private static void VerifyTables(DatabaseHandle handle, string path)
+    {
         RocksDb.rocksdb_verify_checksum(handle, out var error);
         RocksDb.Check(error, path);
     }

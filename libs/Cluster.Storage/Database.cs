@@ -50,7 +50,7 @@ public sealed partial class Database : IDisposable
     private ulong LastSequence => RocksDb.rocksdb_get_latest_sequence_number(_handle);
 
     /// <summary>
-    /// Opens the database in a folder and checks its format. Unless it is only read, all its files are checked first; a damaged one is left as it is.
+    /// Opens the database in a folder and checks its format. Unless it is only read, its files are checked first; a damaged one is left as it is.
     /// </summary>
     /// <exception cref="StorageException">
     /// LockHeld, Corruption, NotFound, UnknownFormat, EngineMissing and others; the message says what to do.
@@ -64,14 +64,17 @@ public sealed partial class Database : IDisposable
         Database? database = null;
         try
         {
-            if (!options.ReadOnly && Exists(full))
-                Verify(full, options);
-            database = new Database(OpenHandle(full, options), full, WriteBufferBytes(options));
+            var isUnverified = !options.ReadOnly && Exists(full) && !Verify(full, options);
+            database = new Database(OpenHandle(full, options), full, WriteBufferBytes(options)) { HasUnverifiedTables = isUnverified };
             database.CheckFormat(options);
 
             // The engine has flushed what it recovered.
             if (!options.ReadOnly)
+            {
+                Bulk.BulkLoad.DeleteFiles(full);
                 database._mark = new SyncMark(full, database.LastSequence);
+            }
+
             return database;
         }
         catch (Exception e)
@@ -320,7 +323,10 @@ public sealed partial class Database : IDisposable
         finally
         {
             _mark?.Dispose();
-            _handle.Dispose();
+
+            // The process must not end while the engine reads.
+            lock (_verificationLock)
+                _handle.Dispose();
         }
     }
 

@@ -40,6 +40,9 @@ public sealed record DatabaseOptions
     /// <summary>Open without the right to write (and without the lock).</summary>
     public bool ReadOnly { get; init; }
 
+    /// <summary>Bytes of tables beyond which an open leaves their check to <see cref="Database.VerifyTables"/>.</summary>
+    public long MaxVerifiedBytes { get; init; } = long.MaxValue;
+
     /// <summary>Bytes gathered in memory before they become a file; 64 KiB at least.</summary>
     public long WriteBufferBytes { get; init; } = 8 << 20;
 
@@ -59,7 +62,7 @@ public sealed record DatabaseOptions
     public Compression Compression { get; init; } = Compression.Lz4;
 
     /// <summary>Files held open at most.</summary>
-    public int MaxOpenFiles { get; init; } = 256;
+    public int MaxOpenFiles { get; init; } = 512;
 
     /// <summary>Threads that flush and compact.</summary>
     public int BackgroundJobs { get; init; } = 2;

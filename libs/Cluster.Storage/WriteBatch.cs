@@ -4,7 +4,7 @@ using Cluster.Storage.Native;
 namespace Cluster.Storage;
 
 /// <summary>Changes that are applied atomically. Not thread-safe; reusable after <see cref="Clear"/>.</summary>
-public sealed class WriteBatch : IDisposable
+public sealed class WriteBatch : IRowWriter, IDisposable
 {
     private readonly Handle _handle = new();
 

@@ -117,6 +117,12 @@ internal static class ConsensusRegistration
         // Started in this order and stopped in the reverse one: the state is the last to go.
         parts.AddHostedService(p => new StateHostedService(
             consensus, database, p.GetRequiredService<PeeringManager>(), p.GetRequiredService<ClusterLeaver>(), metrics, logger, service.Context.Options.Supervised));
+        if (database.HasUnverifiedTables)
+        {
+            parts.AddHostedService(p => new TableVerificationWorker(
+                database, service.Context, p.GetRequiredService<IHostApplicationLifetime>(), p.GetRequiredService<TimeProvider>(), logger));
+        }
+
         parts.AddHostedService<JobWorker>();
         parts.AddHostedService<PeerRpcHostedService>();
         service.AddCensus();

@@ -6,7 +6,7 @@ namespace Cluster.Pinset.CrdtStore;
 /// <summary>Converts pins to and from entries of the replicated set.</summary>
 public static class CrdtPinEntry
 {
-    private const int MaxCidBytes = 512;
+    internal const int MaxCidBytes = 512;
 
     /// <summary>The key of a CID.</summary>
     public static string FromCid(Cid cid) => cid.ToDatastoreKey();

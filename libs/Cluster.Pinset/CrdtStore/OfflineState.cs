@@ -1,5 +1,9 @@
 using Cluster.Model;
 using Cluster.Pinset.Transfer;
+using Cluster.Storage;
+using Cluster.Storage.Bulk;
+using Crdt;
+using Ipld;
 
 namespace Cluster.Pinset.CrdtStore;
 
@@ -21,14 +25,9 @@ public static class OfflineState
     /// <returns>Number of pins in the state; of several entries with one CID the last one counts.</returns>
     /// <exception cref="FormatException">The input is not a list of pins; the message is v1.1.6's (Go's JSON).</exception>
     /// <exception cref="InvalidOperationException">Another import is active.</exception>
-    public static async Task<ulong> ImportAsync(
-        PinStore store, Stream input, StateImportOptions options, CancellationToken cancellationToken, Action? replacing = null)
-    {
-        using var replacement = new CrdtReplacement(store);
-        await ReadAsync(replacement, input, options, cancellationToken);
-        replacing?.Invoke();
-        return replacement.Finish();
-    }
+    public static Task<ulong> ImportAsync(
+        PinStore store, Stream input, StateImportOptions options, CancellationToken cancellationToken, Action? replacing = null) =>
+        BulkImport.RunAsync(store, input, options, WriteDag, replacing, cancellationToken);
 
     /// <summary>Removes the pinset and the DAG; after the next start the peer fetches them again. Durable on return.</summary>
     /// <exception cref="InvalidOperationException">An import is active.</exception>
@@ -45,5 +44,24 @@ public static class OfflineState
     {
         await foreach (var pin in StateImport.ReadAsync(input, options, cancellationToken))
             replacement.Add(pin);
+    }
+
+    private static void WriteDag(SortedCursor pins, byte keyPrefix, IRowWriter rows, CancellationToken cancellationToken)
+    {
+        var store = new FirstWriteStore((key, value) => rows.Put([keyPrefix, .. key], value));
+        var output = new CrdtOutput();
+        var writer = new DagNodeWriter(MerkleCrdt.Open(store), store, output);
+        while (pins.MoveNext())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var key = CrdtPinEntry.FromCid(Cid.FromBytes(pins.Key));
+            if (key.Length > CrdtPinEntry.MaxCidBytes)
+                throw new FormatException($"{key}: the key is not that of a CID");
+            writer.Put(key, pins.Value.ToArray());
+            output.Changes.Clear();
+        }
+
+        writer.Flush();
+        store.Complete();
     }
 }

@@ -9,20 +9,22 @@ internal sealed class IndexWriter(WriteBatch batch)
 {
     private readonly KeyBuilder _key = new();
 
-    internal void Add(byte generation, PinRecordView pin)
+    internal void Add(byte generation, PinRecordView pin) => Add(generation, pin, batch);
+
+    internal void Add(byte generation, PinRecordView pin, IRowWriter rows)
     {
         foreach (var kind in (ReadOnlySpan<byte>)[StateKeys.ByName, StateKeys.ByExpiry, StateKeys.ByType, StateKeys.ByCreation])
         {
             if (Begin(generation, kind, pin))
-                batch.Put(_key.Add(pin.Cid).Span, default);
+                rows.Put(_key.Add(pin.Cid).Span, default);
         }
 
         if (!pin.HasAllocations)
             return;
         if (pin.HasLeavingPeers)
-            batch.Put(_key.Begin(generation, StateKeys.Moving).Add(pin.Cid).Span, default);
+            rows.Put(_key.Begin(generation, StateKeys.Moving).Add(pin.Cid).Span, default);
         foreach (var peer in pin.Allocations)
-            batch.Put(_key.Begin(generation, StateKeys.ByAllocation).AddPeer(peer).Add(pin.Cid).Span, default);
+            rows.Put(_key.Begin(generation, StateKeys.ByAllocation).AddPeer(peer).Add(pin.Cid).Span, default);
     }
 
     internal void Remove(byte generation, PinRecordView pin)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Cluster.Model;
 
 namespace Cluster.Pinset.Transfer;
@@ -5,6 +6,8 @@ namespace Cluster.Pinset.Transfer;
 /// <summary>Splits a stream into JSON values, separated by white space or nothing. Errors have Go's wording.</summary>
 internal sealed class JsonSplitter(Stream input, int maxValueBytes)
 {
+    private static readonly SearchValues<byte> StringStops = SearchValues.Create("\"\\\r\n"u8);
+
     private byte[] _buffer = new byte[64 << 10];
     private int _start;
     private int _end;
@@ -89,6 +92,8 @@ internal sealed class JsonSplitter(Stream input, int maxValueBytes)
         {
             for (; at < text.Length; at++)
             {
+                if (InString && !_escaped)
+                    at += text[at..].IndexOfAny(StringStops) is >= 0 and var plain ? plain : text.Length - at - 1;
                 var octet = text[at];
                 // The line break that ends a bare value is scanned again with the next value.
                 if (!_bare && (octet == '\r' || (octet == '\n' && (at == 0 || text[at - 1] != '\r'))))

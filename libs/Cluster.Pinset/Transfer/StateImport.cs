@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Unicode;
 using Cluster.Model;
 using Libp2p;
 
@@ -36,6 +35,9 @@ public sealed record StateImportOptions
 /// <summary>Replaces the pinset by the lines of a <c>state export</c>. Invalid input leaves the pinset unchanged; v1.1.6 has already removed it.</summary>
 public static class StateImport
 {
+    /// <summary>Pages that are parsed at the same time.</summary>
+    private const int MaxPendingPages = 4;
+
     /// <summary>Replaces the pinset of a store and returns the number of pins.</summary>
     /// <param name="store">The opened state.</param>
     /// <param name="input">Lines of an export.</param>
@@ -44,16 +46,9 @@ public static class StateImport
     /// <param name="replacing">Called when the input is complete and valid, before the state changes.</param>
     /// <exception cref="FormatException">The input is not a list of pins; the message is v1.1.6's (Go's JSON).</exception>
     /// <exception cref="InvalidOperationException">Another import is active.</exception>
-    public static async Task<ulong> RunAsync(
-        PinStore store, Stream input, StateImportOptions options, CancellationToken cancellationToken, Action? replacing = null)
-    {
-        using var replacement = store.BeginReplacement();
-        await foreach (var pin in ReadAsync(input, options, cancellationToken))
-            replacement.Add(pin);
-        replacing?.Invoke();
-        replacement.Finish();
-        return replacement.Count;
-    }
+    public static Task<ulong> RunAsync(
+        PinStore store, Stream input, StateImportOptions options, CancellationToken cancellationToken, Action? replacing = null) =>
+        BulkImport.RunAsync(store, input, options, null, replacing, cancellationToken);
 
     /// <summary>
     /// Reads the pins of an export and applies the options. Entries without a CID are skipped. The export may have been saved in another Unicode encoding, as
@@ -65,31 +60,24 @@ public static class StateImport
     {
         await using var text = await TextFileDecoder.ToUtf8Async(input, cancellationToken);
         var splitter = new JsonSplitter(text, options.MaxEntryBytes);
-        for (var number = 1; await ReadEntryAsync(splitter, number, options, cancellationToken) is { } pin; number++)
-        {
-            if (pin.Cid.IsDefined)
-                yield return pin;
-        }
-    }
-
-    private static async ValueTask<Pin?> ReadEntryAsync(
-        JsonSplitter splitter, int number, StateImportOptions options, CancellationToken cancellationToken)
-    {
+        var pending = new Queue<Task<List<Pin>>>();
         try
         {
-            if (await splitter.NextAsync(cancellationToken) is not { } json)
-                return null;
-            if (!Utf8.IsValid(json.Span))
-                throw new FormatException($"entry {number} is not UTF-8 text: save the file as UTF-8");
-            if (json.Span.SequenceEqual("null"u8))
-                return new Pin();
-            using var entry = GoJsonSyntax.Parse(json);
-            var pin = options.Apply(ApiJsonReader.ReadPin(entry.RootElement));
-            return options.Defaults?.Complete(pin, entry.RootElement) ?? pin;
+            for (ImportPage? page = null; page is not { IsLast: true };)
+            {
+                page = await ImportPage.ReadAsync(splitter, page?.NextNumber ?? 1, options, cancellationToken);
+                pending.Enqueue(Task.Run(page.Parse, cancellationToken));
+                while (pending.Count >= (page.IsLast ? 1 : MaxPendingPages))
+                {
+                    foreach (var pin in await pending.Dequeue())
+                        yield return pin;
+                }
+            }
         }
-        catch (FormatException error)
+        finally
         {
-            throw new StateImportException(error.Message, error) { Line = splitter.Line };
+            // Only the first error counts.
+            await Task.WhenAll((IEnumerable<Task>)pending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

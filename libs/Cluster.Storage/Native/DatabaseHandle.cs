@@ -31,6 +31,9 @@ internal sealed class DatabaseHandle : SafeHandle
 
     internal nint Native => handle;
 
+    /// <summary>The options with which it was opened.</summary>
+    internal nint Options => _options;
+
     /// <summary>Options of reads outside any snapshot.</summary>
     internal nint ReadOptions { get; }
 

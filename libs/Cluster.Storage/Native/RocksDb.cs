@@ -154,6 +154,66 @@ internal static unsafe partial class RocksDb
     [LibraryImport(Lib)]
     internal static partial void rocksdb_writebatch_delete_range(nint batch, byte* start, nuint startLength, byte* end, nuint endLength);
 
+    // ---- tables ---------------------------------------------------------------------------------------------------------
+
+    [LibraryImport(Lib)]
+    internal static partial nint rocksdb_envoptions_create();
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_envoptions_destroy(nint options);
+
+    [LibraryImport(Lib)]
+    internal static partial nint rocksdb_sstfilewriter_create(nint environment, nint options);
+
+    [LibraryImport(Lib, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void rocksdb_sstfilewriter_open(nint writer, string name, out nint error);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_sstfilewriter_put(nint writer, byte* key, nuint keyLength, byte* value, nuint valueLength, out nint error);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_sstfilewriter_finish(nint writer, out nint error);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_sstfilewriter_destroy(nint writer);
+
+    [LibraryImport(Lib)]
+    internal static partial nint rocksdb_ingestexternalfileoptions_create();
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_ingestexternalfileoptions_set_move_files(nint options, byte value);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_ingestexternalfileoptions_destroy(nint options);
+
+    [LibraryImport(Lib, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void rocksdb_ingest_external_file(DatabaseHandle db, string[] files, nuint count, nint options, out nint error);
+
+    [LibraryImport(Lib)]
+    internal static partial nint rocksdb_sst_partitioner_fixed_prefix_factory_create(nuint length);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_sst_partitioner_factory_destroy(nint factory);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_options_set_sst_partitioner_factory(nint options, nint factory);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_options_set_target_file_size_multiplier(nint options, int value);
+
+    [LibraryImport(Lib)]
+    internal static partial nint rocksdb_compactoptions_create();
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_compactoptions_set_bottommost_level_compaction(nint options, byte value);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_compactoptions_destroy(nint options);
+
+    [LibraryImport(Lib)]
+    internal static partial void rocksdb_compact_range_opt(
+        DatabaseHandle db, nint options, ReadOnlySpan<byte> start, nuint startLength, ReadOnlySpan<byte> limit, nuint limitLength);
+
     // ---- options --------------------------------------------------------------------------------------------------------
 
     [LibraryImport(Lib)]

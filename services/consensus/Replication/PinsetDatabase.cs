@@ -8,11 +8,14 @@ namespace Cluster.Consensus.Replication;
 /// <summary>The database of the pinset at the start of the service.</summary>
 internal static class PinsetDatabase
 {
+    /// <summary>The tables of a larger database are checked after the start.</summary>
+    private const long MaxVerifiedBytes = 64 << 20;
+
     internal static Database Open(string folder)
     {
         try
         {
-            return Database.Open(folder, new DatabaseOptions { Format = PinStore.Format });
+            return Database.Open(folder, new DatabaseOptions { Format = PinStore.Format, MaxVerifiedBytes = MaxVerifiedBytes });
         }
         catch (StorageException e)
         {

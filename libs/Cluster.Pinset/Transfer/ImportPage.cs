@@ -1,0 +1,66 @@
+using System.Text.Unicode;
+using Cluster.Model;
+
+namespace Cluster.Pinset.Transfer;
+
+/// <summary>Consecutive entries of an export, which one thread reads and another parses.</summary>
+internal sealed class ImportPage(long firstNumber, StateImportOptions options)
+{
+    private const int MaxBytes = 128 << 10;
+
+    private readonly List<(byte[] Json, long Line)> _entries = [];
+
+    // An error of the splitter is thrown after those of the entries before it.
+    private StateImportException? _error;
+
+    public bool IsLast { get; private set; }
+
+    /// <summary>Number of the first entry of the next page.</summary>
+    public long NextNumber => firstNumber + _entries.Count;
+
+    public static async ValueTask<ImportPage> ReadAsync(
+        JsonSplitter splitter, long firstNumber, StateImportOptions options, CancellationToken cancellationToken)
+    {
+        var page = new ImportPage(firstNumber, options);
+        var bytes = 0;
+        try
+        {
+            for (; bytes < MaxBytes && await splitter.NextAsync(cancellationToken) is { } json; bytes += json.Length)
+                page._entries.Add((json.ToArray(), splitter.Line));
+        }
+        catch (FormatException error)
+        {
+            page._error = new StateImportException(error.Message, error) { Line = splitter.Line };
+        }
+
+        page.IsLast = bytes < MaxBytes;
+        return page;
+    }
+
+    /// <summary>Returns the pins that have a CID.</summary>
+    /// <exception cref="StateImportException">An entry is invalid.</exception>
+    public List<Pin> Parse()
+    {
+        var pins = _entries.Select((entry, i) => ParseEntry(entry.Json, entry.Line, firstNumber + i)).ToList();
+        pins.RemoveAll(static pin => !pin.Cid.IsDefined);
+        return _error is null ? pins : throw _error;
+    }
+
+    private Pin ParseEntry(byte[] json, long line, long number)
+    {
+        try
+        {
+            if (!Utf8.IsValid(json))
+                throw new FormatException($"entry {number} is not UTF-8 text: save the file as UTF-8");
+            if ("null"u8.SequenceEqual(json))
+                return new Pin();
+            using var entry = GoJsonSyntax.Parse(json);
+            var pin = options.Apply(ApiJsonReader.ReadPin(entry.RootElement));
+            return options.Defaults?.Complete(pin, entry.RootElement) ?? pin;
+        }
+        catch (FormatException error)
+        {
+            throw new StateImportException(error.Message, error) { Line = line };
+        }
+    }
+}
