@@ -28,7 +28,8 @@ public sealed class PinCursor : IDisposable
         _snapshot = snapshot;
         _filter = filter;
         _name = filter.Name is null ? null : Encoding.UTF8.GetBytes(filter.Name);
-        _everything = (filter.Types & (PinType.All | PinType.Bad)) == (PinType.All | PinType.Bad) && !filter.PinnedBy.IsDefined && _name is null;
+        _everything = (filter.Types & (PinType.All | PinType.Bad)) == (PinType.All | PinType.Bad) && !filter.PinnedBy.IsDefined && _name is null
+            && !filter.KnownBy.IsDefined;
         if (_name is { Length: > 0 and <= StateKeys.MaxNameBytes })
         {
             _index = snapshot.Named(filter.Name!);
@@ -80,6 +81,7 @@ public sealed class PinCursor : IDisposable
     private bool Passes(PinRecordView pin) =>
         (pin.Type & _filter.Types) != 0
         && (_name is null || pin.Name.SequenceEqual(_name))
+        && (!_filter.KnownBy.IsDefined || Sequence > _filter.KnownSequence || !pin.ShouldBePinnedBy(_filter.KnownBy))
         && (!_filter.PinnedBy.IsDefined || pin.ShouldBePinnedBy(_filter.PinnedBy));
 
     private bool FetchNext()

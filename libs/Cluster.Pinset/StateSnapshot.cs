@@ -23,6 +23,12 @@ public sealed record PinFilter
     /// <summary>Returns only pins whose CID is greater than this one by its bytes.</summary>
     public Cid After { get; init; }
 
+    /// <summary>Omits the pins that this peer must hold, unless they changed after <see cref="KnownSequence"/>.</summary>
+    public PeerId KnownBy { get; init; }
+
+    /// <summary>See <see cref="KnownBy"/>.</summary>
+    public ulong KnownSequence { get; init; }
+
     /// <summary>Only pins of exactly this name.</summary>
     public string? Name { get; init; }
 }
@@ -65,10 +71,13 @@ public sealed partial class StateSnapshot : IDisposable
     internal Database Database => _store.Database;
 
     /// <summary>The pin of a CID, or null.</summary>
-    public Pin? Find(Cid cid)
+    public Pin? Find(Cid cid) => FindChanged(cid, 0);
+
+    /// <summary>Returns the pin of a CID if its last change has at least this number; else null.</summary>
+    public Pin? FindChanged(Cid cid, ulong minSequence)
     {
         using var value = Database.Get(PinStore.PinKey(Totals.Generation, cid.Bytes, stackalloc byte[PinStore.KeyLength(cid)]), Native);
-        return value.Found ? PinRecord.Read(value.Span[8..]) : null;
+        return value.Found && PinStore.SequenceOf(value.Span) >= minSequence ? PinRecord.Read(value.Span[8..]) : null;
     }
 
     /// <summary>Walks the pins that pass a filter, ordered by the bytes of their CIDs. An index is used where one helps.</summary>

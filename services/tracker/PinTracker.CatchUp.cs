@@ -23,6 +23,7 @@ public sealed partial class PinTracker
 
     private void Begin(StateWatchResponse response)
     {
+        (Load, Listed) = (null, null);
         if (!response.Reset)
         {
             Commit(_ => _core.CancelSnapshot());
@@ -38,11 +39,11 @@ public sealed partial class PinTracker
             _resetReason = isSameEpoch ? StateResetReason.LogTrimmed : StateResetReason.PinsetReplaced;
         }
 
-        // From here to the end of the snapshot a restart begins with nothing again, but still knows which pinset the items are of.
+        // From here to the end of the snapshot a restart needs a snapshot again, but still knows which pinset the items are of.
         Sequence.Advance(0);
         Commit(_ => _core.HoldUnpins());
-        Commit(_ => _core.BeginSnapshot(anotherLife: _resetReason != StateResetReason.LogTrimmed));
-        Commit(_ => _confirmed = 0, known with { Sequence = 0, Generation = _core.Generation });
+        Commit(_ => _core.BeginSnapshot(anotherLife: _resetReason != StateResetReason.LogTrimmed, response.Resumed));
+        Commit(_ => _confirmed = 0, known with { Sequence = 0, Generation = _core.Generation, Load = response.Resumed ? known.Load : default });
         for (var hasUnpins = _resetReason == StateResetReason.TrackerOutdated; hasUnpins;)
             Commit(now => hasUnpins = _core.ForgetUnpins(SweepPage, now));
     }
@@ -62,19 +63,20 @@ public sealed partial class PinTracker
         }
         while (swept is not null);
 
+        (Load, Listed) = (null, null);
         lock (_lock)
             (_lastRemoval, _confirmed) = (response.Sequence, response.Confirmed);
         if (forgotten > 0 && _resetReason == StateResetReason.PinsetReplaced)
             TrackerLog.PinsetReplaced(_logger, forgotten);
     }
 
-    private void ApplyRemoval(Cid cid, StateChange change, DateTimeOffset now)
+    private void ApplyRemoval(Cid cid, StateChange change, bool wasRemote, DateTimeOffset now)
     {
         _lastRemoval = change.Sequence;
         if (_core.InSnapshot && _resetReason == StateResetReason.PinsetReplaced)
             _core.UntrackIfSame(cid, change.Removed.Timestamp.ToDateTimeOffset(), now);
         else
-            _core.Untrack(cid, now);
+            _core.Untrack(cid, now, wasRemote);
     }
 
     /// <summary>Stores the position when the last unpin has completed. Called after each commit.</summary>

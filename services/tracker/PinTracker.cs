@@ -144,10 +144,14 @@ public sealed partial class PinTracker : IDisposable
 
         var sequence = response.Sequence != 0 || response.Changes.Count == 0 ? response.Sequence : response.Changes[^1].Sequence;
         var reached = new WatchPosition(sequence, response.Epoch.Memory, generation) { Run = response.Run };
-        for (var at = 0; at < response.Changes.Count; at += ChangesPerCommit)
+        if (inSnapshot)
+            ApplyLoad(response, self);
+        else
+            NoteGap(response);
+        for (var at = 0; !inSnapshot && at < response.Changes.Count; at += ChangesPerCommit)
         {
             var end = Math.Min(response.Changes.Count, at + ChangesPerCommit);
-            ApplyChanges(response, at, end, self, !inSnapshot && end == response.Changes.Count ? reached : null);
+            ApplyChanges(response, at, end, self, end == response.Changes.Count ? reached : null);
         }
 
         if (inSnapshot && !response.SnapshotDone)
@@ -303,7 +307,7 @@ public sealed partial class PinTracker : IDisposable
     private void ApplyChanges(StateWatchResponse response, int from, int to, ReadOnlySpan<byte> self, WatchPosition? reached)
     {
         // Outside of the lock: encoding is the dear part.
-        var changes = new (PinsetEntry? Put, Cid Removed, StateChange? Change)[to - from];
+        var changes = new (PinsetEntry? Put, Cid Removed, StateChange? Change, bool WasRemote)[to - from];
         List<Activity>? spans = null;
         for (var i = from; i < to; i++)
         {
@@ -314,9 +318,9 @@ public sealed partial class PinTracker : IDisposable
             if (!Cid.TryFromBytes(pin.Cid.Span, out var cid, out var error))
                 TrackerLog.UnreadableCid(_logger, change.Sequence, error);
             else if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
-                changes[i - from].Put = pin.ToPinsetEntry(cid, self);
+                changes[i - from].Put = pin.ToPinsetEntry(cid, self) with { Sequence = change.Sequence, IsListed = IsListed(cid, pin) };
             else
-                changes[i - from] = (null, cid, change);
+                changes[i - from] = (null, cid, change, pin.IsRemote(self));
             if (!cid.IsDefined)
                 continue;
             if (change.ChangeCase == StateChange.ChangeOneofCase.Put)
@@ -330,12 +334,12 @@ public sealed partial class PinTracker : IDisposable
         {
             if (!_core.InSnapshot && _bursts.Add(changes.Length, now) is { } end)
                 _core.BurstUntil(end);
-            foreach (var (put, removed, change) in changes)
+            foreach (var (put, removed, change, wasRemote) in changes)
             {
                 if (put is not null)
                     _core.Track(put, now);
                 else if (removed.IsDefined)
-                    ApplyRemoval(removed, change!, now);
+                    ApplyRemoval(removed, change!, wasRemote, now);
             }
         }, reached);
         spans?.ForEach(static span => span.Dispose());

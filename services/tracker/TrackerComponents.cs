@@ -13,6 +13,7 @@ namespace Cluster.Tracker;
 public sealed class TrackerComponents : IDisposable
 {
     private readonly UnpinReporter _unpins;
+    private readonly CopyFinder _finder;
     private readonly StateWatcher _watcher;
     private readonly ConnectorConnection _link;
     private readonly RecoveryScheduler _recovery;
@@ -32,9 +33,12 @@ public sealed class TrackerComponents : IDisposable
         index.SetPeer(peer.Id.Span);
         Tracker = new PinTracker(index, settings, time, logger, operations);
         _link = new ConnectorConnection(Tracker, new Connector.ConnectorClient(connector), time, logger);
-        _watcher = new StateWatcher(Tracker, new Contracts.V1.State.StateClient(consensus), peer, time, logger);
-        _unpins = new UnpinReporter(Tracker, new Contracts.V1.State.StateClient(consensus), time, logger);
+        var state = new Contracts.V1.State.StateClient(consensus);
+        _unpins = new UnpinReporter(Tracker, state, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
+        _watcher = new StateWatcher(Tracker, state, peer, time, logger) { Observer = new LoadObserver(Tracker, comparison, time, logger) };
+        _finder = new CopyFinder(Tracker, _link, state, peer, time, logger);
+        _watcher.Handled += _finder.Signal;
         var daemon = new PinStatusVerifier(Tracker, _link, comparison, time);
         Reports = new CopyReportApiService(Tracker, _link, daemon, comparison, time);
         _recovery = new RecoveryScheduler(Tracker, _link, comparison, daemon, _watcher, time, logger);
@@ -42,7 +46,9 @@ public sealed class TrackerComponents : IDisposable
         _verifier = new CopyVerifier(Tracker, connector, time, logger);
         _scrubs = new ScrubScheduler(Tracker, _link, _verifier, time);
         Scrubs = new ScrubApiService(Tracker, _link, _verifier);
-        Service = new TrackerService(Tracker, statuses, new LocalStatusListing(Tracker, statuses, daemon), daemon, _verifier, time, logger, _stopping.Token);
+        var pinset = new PinsetStatuses(Tracker, state, peer);
+        Service = new TrackerService(
+            Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, time, logger, _stopping.Token);
         _releases = new ReleaseScheduler(Tracker, new ReleaseService.ReleaseServiceClient(consensus), time, logger);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
     }
@@ -67,6 +73,7 @@ public sealed class TrackerComponents : IDisposable
         Task[] loops =
         [
             _scrubs.RunAsync(ended.Token),
+            _finder.RunAsync(ended.Token),
             _unpins.RunAsync(ended.Token),
             _watcher.RunAsync(ended.Token), _link.RunAsync(ended.Token), _link.WatchHealthAsync(ended.Token), _recovery.RunAsync(ended.Token),
             _releases.RunAsync(ended.Token), _verifier.RunAsync(ended.Token),

@@ -24,6 +24,15 @@ internal static partial class TrackerLog
     [LoggerMessage(2019, LogLevel.Debug, "could not report completed unpins, retrying: {Reason}")]
     public static partial void UnpinsNotConfirmed(ILogger logger, string reason);
 
+    [LoggerMessage(2060, LogLevel.Information, "loading the pinset: {Read} of {Total} pins")]
+    public static partial void Loading(ILogger logger, ulong read, ulong total);
+
+    [LoggerMessage(2061, LogLevel.Warning, "could not list the pins of the IPFS daemon, queueing them instead: {Reason}")]
+    public static partial void NotListed(ILogger logger, string reason);
+
+    [LoggerMessage(2062, LogLevel.Warning, "could not search the IPFS daemon for pins of other peers, retrying: {Reason}")]
+    public static partial void SearchFailed(ILogger logger, string reason);
+
     [LoggerMessage(2005, LogLevel.Information, "connected to the connector")]
     public static partial void ConnectorHere(ILogger logger);
 

@@ -36,7 +36,7 @@ public class StateService(
         var response = new V1.StateGetResponse { Sequence = snapshot.Totals.Sequence };
         foreach (var cid in request.Cids)
         {
-            if (snapshot.Find(cid.ToCid()) is { } pin)
+            if (snapshot.FindChanged(cid.ToCid(), request.MinSequence) is { } pin)
                 response.Pins.Add(pin.ToMessage());
         }
 
@@ -51,6 +51,8 @@ public class StateService(
             {
                 Types = TypesOf(request.Types_),
                 PinnedBy = request.HeldBy.ToOptionalPeerId(),
+                KnownBy = request.KnownBy.ToOptionalPeerId(),
+                KnownSequence = request.KnownSequence,
                 After = request.After.ToOptionalCid("after"),
                 Name = request.WithName ? request.Name : null,
             };

@@ -15,6 +15,9 @@ internal sealed class StateWatch(
 {
     private const int ChangesPerMessage = 1024;
 
+    /// <summary>Pins of a snapshot after which its progress is sent, also if all were omitted.</summary>
+    private const int PinsPerProgress = 65_536;
+
     /// <summary>Time for which a replaced pinset may catch up before the tracker gets it. New pins wait meanwhile.</summary>
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
 
@@ -50,7 +53,7 @@ internal sealed class StateWatch(
             }
 
             if ((reset ?? ReadChanges()) is { } reason)
-                await SendSnapshotAsync(reason, cancellationToken);
+                await SendSnapshotAsync(reason, isAtStart: reset is not null, cancellationToken);
             else if (_changes.Count > 0 || hasNews)
                 await SendChangesAsync(cancellationToken);
             else if (_caughtUpAt is null)
@@ -96,7 +99,7 @@ internal sealed class StateWatch(
             await Task.Delay(WatchPacer.Pause, timeProvider, cancellationToken);
     }
 
-    private async Task SendSnapshotAsync(V1.StateResetReason reason, CancellationToken cancellationToken)
+    private async Task SendSnapshotAsync(V1.StateResetReason reason, bool isAtStart, CancellationToken cancellationToken)
     {
         // The tracker has acted on the history that a restored pinset now repeats. It gets the result, not the steps.
         if (reason == V1.StateResetReason.PinsetReplaced && !_peerCaughtUp.IsCompleted)
@@ -105,6 +108,7 @@ internal sealed class StateWatch(
         var totals = snapshot.Totals;
         if (!_epoch.IsEmpty && !totals.Epoch.Span.SequenceEqual(_epoch.Span))
             reason = V1.StateResetReason.PinsetReplaced;
+        using var load = new LoadCursor(state, snapshot, isAtStart && request.AsTracker ? request : null, reason);
         var removals = request.AsTracker ? TakeRemovals(snapshot, reason) : [];
         (_after, _epoch) = (totals.Sequence, totals.Epoch);
         ClusterLog.SendingPinset(logger, totals.Count, totals.Sequence);
@@ -112,25 +116,34 @@ internal sealed class StateWatch(
         if (request.AsTracker)
             _message.Number(V1.StateWatchResponse.ResetReasonFieldNumber, (ulong)reason);
 
-        using var pins = snapshot.List();
-        while (pins.MoveNext())
+        if (load.IsResumed)
+            _message.Number(V1.StateWatchResponse.ResumedFieldNumber, 1);
+        for (var read = 1L; load.MoveNext(out var isNeeded); read++)
         {
-            Append(pins.Sequence, ChangeKind.Put, pins.Record);
-            if (_message.Length >= PinRecordStreamer.MessageBytes)
-                await SendAsync(isComplete: false, cancellationToken);
+            if (isNeeded)
+                Append(load.Pins.Sequence, ChangeKind.Put, load.Pins.Record);
+            if (_message.Length >= PinRecordStreamer.MessageBytes || read % PinsPerProgress == 0)
+                await SendPartAsync(isComplete: false);
         }
 
         foreach (var removal in removals)
         {
             Append(removal.Sequence, ChangeKind.Removed, removal.Record.Span);
             if (_message.Length >= PinRecordStreamer.MessageBytes)
-                await SendAsync(isComplete: false, cancellationToken);
+                await SendPartAsync(isComplete: false);
         }
 
         _message.Number(V1.StateWatchResponse.SnapshotDoneFieldNumber, 1);
         if (request.AsTracker)
             _message.Number(V1.StateWatchResponse.ConfirmedFieldNumber, state.Unpins.Confirmed);
-        await SendAsync(isComplete: true, cancellationToken);
+        await SendPartAsync(isComplete: true);
+
+        Task SendPartAsync(bool isComplete)
+        {
+            if (request.AsTracker)
+                _message.Field(V1.StateWatchResponse.LoadFieldNumber, load.GetProgress());
+            return SendAsync(isComplete, cancellationToken);
+        }
     }
 
     private IEnumerable<StateChange> TakeRemovals(StateSnapshot snapshot, V1.StateResetReason reason)

@@ -13,7 +13,10 @@ public sealed partial class PinIndex
             return [];
         Commit();
         var due = new List<TrackedPin>();
-        using (var cursor = _database.CreateCursor(CursorRange.Prefix(IndexKeys.Retries)))
+
+        // Not from the first key: the deleted keys of all earlier retries would be walked each time.
+        var start = IndexKeys.Retry(stackalloc byte[IndexKeys.RetryHead], _nextRetry.Value, default);
+        using (var cursor = _database.CreateCursor(CursorRange.FromRange(start, KeyRange.EndOfPrefix(IndexKeys.Retries))))
         {
             while (due.Count < limit && cursor.MoveNext() && IndexKeys.RetryTime(cursor.Key) <= now)
             {
@@ -66,6 +69,9 @@ public sealed partial class PinIndex
 
     /// <summary>The same after a CID. Empty lists are skipped, because their deleted keys are slow to walk.</summary>
     public PinIndexReader Read(IEnumerable<TrackedPinState> states, Cid? after) => new(_database, [.. states.Where(state => Count(state) > 0)], after);
+
+    /// <summary>Reads all committed rows after a CID.</summary>
+    public PinIndexReader ReadAll(Cid? after) => new(_database, null, after);
 
     private static List<TrackedPin> ReadPage(PinIndexReader reader, int limit)
     {

@@ -21,10 +21,13 @@ public sealed record WatchPosition(ulong Sequence, ReadOnlyMemory<byte> Epoch, u
     /// <summary>Number up to which removals are completed. Stored here before consensus is told.</summary>
     public ulong Confirmed { get; init; }
 
+    /// <summary>The serialized progress of a snapshot that has not ended; else empty.</summary>
+    public ReadOnlyMemory<byte> Load { get; init; }
+
     /// <summary>Whether both are the same place, epoch compared by its bytes.</summary>
     public bool IsSamePosition(WatchPosition other) =>
         Sequence == other.Sequence && Generation == other.Generation && Run == other.Run && Confirmed == other.Confirmed
-        && Epoch.Span.SequenceEqual(other.Epoch.Span);
+        && Epoch.Span.SequenceEqual(other.Epoch.Span) && Load.Span.SequenceEqual(other.Load.Span);
 }
 
 /// <summary>
@@ -51,6 +54,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
     {
         _database = database;
         ReadOwn();
+        _omissions = ReadOmissions();
         _hasCopyTotals = TryReadCopyTotals();
         _nextRetry = FirstRetry();
     }
@@ -74,11 +78,14 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         var database = Database.Open(folder, new DatabaseOptions
         {
             Format = Format,
-            Migrate = static (old, _) => IndexUpdates(old),
+            Migrate = static (old, _) =>
+            {
+                IndexUpdates(old);
+                DropRemoteRows(old);
+            },
             // A tracker is small: most of what it reads it reads in order.
             WriteBufferBytes = 2 << 20,
             BlockCacheBytes = 2 << 20,
-            MaxOpenFiles = 64,
             BackgroundJobs = 1,
             MaxWalBytes = 8 << 20,
         });
@@ -164,6 +171,8 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         {
             if (position.Run != Position.Run || position.Confirmed != Position.Confirmed)
                 WriteRun(position);
+            if (!position.Load.Span.SequenceEqual(Position.Load.Span))
+                _batch.Put("mload"u8, position.Load.Span);
             Position = position;
             _dirty = true;
         }
@@ -244,6 +253,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
 
         if (_database.GetBytes("mrun"u8) is { } run)
             Position = Position with { Run = BinaryPrimitives.ReadUInt64LittleEndian(run), Confirmed = BinaryPrimitives.ReadUInt64LittleEndian(run.AsSpan(8)) };
+        Position = Position with { Load = _database.GetBytes("mload"u8) };
         Peer = _database.GetBytes("mpeer"u8) ?? [];
     }
 }

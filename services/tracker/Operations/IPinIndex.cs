@@ -13,6 +13,9 @@ public interface IPinIndex
 
     long Count(TrackedPinState state);
 
+    /// <summary>The pins without rows.</summary>
+    Omissions Omissions { get; set; }
+
     /// <summary>Sums over the items that have a copy.</summary>
     CopyTotals Copies { get; }
 

@@ -51,7 +51,7 @@ public sealed partial class OperationTracker
         if (pin.NeededVersions.Count > 0)
         {
             // This version is whole elsewhere.
-            index.Replace(pin, pin with { NeededVersions = [] });
+            StoreOrOmit(pin, pin with { NeededVersions = [] });
             UnpinEarlierVersions(pin, now);
         }
 
@@ -71,6 +71,12 @@ public sealed partial class OperationTracker
     private void TrackNotHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
         var isMeta = wanted.Kind == PinsetEntryType.Meta;
+        if (!isMeta && before is null && wanted.PinUpdate is null && !_ending.ContainsKey(wanted.Cid) && !TryAcquireSingleRequest(now))
+        {
+            NoteOmitted(wanted.Sequence);
+            return;
+        }
+
         var row = Row(wanted, before, isMeta ? TrackedPinState.Sharded : TrackedPinState.Remote, now);
         Cancel(operation, now);
         if (!isMeta && settings.CopyBeforeRelease && operation is null
@@ -84,22 +90,24 @@ public sealed partial class OperationTracker
         // An add may have pinned the content before it wrote the record again. A meta pin was never pinned.
         var wasAbsent = before is { State: TrackedPinState.Remote or TrackedPinState.Sharded, MayBePinned: false };
         if (isMeta ? wasAbsent || before is null : wasAbsent && InSnapshot)
-        {
-            index.Replace(before, row);
-            return;
-        }
+            StoreOrOmit(before, row);
+        else
+            QueueCheck(before, row, now);
+    }
 
+    private void QueueCheck(TrackedPin? before, TrackedPin row, DateTimeOffset now)
+    {
         // Due once more by itself, so that neither a restart nor a full queue loses it.
         index.Replace(before, row with { MayBePinned = true, RetryAt = now + settings.Backoff(1) });
         if (_remoteUnpins.Count < MaxReleases)
-            Add(NewOperation(OperationType.Release, wanted.Cid, 0, false, now));
+            Add(NewOperation(OperationType.Release, row.Cid, 0, false, now));
     }
 
     private void CompleteRelease(TrackedPin pin, bool isPinned)
     {
         if (isPinned)
             Retentions++;
-        index.Replace(pin, (isPinned ? pin : WithoutCopy(pin)) with
+        StoreOrOmit(pin, (isPinned ? pin : WithoutCopy(pin)) with
         {
             State = pin.State == TrackedPinState.Sharded ? pin.State : isPinned ? TrackedPinState.Retained : TrackedPinState.Remote,
             MayBePinned = false,

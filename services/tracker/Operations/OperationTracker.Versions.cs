@@ -12,10 +12,12 @@ public sealed partial class OperationTracker
     private Cid[] GetNeededVersions(TrackedPin? before, Cid? source)
     {
         Cid[] earlier = before is { NeededVersions.Count: > 0 }
-            ? [.. before.NeededVersions.Where(cid => cid != source && index.TryGet(cid, out _)).Take(MaxNeededVersions)]
+            ? [.. before.NeededVersions.Where(cid => cid != source && MayBeHeld(cid)).Take(MaxNeededVersions)]
             : [];
         return source is { } latest ? [.. earlier, latest] : earlier;
     }
+
+    private bool MayBeHeld(Cid cid) => index.Omissions is { HasAny: true, UncheckedFrom: not null } || index.TryGet(cid, out _);
 
     /// <summary>Keeps a removed item if a later version may need its blocks, or those of a version before it.</summary>
     private bool TrySupersede(TrackedPin? before, Cid cid, DateTimeOffset now)

@@ -98,8 +98,11 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         StartNext(now);
     }
 
-    /// <summary>Handles a removed entry of the pinset. Every peer unpins it from its IPFS daemon, also one that it was not allocated to.</summary>
-    public void Untrack(Cid cid, DateTimeOffset now)
+    /// <summary>Handles a removed entry of the pinset. Every peer whose IPFS daemon may have it unpins it.</summary>
+    /// <param name="cid">The content.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="wasRemote">Whether it was allocated to others.</param>
+    public void Untrack(Cid cid, DateTimeOffset now, bool wasRemote = false)
     {
         index.TryGet(cid, out var before);
         _byCid.TryGetValue(cid, out var operation);
@@ -107,6 +110,12 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         if (before is { State: TrackedPinState.Sharded, MayBePinned: false })
         {
             index.Replace(before, null);
+        }
+        else if (before is null && wasRemote && !InSnapshot && index.Omissions.UncheckedFrom is null)
+        {
+            // Only a pin made by hand since the last write of the record can be there.
+            if (TryAcquireSingleRequest(now))
+                QueueUnpin(null, cid, 0, now);
         }
         else if (operation is not { Kind: OperationType.Unpin })
         {
@@ -212,10 +221,16 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     /// <param name="anotherLife">
     /// Whether the pinset was removed or replaced: items that it lacks were not unpinned by a user, and stay in the IPFS daemon.
     /// </param>
-    public void BeginSnapshot(bool anotherLife = false)
+    /// <param name="isResumed">Whether the items of the interrupted snapshot before belong to this one.</param>
+    public void BeginSnapshot(bool anotherLife = false, bool isResumed = false)
     {
         _pinsetReplaced = anotherLife;
-        Generation++;
+        if (!isResumed)
+            Generation++;
+
+        // The numbers of a replaced pinset do not compare with the noted one.
+        if (index.Omissions.UncheckedFrom is not null)
+            NoteUnchecked(0);
         InSnapshot = true;
     }
 
@@ -257,6 +272,12 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
         var row = Row(wanted, before, TrackedPinState.PinQueued, now);
+        if (before is null && wanted.IsListed)
+        {
+            index.Replace(null, WithStateOfCopy(row with { IsCheckUrgent = SpansRestart(row, now) }));
+            return;
+        }
+
         if (operation is { Kind: OperationType.Pin })
         {
             // Not queued again: only the options are swapped in. A running request that was sent with another depth is repeated.

@@ -2,7 +2,7 @@ using Ipld;
 
 namespace Cluster.Tracker.Operations;
 
-/// <summary>A row of the index: a CID that is allocated to this peer, has to be unpinned, or is allocated to others.</summary>
+/// <summary>A row of the index: a CID that is allocated to this peer, or that its IPFS daemon may have.</summary>
 public sealed record TrackedPin
 {
     public required Cid Cid { get; init; }
@@ -95,6 +95,12 @@ public sealed record PinsetEntry
     public Cid? PinUpdate { get; init; }
 
     public required DateTimeOffset Created { get; init; }
+
+    /// <summary>Number of the change that wrote the entry.</summary>
+    public ulong Sequence { get; init; }
+
+    /// <summary>Whether a listing that began during this snapshot of the pinset showed a sufficient pin in the IPFS daemon.</summary>
+    public bool IsListed { get; init; }
 
     /// <summary>Owner of the request, so that one with many pins does not delay the others; 0 if unknown.</summary>
     public ulong Source { get; init; }

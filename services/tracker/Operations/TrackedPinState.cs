@@ -14,7 +14,7 @@ public enum TrackedPinState : byte
     UnpinQueued = 4,
     UnpinError = 5,
 
-    /// <summary>In the pinset, to be held by others.</summary>
+    /// <summary>In the pinset, to be held by others. It has a row only until its check, or while it needs earlier versions.</summary>
     Remote = 6,
 
     /// <summary>A meta pin, which is never pinned itself.</summary>

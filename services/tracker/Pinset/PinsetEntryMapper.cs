@@ -15,9 +15,6 @@ internal static class PinsetEntryMapper
     public static PinsetEntry ToPinsetEntry(this Pin pin, Cid cid, ReadOnlySpan<byte> localPeer)
     {
         var options = pin.Options ?? new PinOptions();
-        var here = options is { ReplicationFactorMin: -1, ReplicationFactorMax: -1 };
-        foreach (var peer in pin.Allocations)
-            here |= peer.Span.SequenceEqual(localPeer);
         return new PinsetEntry
         {
             Cid = cid,
@@ -28,12 +25,12 @@ internal static class PinsetEntryMapper
                 PinType.Shard => PinsetEntryType.Shard,
                 _ => PinsetEntryType.Data,
             },
-            ShouldBePinnedHere = here,
+            ShouldBePinnedHere = IsAllocated(pin, localPeer),
             MaxDepth = pin.MaxDepth,
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
             Created = pin.Timestamp.ToDateTimeOffset(),
             Source = SourceOf(options),
-            Details = SerializeDetails(pin, options),
+            Details = pin.ToDetails().ToByteArray(),
         };
     }
 
@@ -48,13 +45,26 @@ internal static class PinsetEntryMapper
         return (uint)hash.ToHashCode();
     }
 
-    /// <summary>Returns the fields that every status of the pin repeats, serialized: they are sent far more often than read.</summary>
-    private static byte[] SerializeDetails(Pin pin, PinOptions options)
+    /// <summary>Returns whether other peers hold the content of a pin, and the local one does not.</summary>
+    public static bool IsRemote(this Pin pin, ReadOnlySpan<byte> localPeer) => pin.Type != PinType.Meta && !IsAllocated(pin, localPeer);
+
+    /// <summary>Returns the fields that every status of the pin repeats.</summary>
+    public static PinInfo ToDetails(this Pin pin)
     {
+        var options = pin.Options ?? new PinOptions();
         var details = new PinInfo { Name = options.Name, Created = pin.Timestamp, InPinset = true };
         details.Allocations.Add(pin.Allocations);
         details.Origins.Add(options.Origins);
-        details.Metadata.Add(options.Metadata);
-        return details.ToByteArray();
+        if (options.Metadata.Count > 0)
+            details.Metadata.Add(options.Metadata);
+        return details;
+    }
+
+    private static bool IsAllocated(Pin pin, ReadOnlySpan<byte> localPeer)
+    {
+        var isAllocated = pin.Options is { ReplicationFactorMin: -1, ReplicationFactorMax: -1 };
+        for (var i = 0; i < pin.Allocations.Count; i++)
+            isAllocated |= pin.Allocations[i].Span.SequenceEqual(localPeer);
+        return isAllocated;
     }
 }

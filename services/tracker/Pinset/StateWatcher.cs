@@ -1,8 +1,7 @@
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Clients;
-using Cluster.Tracker.Index;
 using Cluster.Tracker.Operations;
-using Google.Protobuf;
+using Cluster.Tracker.Reconciliation;
 using Grpc.Core;
 
 namespace Cluster.Tracker.Pinset;
@@ -19,25 +18,18 @@ public sealed class StateWatcher(
     /// <summary>Raised after a snapshot with items that have to be compared with the IPFS daemon.</summary>
     public event Action? ReconciliationRequested;
 
+    /// <summary>Gets each handled message; the next one waits for it.</summary>
+    public LoadObserver? Observer { get; init; }
+
     /// <summary>Changes of the pinset have been handled.</summary>
     public event Action? Handled;
-
-    /// <summary>Returns the request for the changes after a position.</summary>
-    public static StateWatchRequest CreateRequest(WatchPosition position) => new()
-    {
-        After = position.Sequence,
-        Epoch = UnsafeByteOperations.UnsafeWrap(position.Epoch),
-        AsTracker = true,
-        Run = position.Run,
-        Confirmed = position.Confirmed,
-    };
 
     public Task RunAsync(CancellationToken cancellationToken) => StreamReconnector.RunAsync(async (connected, cancellation) =>
     {
         // Changes could not be stored.
         await tracker.DiskSpaceAvailable.WaitAsync(cancellation);
         var position = tracker.Position;
-        using var call = client.Watch(CreateRequest(position), cancellationToken: cancellation);
+        using var call = client.Watch(tracker.CreateWatchRequest(peer.Id.Span), cancellationToken: cancellation);
         var first = true;
         while (await call.ResponseStream.MoveNext(cancellation))
         {
@@ -49,6 +41,8 @@ public sealed class StateWatcher(
 
             var snapshotDone = tracker.Apply(call.ResponseStream.Current, first, peer.Id.Span);
             first = false;
+            if (Observer is not null)
+                await Observer.ObserveAsync(call.ResponseStream.Current, cancellation);
             if (snapshotDone)
                 LogSnapshot();
             if (!tracker.InSnapshot)

@@ -57,9 +57,22 @@ internal sealed class PinHashSet
     }
 
     /// <summary>Whether the IPFS daemon has this pin; null if the set does not cover it.</summary>
-    public bool? Has(Cid cid, IpfsPinStatus kind)
+    public bool? Has(Cid cid, IpfsPinStatus kind) => Has(cid.Bytes, kind);
+
+    /// <summary>Returns whether the IPFS daemon has a pin of at least this depth; null if the set does not cover it.</summary>
+    public bool? Satisfies(Cid cid, int maxDepth)
     {
-        var hash = Hash(cid.Bytes, kind);
+        var recursive = Has(cid, IpfsPinStatus.Recursive);
+        if (recursive == true || maxDepth != 0)
+            return recursive;
+        var direct = Has(cid, IpfsPinStatus.Direct);
+        return direct == true || recursive is not null ? direct : null;
+    }
+
+    /// <inheritdoc cref="Has(Cid, IpfsPinStatus)"/>
+    public bool? Has(ReadOnlySpan<byte> cid, IpfsPinStatus kind)
+    {
+        var hash = Hash(cid, kind);
         if (hash < From || hash > To)
             return null;
         if (!_sorted)

@@ -20,7 +20,7 @@ public readonly record struct ReconciliationResult(long Compared, long DaemonPin
 /// </summary>
 public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, TimeProvider time)
 {
-    private const int PinsInMemory = 4 << 20;
+    internal const int PinsInMemory = 4 << 20;
     private const int ItemsPerStep = 256;
 
     /// <summary>The <see cref="ConnectorConnection.IpfsRun"/> in which the last complete comparison began.</summary>
@@ -56,7 +56,8 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
         }
     }
 
-    private async Task<long?> ListAsync(PinHashSet pins, int? most, CancellationToken cancellation)
+    /// <summary>Adds the IPFS daemon's pins to a set. Returns their number; null if it exceeds the maximum.</summary>
+    internal async Task<long?> ListAsync(PinHashSet pins, int? most, CancellationToken cancellation)
     {
         using var call = link.ListPins(cancellation);
         var listed = 0L;
@@ -87,7 +88,7 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
                 var pin = reader.Current;
                 var wanted = pin.MaxDepth == 0 ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive;
                 // The listing says nothing of what has changed since.
-                if (pin.Since > asOf || Has(pins, pin) is not { } has)
+                if (pin.Since > asOf || pins.Satisfies(pin.Cid, pin.MaxDepth) is not { } has)
                     continue;
                 if (pin.State == TrackedPinState.PinQueued)
                 {
@@ -122,15 +123,5 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
 
         tracker.Observe(step, asOf, recover);
         return result;
-    }
-
-    /// <summary>Whether the IPFS daemon has a pin that satisfies the item; null if the set does not cover it.</summary>
-    private static bool? Has(PinHashSet pins, TrackedPin pin)
-    {
-        var recursive = pins.Has(pin.Cid, IpfsPinStatus.Recursive);
-        if (recursive == true || pin.MaxDepth != 0)
-            return recursive;
-        var direct = pins.Has(pin.Cid, IpfsPinStatus.Direct);
-        return direct == true || recursive is not null ? direct : null;
     }
 }

@@ -12,7 +12,7 @@ namespace Cluster.Tracker.Services;
 /// Lists statuses by a filter: merges the lists of the selected states, ordered by CID, in bounded memory. In contrast to v1.1.6, direct pins are not reported as
 /// missing, an active operation determines the status, and while the IPFS daemon is away, the list shows what is known.
 /// </summary>
-public sealed class LocalStatusListing(PinTracker tracker, PinInfoFactory statuses, PinStatusVerifier daemon)
+public sealed class LocalStatusListing(PinTracker tracker, PinInfoFactory statuses, PinsetStatuses pinset, PinStatusVerifier daemon)
 {
     /// <summary>Number of items in the first message, which is sent early.</summary>
     private const int FirstPage = 16;
@@ -58,27 +58,49 @@ public sealed class LocalStatusListing(PinTracker tracker, PinInfoFactory status
                 down = new PinCheckResult(IpfsPinStatus.Unpinned, error);
         }
 
+        var (handled, progress) = (tracker.Sequence.Current, pinset.GetProgress(request.AtLeastSequence));
         var (reader, running) = tracker.OpenListing(ListsFor(mask, down is not null));
+        var page = NewPage(request.WithoutPeer);
+        var (limit, bytes) = (FirstPage, 0);
         using (reader)
         {
-            var page = NewPage(request.WithoutPeer);
-            var (limit, bytes) = (FirstPage, 0);
-            foreach (var info in Matches(mask, reader, running, down, request.WithoutPeer))
+            using var rows = Matches(mask, reader, running, down, request.WithoutPeer).GetEnumerator();
+            var hasRow = rows.MoveNext();
+            await foreach (var pins in pinset.ListAsync(mask, handled, progress, cancellation))
             {
-                page.Items.Add(info);
-                bytes += info.CalculateSize();
-                if (page.Items.Count < limit && bytes < MessagePages.PageBytes)
-                    continue;
-                cancellation.ThrowIfCancellationRequested();
-                await write(page);
-                page = new TrackerStatusAllResponse();
-                (limit, bytes) = (Page, 0);
+                foreach (var pin in pins)
+                {
+                    var order = 1;
+                    for (; hasRow && (order = rows.Current.Cid.Span.SequenceCompareTo(pin.Cid.Span)) < 0; hasRow = rows.MoveNext())
+                        await AddAsync(rows.Current);
+                    if (order != 0 && IsMatch(pin, mask))
+                        await AddAsync(request.WithoutPeer ? pin : statuses.WithPeer(pin));
+                }
             }
 
-            if (page.Items.Count > 0)
-                await write(page);
+            for (; hasRow; hasRow = rows.MoveNext())
+                await AddAsync(rows.Current);
+        }
+
+        if (page.Items.Count > 0)
+            await write(page);
+
+        Task AddAsync(PinInfo info)
+        {
+            page.Items.Add(info);
+            bytes += info.CalculateSize();
+            if (page.Items.Count < limit && bytes < MessagePages.PageBytes)
+                return Task.CompletedTask;
+            cancellation.ThrowIfCancellationRequested();
+            var full = page;
+            (page, limit, bytes) = (new TrackerStatusAllResponse(), Page, 0);
+            return write(full);
         }
     }
+
+    /// <summary>Returns whether a status from the pinset is listed. A pin of this peer may have a row that the filter has left out.</summary>
+    private bool IsMatch(PinInfo pin, TrackerStatus mask) => mask == 0 || ((mask & pin.Status) != 0
+        && (pin.Status != TrackerStatus.PinQueued || tracker.View(pin.Cid.ToCid()).Pin is null or { State: TrackedPinState.PinQueued }));
 
     private TrackerStatusAllResponse NewPage(bool withoutPeer)
     {

@@ -21,9 +21,11 @@ public sealed class PinInfoFactory(PinTracker tracker, ConnectorConnection link,
     public PinInfo Self => new() { Peer = _peer, PeerName = peer.Name, IpfsPeerId = link.DaemonId };
 
     /// <summary>A status with everything in it.</summary>
-    public PinInfo Create(Cid cid, PinStatus view, PinCheckResult? answer)
+    public PinInfo Create(Cid cid, PinStatus view, PinCheckResult? answer) => WithPeer(Bare(cid, view, answer));
+
+    /// <summary>Adds the fields of <see cref="Self"/>.</summary>
+    public PinInfo WithPeer(PinInfo info)
     {
-        var info = Bare(cid, view, answer);
         info.Peer = _peer;
         info.PeerName = peer.Name;
         info.IpfsPeerId = link.DaemonId;

@@ -13,8 +13,8 @@ namespace Cluster.Tracker.Services;
 /// <param name="stopping">Cancelled when the process stops: streams of calls, which clients keep open, end then with UNAVAILABLE
 /// instead of holding the stop up.</param>
 public sealed class TrackerService(
-    PinTracker tracker, PinInfoFactory statuses, LocalStatusListing listing, PinStatusVerifier daemon, CopyVerifier verifier, TimeProvider time,
-    ILogger logger, CancellationToken stopping)
+    PinTracker tracker, PinInfoFactory statuses, PinsetStatuses pinset, LocalStatusListing listing, PinStatusVerifier daemon,
+    CopyVerifier verifier, TimeProvider time, ILogger logger, CancellationToken stopping)
     : Contracts.V1.Tracker.TrackerBase
 {
     private const int RecoverPage = 256;
@@ -24,6 +24,8 @@ public sealed class TrackerService(
 
     /// <summary>The longest that a call waits for a change of the pinset to arrive.</summary>
     private static readonly TimeSpan SequenceTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
     public override async Task<PinInfo> Status(TrackerStatusRequest request, ServerCallContext context) =>
         await StatusAsync(request, context.CancellationToken);
@@ -103,12 +105,15 @@ public sealed class TrackerService(
     {
         var cid = request.Cid.ToCid();
         await WaitForSequenceAsync(request.AtLeastSequence, cancellation);
-        return await StatusAsync(cid, cancellation);
+        return await StatusAsync(cid, request.AtLeastSequence, cancellation);
     }
 
-    private async ValueTask<PinInfo> StatusAsync(Cid cid, CancellationToken cancellation)
+    private async ValueTask<PinInfo> StatusAsync(Cid cid, ulong sequence, CancellationToken cancellation)
     {
+        var progress = pinset.GetProgress(sequence);
         var view = statuses.View(cid);
+        if (view.Pin is null && await pinset.FindAsync(cid, progress, cancellation) is { } info)
+            return statuses.WithPeer(info);
         if (view.State is not (TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned))
             return statuses.Create(cid, view, null);
         return statuses.Create(cid, view, await daemon.VerifyAsync(view.Pin!, cancellation));
@@ -118,7 +123,7 @@ public sealed class TrackerService(
     {
         var cid = request.Cid.ToCid();
         await WaitForSequenceAsync(request.AtLeastSequence, cancellation);
-        var now = await StatusAsync(cid, cancellation);
+        var now = await StatusAsync(cid, request.AtLeastSequence, cancellation);
         verifier.CheckNow(cid);
         if (now.Status is not (TrackerStatus.PinError or TrackerStatus.UnpinError or TrackerStatus.UnexpectedlyUnpinned))
             return now;
@@ -153,19 +158,26 @@ public sealed class TrackerService(
             TrackerLog.RestartingPin(logger, cid);
     }
 
+    /// <summary>Waits for a change, unless the tracker works through so many that the caller is better served by what is known.</summary>
     private async ValueTask WaitForSequenceAsync(ulong sequence, CancellationToken cancellation)
     {
-        var waiting = tracker.Sequence.WaitAsync(sequence, cancellation);
-        if (waiting.IsCompletedSuccessfully)
-            return;
-        try
+        var first = tracker.Sequence.Current;
+        Task? reached = null;
+        for (var waited = TimeSpan.Zero; tracker.Sequence.Current is var handled && handled < sequence; waited += ProgressInterval)
         {
-            await waiting.AsTask().WaitAsync(SequenceTimeout, time, cancellation);
-        }
-        catch (TimeoutException)
-        {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded,
-                $"change {sequence} of the pinset has not reached the tracker, which stands at {tracker.Sequence.Current}"));
+            if (tracker.Load is { Total: >= LoadObserver.MinPins } || (handled > first && sequence - handled >= LoadObserver.MinPins))
+                return;
+            if (waited >= SequenceTimeout)
+            {
+                throw new RpcException(new Status(StatusCode.DeadlineExceeded,
+                    $"change {sequence} of the pinset has not reached the tracker, which stands at {handled}"));
+            }
+
+            reached ??= tracker.Sequence.WaitAsync(sequence, cancellation).AsTask();
+            await reached.WaitAsync(ProgressInterval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+            if (reached.IsCompleted)
+                return;
         }
     }
 }

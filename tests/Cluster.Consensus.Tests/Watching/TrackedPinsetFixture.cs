@@ -6,7 +6,6 @@ using Cluster.Storage;
 using Cluster.Tracker;
 using Cluster.Tracker.Index;
 using Cluster.Tracker.Operations;
-using Cluster.Tracker.Pinset;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
@@ -30,10 +29,17 @@ internal sealed class TrackedPinsetFixture : IDisposable
     /// <summary>Every unpin that the IPFS daemon received, also of what was pinned again afterwards.</summary>
     public List<int> Unpinned { get; } = [];
 
+    /// <summary>Number of changes that trackers have received.</summary>
+    public int Received { get; private set; }
+
+    /// <summary>The pins that are written as not allocated to this peer.</summary>
+    public HashSet<int> Remote { get; } = [];
+
     public string GetPath(string name) => Path.Combine(_folder, name);
 
     public Pin CreatePin(int number) =>
-        TestPeer.Request(number, TestPeer.Factors(-1, -1)) with { Timestamp = GoTime.FromUnix(++_seconds) };
+        TestPeer.Request(number, Remote.Contains(number) ? TestPeer.Factors(1, 1) : TestPeer.Factors(-1, -1))
+            with { Timestamp = GoTime.FromUnix(++_seconds) };
 
     public void Put(params IEnumerable<int> numbers)
     {
@@ -84,6 +90,7 @@ internal sealed class TrackedPinsetFixture : IDisposable
         var (messages, isDone) = (0, false);
         var writer = new FakeWriter(response =>
         {
+            Received += response.Changes.Count;
             tracker.Apply(response, first: messages++ == 0, TestPeer.Self.Bytes);
             while (sink.Commands.TryDequeue(out var command))
                 tracker.Report([Execute(command)]);
@@ -91,8 +98,9 @@ internal sealed class TrackedPinsetFixture : IDisposable
             if (isDone)
                 throw new OperationCanceledException();
         });
+        var request = tracker.CreateWatchRequest(TestPeer.Self.Bytes);
         using var watch = new StateWatch(
-            State, _ => peerCaughtUp ?? Task.CompletedTask, StateWatcher.CreateRequest(tracker.Position), writer, _timeProvider, logger);
+            State, _ => peerCaughtUp ?? Task.CompletedTask, request, writer, _timeProvider, logger);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch.RunAsync(stop.Token));
         Assert.True(isDone, "the tracker did not catch up");
         State.Unpins.Confirm(tracker.Position.Confirmed);
@@ -114,7 +122,8 @@ internal sealed class TrackedPinsetFixture : IDisposable
             Ipfs.Remove(Unpinned[^1]);
         }
 
-        return new RequestResult(command.Id, null, default);
+        var isPinned = command is StartCheck check && Ipfs.Contains(BitConverter.ToInt32(check.Cid.Bytes[4..]));
+        return new RequestResult(command.Id, null, default, isPinned);
     }
 
     private void Restart(Action meanwhile)

@@ -216,6 +216,27 @@ public sealed class PinIndexTests : IDisposable
         Assert.Equal(1, index.Copies.Count);
     }
 
+    [Theory]
+    [InlineData(false, null)]
+    [InlineData(true, 0UL)]
+    public void An_index_of_version_1_drops_the_rows_of_other_peers(bool mayBePinned, ulong? uncheckedFrom)
+    {
+        var pin = Row(2, TrackedPinState.Remote) with { MayBePinned = mayBePinned };
+        using (var old = Database.Open(Folder, new DatabaseOptions { Format = new(PinIndex.Format.Name, 1) }))
+        {
+            var row = new System.Buffers.ArrayBufferWriter<byte>();
+            TrackedPinCodec.Write(pin, row);
+            var counts = new byte[11 * 8];
+            counts[(int)pin.State * 8] = 1;
+            old.Put(IndexKeys.Row(new byte[64], pin.Cid), row.WrittenSpan, Durability.Buffered);
+            old.Put("mcounts"u8, counts, Durability.Buffered);
+        }
+
+        using var index = PinIndex.Open(Folder);
+        Assert.Empty(index.Page(null, 1));
+        Assert.Equal((0, new Omissions(true, uncheckedFrom)), (index.Total, index.Omissions));
+    }
+
     [Fact]
     public void A_reader_sees_the_rows_of_its_beginning()
     {

@@ -13,6 +13,8 @@ internal sealed class InMemoryPinIndex : IPinIndex
 
     public DateTimeOffset? NextRetry => _rows.Values.Where(r => r.RetryAt is not null).Min(r => r.RetryAt);
 
+    public Omissions Omissions { get; set; }
+
     public CopyTotals Copies { get; } = new();
 
     public IReadOnlyList<TrackedPin> PageScrubQueue(ScrubPosition after, int limit) =>

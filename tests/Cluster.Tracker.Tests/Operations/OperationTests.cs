@@ -244,7 +244,7 @@ public class OperationTests
         Assert.False(bench.Recover(2));
         bench.Tick(bench.Settings.Backoff(1));
         bench.Complete(1);
-        Assert.Equal((TrackedPinState.Remote, string.Empty), (bench.State(1), bench.View(1).Error));
+        Assert.Empty(bench.Index.Rows);
         Assert.Null(bench.Tracker.NextWake);
     }
 

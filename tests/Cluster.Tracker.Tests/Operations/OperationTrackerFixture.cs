@@ -76,9 +76,9 @@ internal sealed class OperationTrackerFixture
         Take();
     }
 
-    public void Untrack(int number)
+    public void Untrack(int number, bool wasRemote = false)
     {
-        Tracker.Untrack(CidOf(number), Now);
+        Tracker.Untrack(CidOf(number), Now, wasRemote);
         Take();
     }
 

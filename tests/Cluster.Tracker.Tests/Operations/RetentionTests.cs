@@ -30,7 +30,7 @@ public sealed class RetentionTests
         _peer.Confirm(_peer.RequestConfirmations());
         Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value);
         _peer.Complete(1);
-        Assert.Equal(TrackedPinState.Remote, _peer.State(1));
+        Assert.Empty(_peer.Index.Rows);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class RetentionTests
 
     [Theory]
     [InlineData(true, TrackedPinState.Retained)]
-    [InlineData(false, TrackedPinState.Remote)]
+    [InlineData(false, TrackedPinState.Unpinned)]
     public void Each_write_of_a_remote_record_checks_the_IPFS_daemon(bool isPinned, TrackedPinState expected)
     {
         _peer.Track(2, here: false);

@@ -127,7 +127,7 @@ internal sealed class Simulation
         if (_pinset.TryGetValue(number, out var present) && _random.Next(2) == 0)
         {
             _pinset.Remove(number);
-            _bench.Untrack(number);
+            _bench.Untrack(number, wasRemote: !present.Here && present.Kind != PinsetEntryType.Meta);
             return;
         }
 
@@ -284,7 +284,7 @@ internal sealed class Simulation
                 Assert.NotNull(row.RetryAt);
         }
 
-        foreach (var number in _pinset.Keys)
+        foreach (var number in _pinset.Keys.Where(number => _pinset[number].Here || _daemon.ContainsKey(OperationTrackerFixture.CidOf(number))))
             Assert.NotEqual(TrackedPinState.Unpinned, _bench.State(number));
     }
 
@@ -320,7 +320,7 @@ internal sealed class Simulation
             }
             else if (!pin.Here)
             {
-                Assert.Equal(TrackedPinState.Remote, _bench.State(number));
+                Assert.True(_bench.View(number).Pin is null or { State: TrackedPinState.Remote, NeededVersions.Count: > 0 });
                 Assert.Equal(IpfsPinStatus.Unpinned, inDaemon);
             }
             else

@@ -96,11 +96,11 @@ public class SnapshotTests
     {
         var bench = new OperationTrackerFixture();
         for (var i = 1; i <= 7; i++)
-            bench.Track(i, here: false);
+            bench.Track(i);
         foreach (var id in bench.Requests.Keys.ToArray())
             bench.Complete(id);
         bench.Tracker.BeginSnapshot();
-        bench.Track(6, here: false);
+        bench.Track(6);
         var pages = 0;
         for (var at = bench.Tracker.Sweep(null, 3, bench.Now); at is not null; at = bench.Tracker.Sweep(at, 3, bench.Now))
             pages++;

@@ -11,6 +11,7 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
     private readonly Lock _lock = new();
     private readonly List<StateChange> _log = [];
     private readonly SortedDictionary<Cid, Pin> _pins = [];
+    private readonly Dictionary<Cid, ulong> _written = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ulong _oldest;
     private byte[] _epoch = [1];
@@ -61,6 +62,30 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
         }
     }
 
+    /// <summary>Awaited by a snapshot after its first pins.</summary>
+    public Task Loading { get; set; } = Task.CompletedTask;
+
+    /// <summary>The number of pins that a snapshot announces; null for no progress, as from an earlier release.</summary>
+    public ulong? AnnouncedTotal { get; set; }
+
+    public override Task<StateInfoResponse> Info(Empty request, ServerCallContext context) =>
+        Task.FromResult(new StateInfoResponse { Sequence = Sequence });
+
+    public override Task<StateGetResponse> Get(StateGetRequest request, ServerCallContext context)
+    {
+        lock (_lock)
+        {
+            var cids = request.Cids.Select(cid => Cid.FromBytes(cid.Span)).Where(cid => _pins.ContainsKey(cid) && _written[cid] >= request.MinSequence);
+            return Task.FromResult(new StateGetResponse { Pins = { cids.Select(cid => _pins[cid]) } });
+        }
+    }
+
+    public override Task List(StateListRequest request, IServerStreamWriter<StateListResponse> responseStream, ServerCallContext context)
+    {
+        lock (_lock)
+            return responseStream.WriteAsync(new StateListResponse { Pins = { _pins.Values } });
+    }
+
     public override async Task Watch(StateWatchRequest request, IServerStreamWriter<StateWatchResponse> responseStream, ServerCallContext context)
     {
         Watches++;
@@ -99,12 +124,16 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
         byte[] epoch;
         lock (_lock)
             (pins, sequence, epoch) = ([.. _pins.Values], Sequence, _epoch);
-        await responseStream.WriteAsync(new StateWatchResponse { Reset = true, Epoch = ByteString.CopyFrom(epoch) });
+        var load = AnnouncedTotal is { } total ? new StateLoad { Total = total } : null;
+        await responseStream.WriteAsync(new StateWatchResponse { Reset = true, Load = load, Epoch = ByteString.CopyFrom(epoch) });
         foreach (var chunk in pins.Chunk(700))
         {
             var response = new StateWatchResponse { Epoch = ByteString.CopyFrom(epoch) };
             response.Changes.Add(chunk.Select(p => new StateChange { Put = p }));
+            response.Load = load;
+            load?.Read += (ulong)chunk.Length;
             await responseStream.WriteAsync(response);
+            await Loading;
         }
 
         await responseStream.WriteAsync(new StateWatchResponse { SnapshotDone = true, Sequence = sequence, Epoch = ByteString.CopyFrom(epoch) });
@@ -120,7 +149,7 @@ internal sealed class FakeState : Contracts.V1.State.StateBase
                 change.Sequence = ++Sequence;
                 _log.Add(change);
                 if (change.Put is { } put)
-                    _pins[Cid.FromBytes(put.Cid.Span)] = put;
+                    (_pins[Cid.FromBytes(put.Cid.Span)], _written[Cid.FromBytes(put.Cid.Span)]) = (put, Sequence);
                 else
                     _pins.Remove(Cid.FromBytes(change.Removed.Cid.Span));
             }

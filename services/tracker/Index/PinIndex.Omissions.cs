@@ -1,0 +1,51 @@
+using System.Buffers.Binary;
+using Cluster.Storage;
+using Cluster.Tracker.Operations;
+
+namespace Cluster.Tracker.Index;
+
+public sealed partial class PinIndex
+{
+    private Omissions _omissions;
+
+    /// <inheritdoc/>
+    public Omissions Omissions
+    {
+        get => _omissions;
+        set
+        {
+            if (value == _omissions)
+                return;
+            Span<byte> bytes = stackalloc byte[1 + sizeof(ulong)];
+            bytes[0] = value.HasAny ? (byte)1 : (byte)0;
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes[1..], value.UncheckedFrom ?? 0);
+            _batch.Put(OmissionsKey, value.UncheckedFrom is null ? bytes[..1] : bytes);
+            (_omissions, _dirty) = (value, true);
+        }
+    }
+
+    private static ReadOnlySpan<byte> OmissionsKey => "momissions"u8;
+
+    /// <summary>Drops the rows that version 1 of the format has for all pins of other peers.</summary>
+    private static void DropRemoteRows(Database database)
+    {
+        var index = new PinIndex(database);
+        using var batch = index._batch;
+        using var reader = index.Read([TrackedPinState.Remote]);
+        while (reader.MoveNext())
+        {
+            if (reader.Current is not { NeededVersions: [] } pin)
+                continue;
+            index.Omissions = new Omissions(HasAny: true, pin.MayBePinned ? 0 : index.Omissions.UncheckedFrom);
+            index.Replace(pin, null);
+            if (index._pending.Count == CopiesPerCommit)
+                index.Commit();
+        }
+
+        index.Commit();
+    }
+
+    private Omissions ReadOmissions() => _database.GetBytes(OmissionsKey) is { } bytes
+        ? new Omissions(bytes[0] != 0, bytes.Length > 1 ? BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(1)) : null)
+        : default;
+}
