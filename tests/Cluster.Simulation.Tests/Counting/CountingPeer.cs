@@ -94,7 +94,7 @@ internal sealed class CountingPeer(int number, BrokenCountingRule broken)
             : _position < position && broken != BrokenCountingRule.LaggingPeersCount ? PeerPresence.Lagging
             : PeerPresence.Present;
         yield return new() { Header = new() { Presence = presence } };
-        foreach (var row in _known.Select(cid => Core.View(cid).Pin!))
+        foreach (var row in _known.Select(cid => Core.View(cid).Pin).OfType<TrackedPin>())
         {
             if (number == 0 ? row.State == TrackedPinState.Pinned : CopyReportMapper.Exceptions.Contains(row.State))
                 yield return new() { Copies = { CopyReportMapper.ToMessage(row, TimeSpan.Zero, _now)! } };
