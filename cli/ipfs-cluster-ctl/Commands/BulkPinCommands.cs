@@ -111,7 +111,8 @@ internal static class BulkPinCommands
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {
-            throw new CommandException($"reading {(path == "-" ? "standard input" : path)}", error.Message);
+            var reason = Directory.Exists(path) ? "it is a directory; give a list of CIDs, or use 'add -r'" : error.Message;
+            throw new CommandException($"reading {(path == "-" ? "standard input" : path)}", reason);
         }
     }
 }

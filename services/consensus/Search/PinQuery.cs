@@ -33,7 +33,7 @@ internal sealed class PinQuery
         (_start, _end) = (request.StartTime?.Seconds ?? long.MinValue, request.EndTime?.Seconds ?? long.MaxValue);
         _text = request.Query.Trim();
         Cid = request.Cid.ToOptionalCid();
-        if (!Cid.IsDefined && Cid.TryParse(_text, out var cid, out _))
+        if (!Cid.IsDefined && Cid.TryParse(RemoveLink(_text), out var cid, out _))
             (Cid, _text) = (cid, "");
         _textEntry = _text.Split('=', 2, StringSplitOptions.TrimEntries);
         _textEntryBytes = [.. _textEntry.Select(Encoding.UTF8.GetBytes)];
@@ -114,6 +114,10 @@ internal sealed class PinQuery
 
     public bool Matches(PeerCopy copy) => (!_peer.IsDefined || copy.Peer == _peer)
         && (copy is { State: CopyState.Waiting, Fetch: not null } ? _request.Fetching : _request.States.Contains((V1.CopyState)copy.State));
+
+    // People paste links into a search field.
+    private static string RemoveLink(string text) =>
+        text.TrimEnd('/').Split('/') is [.., "ipfs", _] or ["ipfs:", "", _] ? text.TrimEnd('/').Split('/')[^1] : text;
 
     private static bool HasEntry(Pin pin, string key, string value) =>
         pin.Options.Metadata is { } metadata && metadata.TryGetValue(key, out var found) && (value.Length == 0 || found == value);

@@ -53,9 +53,8 @@ internal static class JsonRequestParser
     {
         var end = path.AsSpan().IndexOfAny('.', '[');
         var (name, rest) = end < 0 ? (path, "") : (path[..end], path[end..]);
-        var fields = message.Descriptor.Fields.InDeclarationOrder();
-        var field = fields.FirstOrDefault(field => field.Name == name || field.JsonName == name)
-            ?? throw ApiStatus.InvalidArgument(name, $"unknown field; known are: {string.Join(", ", fields.Select(f => f.JsonName))}");
+        var type = message.Descriptor;
+        var field = JsonErrorLocator.FindField(type, name) ?? throw JsonErrorLocator.CreateUnknownField(type, name);
         var accessor = field.Accessor;
         switch (rest)
         {
@@ -97,9 +96,9 @@ internal static class JsonRequestParser
         {
             return JsonParser.Default.Parse(json, type);
         }
-        catch (Exception error) when (error is IOException or FormatException or ArgumentException or OverflowException)
+        catch (Exception error) when (JsonErrorLocator.IsParserError(error))
         {
-            throw ApiStatus.InvalidArgument(field, error.Message);
+            throw JsonErrorLocator.Locate(type, json) ?? ApiStatus.InvalidArgument(field, error.Message);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Gateway.Http;
@@ -12,7 +13,8 @@ internal sealed class PublicApiErrors(bool isGrpc) : ApiErrors
 {
     public static void Write(IBufferWriter<byte> output, int status, RpcException error)
     {
-        using var json = new Utf8JsonWriter(output);
+        // People read these texts in a terminal, and they often have quotes.
+        using var json = new Utf8JsonWriter(output, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
         json.WriteStartObject();
         json.WriteNumber("code", status);
         json.WriteString("status", ApiStatus.GetName(error.StatusCode));

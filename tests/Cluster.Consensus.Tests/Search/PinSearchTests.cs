@@ -50,6 +50,7 @@ public sealed class PinSearchTests : IAsyncLifetime
             (new() { Query = "team=3" }, i => i % 5 == 3),
             (new() { Query = TestPeer.Cid(7).ToString() }, i => i == 7),
             (new() { Metadata = { ["team"] = "3" }, Peer = TestPeer.Id(1).ToByteString() }, i => i % 10 == 3),
+            (new() { Query = $"https://example.org/ipfs/{TestPeer.Cid(7)}/" }, i => i == 7),
             (new() { Author = "anna" }, i => i > 50),
             (new() { Types_ = { V1.PinType.Shard } }, _ => false),
             (new() { StartTime = new() { Seconds = 1002 }, EndTime = new() { Seconds = 1004 } }, i => i % 7 is 2 or 3),

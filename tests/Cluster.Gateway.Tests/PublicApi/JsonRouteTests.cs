@@ -36,10 +36,24 @@ public sealed class JsonRouteTests
     [Theory]
     [InlineData("nmae=a", "nmae: unknown field; known are: pageSize")]
     [InlineData("pageSize=many", "page_size: ")]
+    [InlineData("order=newest", "order: expected one of PIN_ORDER_NEWEST, ")]
+    [InlineData("startTime=2026-01-01", "start_time: expected a time such as")]
     [InlineData("metadata=a", "metadata: expected metadata[key]=value")]
     [InlineData("name=100%", "name: a % must")]
     public void A_wrong_query_names_its_field(string query, string expected) =>
         Assert.StartsWith(expected, Assert.Throws<RpcException>(() => Parse<ListPinsRequest>(query)).Status.Detail);
+
+    [Theory]
+    [InlineData("""{"requests": [{}, {"name": "a"}]}""", "requests[1].name: unknown field; known are: cid, options, wait")]
+    [InlineData("""{"requests": [{"options": {"metadata": {"a": 1}}}]}""", "requests[0].options.metadata: expected an object whose")]
+    [InlineData("""{"requests": {}}""", "requests: expected a list")]
+    [InlineData("""{"wait": {"timeout": "5m"}}""", "wait.timeout: expected seconds such as")]
+    [InlineData("""{"wait": true}""", "wait: expected an object")]
+    [InlineData("--boundary", "body: it is not JSON")]
+    public void A_wrong_body_names_its_field_and_what_is_expected(string body, string expected) => Assert.StartsWith(
+        expected,
+        Assert.Throws<RpcException>(() => JsonRequestParser.ParseBody(BatchCreatePinsRequest.Descriptor, "*", Encoding.UTF8.GetBytes(body)))
+            .Status.Detail);
 
     [Fact]
     public void Random_text_in_a_query_stays_text()

@@ -57,6 +57,16 @@ public sealed class PublicWriteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_returns_times_in_the_whole_seconds_that_are_stored()
+    {
+        var options = new PinOptions { ExpireTime = new() { Seconds = 9_000_000_000, Nanos = 500_000_000 } };
+
+        var pin = await Pins.CreatePinAsync(new() { Cid = "bafkqaaa", Options = options });
+
+        Assert.Equal(new() { Seconds = 9_000_000_000 }, pin.ExpireTime);
+    }
+
+    [Fact]
     public async Task Too_large_a_batch_and_a_hopeless_wait_pin_nothing()
     {
         var request = new CreatePinRequest { Cid = "bafkqaaa", Options = new() { MaxCopies = 1 } };

@@ -16,8 +16,8 @@ internal static class ApiPinMapper
         Cid = ApiFields.FormatCid(pin.Cid),
         Name = pin.Options.Name,
         Metadata = { pin.Options.Metadata },
-        CreateTime = ToApi(pin.Timestamp),
-        ExpireTime = ToApi(pin.Options.ExpireAt),
+        CreateTime = ToStored(pin.Timestamp),
+        ExpireTime = ToStored(pin.Options.ExpireAt),
         MinCopies = pin.Options.ReplicationFactorMin,
         MaxCopies = pin.Options.ReplicationFactorMax,
         Allocations = { pin.Allocations.Select(ApiFields.FormatPeer) },
@@ -94,6 +94,9 @@ internal static class ApiPinMapper
     };
 
     private static Timestamp? ToApi(V1.Time? time) => time is null ? null : Timestamp.FromDateTimeOffset(time.ToDateTimeOffset());
+
+    // The pinset keeps whole seconds, and a write must return what later reads do.
+    private static Timestamp? ToStored(V1.Time? time) => ToApi(time) is { } exact ? new() { Seconds = exact.Seconds } : null;
 
     private static V1.CopyState ToMessage(PinCopyState state) => state is >= PinCopyState.Pinned and <= PinCopyState.Unknown
         ? (V1.CopyState)state
