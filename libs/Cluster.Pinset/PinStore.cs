@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Collections.Concurrent;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
 using Cluster.Pinset.CrdtStore;
@@ -79,9 +78,6 @@ public sealed class PinStore
 
     /// <summary>The users and their keys.</summary>
     public AccessState Access { get; } = new();
-
-    /// <summary>The users whose removals are being committed. A replicated removal has no room for its author.</summary>
-    public ConcurrentDictionary<Cid, string> Removers { get; } = new();
 
     /// <summary>The orders of operators.</summary>
     public MarkState Marks { get; } = new();

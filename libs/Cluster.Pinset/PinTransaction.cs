@@ -96,11 +96,11 @@ public sealed class PinTransaction : IDisposable
     }
 
     /// <summary>Removes a pin; returns false if the CID is not in the pinset.</summary>
-    public bool Remove(Cid cid)
+    public bool Remove(Cid cid, string? remover = null)
     {
         if (!RemoveOld(cid, staysUpdate: false, out var record))
-            return RemoveSystemRecord(cid);
-        if (_store.Removers.TryGetValue(cid, out var remover))
+            return RemoveSystemRecord(cid, remover);
+        if (remover is not null)
             record = PinRecord.WithRemover(record, remover);
         var number = ++_sequence;
         var generation = _before.Generation;
@@ -157,7 +157,8 @@ public sealed class PinTransaction : IDisposable
         return value.Found && new PinRecordView(value.Span[8..]).Type == PinType.Data;
     }
 
-    private bool RemoveSystemRecord(Cid cid) => Array.Exists(_systemRecords, records => records.TryRemove(cid));
+    private bool RemoveSystemRecord(Cid cid, string? remover) =>
+        Requests.TryRemove(cid, remover) || Array.Exists(_systemRecords, records => records.TryRemove(cid));
 
     private void NotifyPinChanged(Cid cid, bool wasData, Pin? pin)
     {

@@ -5,7 +5,8 @@ namespace Crdt;
 /// <param name="Value">The new value; null if removed.</param>
 /// <param name="Existed">Whether the key had a value before.</param>
 /// <param name="Restored">Whether a removal uncovered an older addition that survives. go-ds-crdt does not report those.</param>
-public readonly record struct KeyChange(string Key, ReadOnlyMemory<byte>? Value, bool Existed, bool Restored);
+/// <param name="Note">The note of a removal's tombstone.</param>
+public readonly record struct KeyChange(string Key, ReadOnlyMemory<byte>? Value, bool Existed, bool Restored, string Note = "");
 
 /// <summary>Actions that the core requests after an input, in this order: report changes (with the transaction), fetch blocks, broadcast heads.</summary>
 public sealed class CrdtOutput

@@ -29,11 +29,11 @@ public sealed class DagNodeWriter(MerkleCrdt core, ICrdtTransaction transaction,
     }
 
     /// <summary>Removes what is known of a key, the additions made here included.</summary>
-    public void Remove(string key)
+    public void Remove(string key, string note = "")
     {
         _builder.DropElements(key);
         foreach (var tombstone in DeltaBuilder.CreateTombstones(transaction, key))
-            Remove(tombstone);
+            Remove(tombstone with { Note = note });
     }
 
     /// <summary>Removes one addition, which need not be merged yet.</summary>

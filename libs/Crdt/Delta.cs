@@ -16,6 +16,9 @@ public readonly record struct DeltaTombstone(string Key, string Id)
     /// <summary>The stamp of the addition's node.</summary>
     public Stamp Stamp { get; init; }
 
+    /// <summary>A text for readers, without effect on the set. It is sent as the value, which go-ds-crdt ignores in a tombstone.</summary>
+    public string Note { get; init; } = string.Empty;
+
     /// <summary>Returns the removal of a node's addition of a key.</summary>
     public static DeltaTombstone Create(string key, NodeRef node) => new(key, node.Id.ToElementId()) { Stamp = node.Stamp };
 }
@@ -70,6 +73,7 @@ public sealed class Delta
             ProtobufWriter.Begin(output, 2, ContentSize(tombstone));
             ProtobufWriter.Text(output, 1, tombstone.Key);
             ProtobufWriter.Text(output, 2, tombstone.Id);
+            if (tombstone.Note.Length > 0) ProtobufWriter.Text(output, 3, tombstone.Note);
             if (tombstone.Stamp.IsDefined) WriteStamp(output, StampField, tombstone.Stamp);
         }
         if (Priority != 0) ProtobufWriter.Number(output, 3, Priority);
@@ -98,8 +102,8 @@ public sealed class Delta
             }
             else if (withChanges && reader is { Field: 2, IsBytes: true })
             {
-                var (key, id, _, target) = ParseElement(reader.Bytes);
-                tombstones.Add(new DeltaTombstone(key, id) { Stamp = target });
+                var (key, id, note, target) = ParseElement(reader.Bytes);
+                tombstones.Add(new DeltaTombstone(key, id) { Stamp = target, Note = Encoding.UTF8.GetString(note) });
             }
             else if (reader is { Field: 3, IsBytes: false })
             {
@@ -144,7 +148,7 @@ public sealed class Delta
     }
 
     private static int ContentSize(DeltaTombstone tombstone) =>
-        ContentSize(tombstone.Key, tombstone.Id, 0) + (tombstone.Stamp.IsDefined ? StampFieldSize : 0);
+        ContentSize(tombstone.Key, tombstone.Id, Encoding.UTF8.GetByteCount(tombstone.Note)) + (tombstone.Stamp.IsDefined ? StampFieldSize : 0);
 
     private static int ContentSize(string key, string? id, int value) =>
         ProtobufWriter.SizeOfBytes(Encoding.UTF8.GetByteCount(key))

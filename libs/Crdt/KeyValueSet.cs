@@ -37,7 +37,7 @@ internal static class KeyValueSet
         var existed = record.Value is not null;
         if (lostWinner || (existed && record.Count <= MaxReselectedEntries)) record.SelectValue();
         record.Save();
-        changes.Add(new KeyChange(key, null, existed, false));
+        changes.Add(new KeyChange(key, null, existed, false, tombstones.First().Note));
         if (record.Value is { } survivor) changes.Add(new KeyChange(key, survivor, false, true));
     }
 

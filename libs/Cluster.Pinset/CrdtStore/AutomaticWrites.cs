@@ -138,14 +138,14 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
     }
 
     /// <summary>Writes a user's unpin. It also covers the additions that the user has seen only through automatic writes.</summary>
-    public void Unpin(string key, MerkleCrdt core, DagNodeWriter nodes)
+    public void Unpin(string key, MerkleCrdt core, DagNodeWriter nodes, string remover = "")
     {
         NodeRef[] awaited = (core.Missing.Count > 0 || core.IsMergingState) && BasedOnCodec.Read(MerkleCrdt.Get(set, key)) is not null
             ? [.. _additions.Read(key).Select(GetBase).Where(node => _additions.IsAwaited(key, node))]
             : [];
-        nodes.Remove(key);
+        nodes.Remove(key, remover);
         foreach (var node in awaited)
-            nodes.Remove(DeltaTombstone.Create(key, node));
+            nodes.Remove(DeltaTombstone.Create(key, node) with { Note = remover });
     }
 
     private static bool MayBeHidden(ReadOnlySpan<byte> winner) => HoldCodec.IsHold(winner) || BasedOnCodec.Read(winner) is not null;

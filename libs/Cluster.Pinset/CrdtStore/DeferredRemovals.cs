@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Cluster.Pinset.Keys;
 using Cluster.Storage;
 using Crdt;
@@ -50,7 +51,7 @@ public sealed class DeferredRemovals
             changes.Add(CreateRemoval(key));
     }
 
-    private static KeyChange CreateRemoval(string key) => new(key, Value: default, Existed: true, Restored: false);
+    private static KeyChange CreateRemoval(string key, string note = "") => new(key, Value: default, Existed: true, Restored: false, note);
 
     private static ulong GetNumber(Cursor cursor) => BinaryPrimitives.ReadUInt64BigEndian(cursor.Key[2..]);
 
@@ -60,7 +61,7 @@ public sealed class DeferredRemovals
         for (var i = 0; i < changes.Count; i++)
         {
             if (changes[i].Value is null && CrdtPinEntry.TryParse(changes[i].Key, out var cid) && _store.Contains(cid))
-                batch.Put(BeginKey().AddNumber(_end++).Span, cid.Bytes);
+                batch.Put(BeginKey().AddNumber(_end++).Add(Encoding.UTF8.GetBytes(changes[i].Note)).Span, cid.Bytes);
             else
                 changes[kept++] = changes[i];
         }
@@ -82,7 +83,7 @@ public sealed class DeferredRemovals
 
             // The CID may have been pinned again meanwhile.
             if (writes.GetVisible(key) is null)
-                changes.Add(CreateRemoval(key));
+                changes.Add(CreateRemoval(key, Encoding.UTF8.GetString(cursor.Key[start.Length..])));
             more = cursor.MoveNext();
         }
 

@@ -27,7 +27,7 @@ public sealed class PinProjection
             var change = changes[i];
             ref var outcome = ref CollectionsMarshal.GetValueRefOrAddDefault(_outcomes, change.Key, out _);
             // A removal that uncovered an older addition is not reported, unless another change came before it.
-            outcome = new Outcome(change.Value, outcome.IsNews || (change.Value is not null && !change.Restored));
+            outcome = new Outcome(change.Value, outcome.IsNews || (change.Value is not null && !change.Restored), change.Note is { Length: > 0 } ? change.Note : outcome.Remover);
         }
     }
 
@@ -37,7 +37,7 @@ public sealed class PinProjection
     /// <param name="applied">Receives the applied changes in order: a CID and whether it is pinned now; or null.</param>
     public void ApplyTo(PinTransaction transaction, UnreadableEntryHandler unreadable, ICollection<(Cid Cid, bool Pinned)>? applied = null)
     {
-        List<Cid>? removed = null;
+        List<(Cid, string?)>? removed = null;
         foreach (var (key, outcome) in _outcomes)
         {
             Cid cid;
@@ -62,13 +62,13 @@ public sealed class PinProjection
                 continue;
             }
 
-            (removed ??= []).Add(cid);
+            (removed ??= []).Add((cid, outcome.Remover));
         }
 
         // A node has its removals first, but trackers must learn of a new version before the old one goes.
-        foreach (var cid in CollectionsMarshal.AsSpan(removed))
+        foreach (var (cid, remover) in CollectionsMarshal.AsSpan(removed))
         {
-            if (transaction.Remove(cid))
+            if (transaction.Remove(cid, remover))
                 applied?.Add((cid, false));
         }
 
@@ -94,5 +94,5 @@ public sealed class PinProjection
     /// <summary>Clears the collected changes after a failed transaction.</summary>
     public void Clear() => _outcomes.Clear();
 
-    private readonly record struct Outcome(ReadOnlyMemory<byte>? Value, bool IsNews);
+    private readonly record struct Outcome(ReadOnlyMemory<byte>? Value, bool IsNews, string? Remover);
 }

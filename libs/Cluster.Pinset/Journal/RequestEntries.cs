@@ -7,11 +7,12 @@ namespace Cluster.Pinset.Journal;
 internal static class RequestEntries
 {
     /// <summary>Returns the entries of one transaction. A request that another one for the same content replaces is not removed.</summary>
-    internal static IEnumerable<JournalEntry> Create(IReadOnlyCollection<RequestChange> changes, PinStore store)
+    internal static IEnumerable<JournalEntry> Create(IReadOnlyCollection<RequestChange> changes)
     {
         var kept = changes.Where(change => change.After is not null).Select(change => (change.After!.Owner, change.After.Cid)).ToHashSet();
-        foreach (var (before, after) in changes)
+        foreach (var change in changes)
         {
+            var (before, after) = change;
             if ((after ?? before) is not { Owner.Length: > 0 } request)
                 continue;
             var record = PinRecord.ToBytes(request.ToOwnedPin(null));
@@ -21,7 +22,7 @@ internal static class RequestEntries
             }
             else if (!kept.Contains((request.Owner, request.Cid)))
             {
-                if (store.Removers.TryGetValue(request.Id.ToEntryCid(), out var remover))
+                if (change.Remover is { } remover)
                     record = PinRecord.WithRemover(record, remover);
                 yield return new(JournalKind.RequestRemoved, record, request.Owner);
             }

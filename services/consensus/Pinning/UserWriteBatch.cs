@@ -16,7 +16,6 @@ public sealed class UserWriteBatch
     private readonly List<StateOperation> _operations = [];
     private readonly QuotaGuard _quotas;
     private List<OwnedWrite>? _owned;
-    private List<KeyValuePair<Cid, string>>? _removers;
 
     internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas) => (_consensus, _quotas) = (consensus, quotas);
 
@@ -42,7 +41,7 @@ public sealed class UserWriteBatch
     /// <summary>Commits all writes as one, and completes when they are durable. The batch must not be used afterwards.</summary>
     /// <returns>The sequence number of the pinset's last change.</returns>
     public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken) =>
-        _owned is null && _removers is null ? _consensus.CommitAsync(_operations, cancellationToken) : CommitToEndAsync();
+        _owned is null ? _consensus.CommitAsync(_operations, cancellationToken) : CommitToEndAsync(_owned);
 
     private static bool OnlyRemovesRequests(ReadOnlySpan<StateOperation> operations)
     {
@@ -60,29 +59,25 @@ public sealed class UserWriteBatch
         ChangeTraces.Set(content, traceContext);
         foreach (var operation in operations)
         {
-            if (operation.Pin is null && author is not null)
-                (_removers ??= []).Add(new(operation.Cid, author));
             var name = author ?? string.Empty;
-            _operations.Add(operation.Pin is { } pin && pin.Author != name
-                ? operation with { Pin = pin with { Author = name } }
+            _operations.Add(operation.Pin is not { } pin ? operation with { Remover = author }
+                : pin.Author != name ? operation with { Pin = pin with { Author = name } }
                 : operation);
         }
     }
 
     // A commit goes on when its caller has left, so its reservations must last too. Each mode has its own timeout.
-    private async ValueTask<ulong> CommitToEndAsync()
+    private async ValueTask<ulong> CommitToEndAsync(List<OwnedWrite> owned)
     {
         try
         {
-            _removers?.ForEach(remover => _consensus.State.Removers[remover.Key] = remover.Value);
-            if (_owned is not null && !await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
+            if (!await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
                 await ReplaceHoldsAsync();
             return await _consensus.CommitAsync(_operations, CancellationToken.None);
         }
         finally
         {
-            _quotas.Release(_owned ?? []);
-            _removers?.ForEach(remover => _consensus.State.Removers.TryRemove(remover));
+            _quotas.Release(owned);
         }
     }
 

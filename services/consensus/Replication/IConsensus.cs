@@ -124,6 +124,9 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// <summary>The change of a <see cref="StateOperationKind.Reallocate"/>.</summary>
     public AllocationChange? Change { get; private init; }
 
+    /// <summary>The user behind an unpin or a <see cref="StateOperationKind.Settle"/>, if there is one.</summary>
+    public string? Remover { get; init; }
+
     /// <summary>Creates an automatic write.</summary>
     public static StateOperation Reallocate(AllocationChange change) => new(StateOperationKind.Reallocate, change.Cid, null) { Change = change };
 

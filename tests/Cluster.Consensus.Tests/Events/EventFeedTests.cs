@@ -34,10 +34,9 @@ public sealed class EventFeedTests : IDisposable
     {
         var pin = Request(1) with { Author = "anna" };
         Put(pin, pin with { Allocations = [Id(1)] }, Request(1, new() { Name = "two" }) with { Author = "ben" });
-        _state.Removers[Cid(1)] = "cleo";
         using (var transaction = _state.Begin())
         {
-            transaction.Remove(Cid(1));
+            transaction.Remove(Cid(1), "cleo");
             transaction.Commit(Durability.Synced);
         }
 

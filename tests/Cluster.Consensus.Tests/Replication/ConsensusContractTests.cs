@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Records;
 using Libp2p;
 
@@ -59,6 +60,27 @@ public abstract class ConsensusContractTests : IAsyncLifetime
             await WaitAsync(peer, () => cases.All(each => peer.State.Find(each.Operation.Cid)?.Options.Name == each.Name));
             await WaitAsync(peer, () => peer.State.Find(TestPeer.Cid(3))!.IsAllocatedTo(TestPeer.Id(7)));
             Assert.True(peer.State.Find(TestPeer.Cid(4))!.IsOnAllPeers);
+        }
+    }
+
+    [Fact]
+    public async Task Every_peer_knows_who_removed_a_pin()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(3), Owner = "ben" };
+        var requested = StateOperation.Put(RequestedContent.Mark(Put(3).Pin!));
+        await peers[0].CommitAsync([Put(1), Put(2), requested, StateOperation.Put(request.ToPin()), Put(4)], Timeout);
+        await WaitAsync(peers[1], () => peers[1].State.Totals.Count == 4);
+
+        var name = new string('ä', 200);
+        StateOperation[] ofBen = [StateOperation.Remove(request.Id.ToEntryCid()), Settle(3)];
+        StateOperation[] removals = [Remove(1) with { Remover = name }, Remove(2), .. ofBen.Select(each => each with { Remover = "ben" })];
+        await Task.WhenAll(peers[1].CommitAsync(removals, Timeout).AsTask(), peers[1].CommitAsync([Remove(4)], Timeout).AsTask());
+        foreach (var peer in peers)
+        {
+            await WaitAsync(peer, () => peer.State.Totals.Count == 0);
+            var removers = Enumerable.Range(1, 4).Select(i => peer.State.History.Find(TestPeer.Cid(i))!.Pin.RemovedBy);
+            Assert.Equal([name, "", "ben", ""], removers);
         }
     }
 

@@ -3,4 +3,8 @@ using Cluster.Model.PinningService;
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>A request before and after a transaction; null where it does not exist.</summary>
-internal readonly record struct RequestChange(PinningRequest? Before, PinningRequest? After);
+internal readonly record struct RequestChange(PinningRequest? Before, PinningRequest? After)
+{
+    /// <summary>The user who removed the request, if one did.</summary>
+    public string? Remover { get; init; }
+}

@@ -71,7 +71,7 @@ public sealed class RequestWriter : ISystemRecordWriter
     {
         if (!PinningRequest.TryFromPin(entry, out var request))
             return false;
-        RemoveRequest(entry.Cid);
+        TryRemove(entry.Cid, null);
         var record = PinRecord.ToBytes(entry);
         Batch.Put(_key.Begin(_generation, RequestKeys.Requests).AddId(request!.Id).Span, record);
         Batch.Put(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request.HeldCid.Bytes).AddId(request.Id).Span, default);
@@ -80,9 +80,9 @@ public sealed class RequestWriter : ISystemRecordWriter
         return true;
     }
 
-    bool ISystemRecordWriter.TryRemove(Cid entry) => RemoveRequest(entry);
+    bool ISystemRecordWriter.TryRemove(Cid entry) => TryRemove(entry, null);
 
-    private bool RemoveRequest(Cid entry)
+    internal bool TryRemove(Cid entry, string? remover)
     {
         if (!PinningRequestId.TryFromEntry(entry.Bytes, out var id))
             return false;
@@ -97,7 +97,7 @@ public sealed class RequestWriter : ISystemRecordWriter
             return false;
         Batch.Delete(_key.Begin(_generation, RequestKeys.Requests).AddId(id).Span);
         Batch.Delete(_key.Begin(_generation, RequestKeys.ByContent).AddContent(request.HeldCid.Bytes).AddId(id).Span);
-        _changes[id] = change with { After = null };
+        _changes[id] = change with { After = null, Remover = remover };
         Count(request.HeldCid, -1);
         return true;
     }
@@ -175,7 +175,7 @@ public sealed class RequestWriter : ISystemRecordWriter
         }
 
         if (_owners is not null)
-            _transaction.Events.AddRange(Journal.RequestEntries.Create(_changes.Values, _store));
+            _transaction.Events.AddRange(Journal.RequestEntries.Create(_changes.Values));
         _owners?.Finish();
         _lists?.Apply(_changes, _requestCounts);
     }

@@ -44,7 +44,7 @@ internal sealed partial class CrdtWriter
                 continue;
             var key = CrdtPinEntry.FromCid(operation.Cid);
             if (pin is null)
-                write.Nodes.Remove(key);
+                write.Nodes.Remove(key, operation.Remover ?? string.Empty);
             else if (write.Automatic.GetVisible(key) is not null) // else its removal is deferred, and a write would undo that
                 write.Automatic.Put(key, PinProtobuf.ToBytes(pin), write.Nodes);
         }

@@ -226,7 +226,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                         automatic.Put(key, request.Values![i], nodes);
                         break;
                     case StateOperationKind.Unpin:
-                        automatic.Unpin(key, _core, nodes);
+                        automatic.Unpin(key, _core, nodes, request.Operations[i].Remover ?? string.Empty);
                         _removals.ApplyLocalRemoval(key, output.Changes);
                         break;
                     case StateOperationKind.Settle:

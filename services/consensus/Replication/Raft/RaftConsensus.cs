@@ -118,9 +118,7 @@ public sealed class RaftConsensus : IConsensus
     {
         cancellationToken.ThrowIfCancellationRequested();
         _capabilities.ThrowIfUnsupported(operations, _getMembers);
-        var values = new ReadOnlyMemory<byte>[operations.Count];
-        for (var i = 0; i < values.Length; i++)
-            values[i] = ValueOf(operations[i]);
+        var values = RemoverMarks.Insert(operations).ConvertAll(ValueOf);
 
         // From here on the operations will be written: a caller that goes away does not undo what was accepted.
         return new ValueTask<ulong>(_writer.CommitAsync(operations, values).WaitAsync(cancellationToken));

@@ -79,6 +79,7 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
             rest = rest[(4 + length)..];
         }
 
+        RemoverMarks.Resolve(operations);
         return new RaftEntry(origin, id, operations);
     }
 

@@ -108,7 +108,7 @@ internal sealed class RaftStateMachine
                 transaction.Put(operation.Pin!);
                 break;
             case StateOperationKind.Unpin:
-                transaction.Remove(operation.Cid);
+                transaction.Remove(operation.Cid, operation.Remover);
                 break;
             case StateOperationKind.Settle:
                 Settle(transaction, operation);
@@ -131,7 +131,7 @@ internal sealed class RaftStateMachine
         if (!transaction.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
             return;
         if (pin is null)
-            transaction.Remove(operation.Cid);
+            transaction.Remove(operation.Cid, operation.Remover);
         else
             transaction.Put(pin);
     }
