@@ -134,7 +134,7 @@ internal static class ConsensusRegistration
         mode.AddHostedServices(parts);
         service.AddPlacement(identity.Id);
         service.AddEvents(identity);
-        service.AddUsers(consensus, network.Host);
+        service.AddUsers(consensus, network.Host, peering);
         parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());
         parts.AddHostedService(p => new IdleFlushWorker(consensus.State, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new MetricRelayWorker(

@@ -25,8 +25,12 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
 
     // Addresses without a peer id (/dnsaddr/…). They are resolved for dialling, and written to the file unresolved.
     private readonly List<Multiaddr> _names = [];
+    private readonly TaskCompletionSource<bool> _hasPeers = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private string? _saved;
     private bool _isUnreadable;
+
+    /// <summary>Whether the configuration, the command line or the file names other peers. Completes with <see cref="ImportAsync"/>.</summary>
+    public Task<bool> NamesPeers => _hasPeers.Task;
 
     /// <summary>Whether the peer is in the configuration or on the command line: such peers are retried forever.</summary>
     public bool IsConfigured(PeerId peer)
@@ -113,6 +117,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
             Import(address);
         lock (_lock)
             _names.AddRange(lines.Where(a => a.PeerId is null).Distinct());
+        _hasPeers.TrySetResult(settings.Cluster.PeerAddresses.Concat(settings.Bootstrap).Concat(lines).Any(address => address.PeerId != host.Id));
     }
 
     /// <summary>Finds the peers of addresses without a peer id, such as <c>/dnsaddr/…</c> or the name of all peers in a container network, until each has some.</summary>

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Peering;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Pinset;
@@ -7,9 +8,18 @@ using Grpc.Core;
 namespace Cluster.Consensus.Users;
 
 /// <summary>The contract <c>ipfscluster.v1.AccessService</c>.</summary>
-public sealed class AccessApiService(PinStore state, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
-    : AccessService.AccessServiceBase
+public sealed class AccessApiService(
+    PinStore state,
+    ClosureWatcher closure,
+    PeeringManager peering,
+    IHostApplicationLifetime lifetime,
+    TimeProvider timeProvider,
+    ILoggerFactory loggers) : AccessService.AccessServiceBase
 {
+    // The first peer of a new cluster may know the addresses of others that do not run yet.
+    private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly long _started = timeProvider.GetTimestamp();
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
     private readonly long _run = Random.Shared.NextInt64();
 
@@ -17,15 +27,28 @@ public sealed class AccessApiService(PinStore state, IHostApplicationLifetime li
         WatchAccessRequest request, IServerStreamWriter<WatchAccessResponse> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => lifetime.RunUntilStoppingAsync(context, async cancellationToken =>
         {
+            await WaitForContactAsync(cancellationToken);
             while (true)
             {
-                var access = state.Access.Current;
-                var response = new WatchAccessResponse { Closed = access.IsClosed, Run = _run, Version = access.Version };
+                // In this order: the keys are in the pinset before the watcher stops missing them.
+                var (changed, lacksKeys, access) = (closure.WhenChanged, closure.LacksKeys, state.Access.Current);
+                var response = new WatchAccessResponse { Closed = access.IsClosed || lacksKeys, Run = _run, Version = access.Version };
                 response.Grants.Add(access.Keys.Select(key => ToMessage(key, access.Users[key.User])));
                 await responseStream.WriteAsync(response, cancellationToken);
-                await access.WhenReplaced.WaitAsync(cancellationToken);
+                await Task.WhenAny(access.WhenReplaced, changed).WaitAsync(cancellationToken);
             }
         }));
+
+    /// <summary>Delays the first list of an empty peer until another one can have announced that the cluster has keys.</summary>
+    private async Task WaitForContactAsync(CancellationToken cancellationToken)
+    {
+        var remaining = ContactTimeout - timeProvider.GetElapsedTime(_started);
+        if (remaining <= TimeSpan.Zero || !state.IsEmpty)
+            return;
+        var (timeout, namesPeers) = (Task.Delay(remaining, timeProvider, cancellationToken), peering.Peerstore.NamesPeers);
+        if (await Task.WhenAny(namesPeers, timeout) == timeout || await namesPeers)
+            await await Task.WhenAny(closure.WhenContacted, timeout);
+    }
 
     private static WatchAccessResponse.Types.Grant ToMessage(ApiKey key, User user) => new()
     {

@@ -11,7 +11,7 @@ namespace Cluster.Consensus.Users;
 /// <summary>Adds users, keys and quotas.</summary>
 internal static class UsersRegistration
 {
-    public static void AddUsers(this ServiceBuilder service, IConsensus consensus, Libp2pHost host)
+    public static void AddUsers(this ServiceBuilder service, IConsensus consensus, Libp2pHost host, PeeringOptions peering)
     {
         var (services, logger) = (service.Services, service.Logger("cluster"));
         services.AddSingleton<CallerInterceptor>();
@@ -25,6 +25,8 @@ internal static class UsersRegistration
             peer => peer == host.Id || host.Peerstore.Protocols(peer).Contains(PeerCapabilities.GetProtocol(StateOperationKind.Hold)),
             provider.GetRequiredService<TimeProvider>(),
             logger));
+        services.AddSingleton(_ => new ClosureWatcher(host, consensus.State.Access, consensus.IsTrusted, peering.ClusterName));
+        services.AddHostedService(provider => provider.GetRequiredService<ClosureWatcher>());
         service.MapGrpc<AccessApiService>();
         service.MapGrpc<UserApiService>();
         if (service.Configuration.Cluster.FollowerMode)

@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using Cluster.Consensus.Peering;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>
+/// Closes the APIs of a peer that lacks the keys of its cluster, as one that is new, cleaned or restored does until it has caught up.
+/// Peers whose pinset requires credentials announce that in libp2p's identify. Thread-safe.
+/// </summary>
+public sealed class ClosureWatcher : BackgroundService, IHostObserver
+{
+    private readonly Libp2pHost _host;
+    private readonly AccessState _access;
+    private readonly Func<PeerId, bool> _isTrusted;
+    private readonly string _protocol;
+    private readonly IDisposable _observing;
+    private readonly ConcurrentDictionary<PeerId, bool> _closedPeers = new();
+    private readonly TaskCompletionSource _contacted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasBeenClosed;
+    private bool _announces;
+
+    /// <summary>Begins to announce and observe. The host must not have started.</summary>
+    public ClosureWatcher(Libp2pHost host, AccessState access, Func<PeerId, bool> isTrusted, string clusterName)
+    {
+        (_host, _access, _isTrusted) = (host, access, isTrusted);
+        _protocol = $"/cluster-micro/closed/{PubsubTopics.Heads(clusterName)}";
+        Announce(access.Current.IsClosed);
+        _observing = host.Observe(this);
+    }
+
+    /// <summary>Whether a trusted peer required credentials when it was last seen, and the local pinset has yet to say so.</summary>
+    public bool LacksKeys => !_hasBeenClosed && !_closedPeers.IsEmpty;
+
+    /// <summary>A task that completes when <see cref="LacksKeys"/> may have changed because of another peer.</summary>
+    public Task WhenChanged => Volatile.Read(ref _changed).Task;
+
+    /// <summary>A task that completes when the first trusted peer has been identified.</summary>
+    public Task WhenContacted => _contacted.Task;
+
+    public void OnIdentified(PeerConnection connection)
+    {
+        var peer = connection.RemotePeer;
+        if (!_isTrusted(peer))
+            return;
+        var isClosed = !_hasBeenClosed && _host.Peerstore.Protocols(peer).Contains(_protocol);
+        if (isClosed ? _closedPeers.TryAdd(peer, true) : _closedPeers.TryRemove(peer, out _))
+            Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        _contacted.TrySetResult();
+    }
+
+    public void OnUpdated(PeerConnection connection) => OnIdentified(connection);
+
+    public override void Dispose()
+    {
+        _observing.Dispose();
+        base.Dispose();
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            var access = _access.Current;
+            Announce(access.IsClosed);
+            await access.WhenReplaced.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void Announce(bool isClosed)
+    {
+        _hasBeenClosed |= isClosed;
+        if (!isClosed)
+            _host.RemoveHandler(_protocol);
+        else if (!_announces)
+            _host.Handle(_protocol, static (_, _) => Task.CompletedTask, maxInboundPerPeer: 1);
+        _announces = isClosed;
+    }
+}

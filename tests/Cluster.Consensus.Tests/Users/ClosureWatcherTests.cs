@@ -1,0 +1,39 @@
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Users;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+
+namespace Cluster.Consensus.Tests.Users;
+
+public sealed class ClosureWatcherTests
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public async Task A_peer_without_keys_is_closed_while_a_trusted_peer_of_its_cluster_is()
+    {
+        await using TestPeer founder = new(), empty = new();
+        await using Libp2pHost first = CreateHost(), second = CreateHost();
+        await founder.ForceAsync(AccessRecordCodec.CreateClosingPin());
+        using ClosureWatcher announcing = new(first, founder.State.Access, _ => true, "ours"),
+            distrusting = new(second, empty.State.Access, _ => false, "ours"),
+            foreign = new(second, empty.State.Access, _ => true, "theirs"),
+            joining = new(second, empty.State.Access, _ => true, "ours");
+        await announcing.StartAsync(default);
+        await first.StartAsync(default);
+
+        await second.DialAsync(first.Id, first.Addresses, default);
+        await Task.WhenAll(joining.WhenContacted, foreign.WhenContacted).WaitAsync(Limit);
+        Assert.Equal((true, false, false), (joining.LacksKeys, distrusting.LacksKeys, foreign.LacksKeys));
+
+        var changed = joining.WhenChanged;
+        await announcing.WhenContacted.WaitAsync(Limit);
+        await founder.Consensus.CommitAsync([StateOperation.Remove(AccessRecordCodec.CreateClosingPin().Cid)], default);
+        await changed.WaitAsync(Limit);
+        Assert.False(joining.LacksKeys);
+        await announcing.StopAsync(default);
+    }
+
+    private static Libp2pHost CreateHost() =>
+        new(new HostOptions { Key = PrivateKey.GenerateEd25519(), Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] });
+}
