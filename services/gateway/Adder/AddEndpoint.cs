@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
@@ -59,6 +60,11 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 await session.FinishAsync(cancellationToken).ConfigureAwait(false);
                 foreach (Cid root in importer.Roots) GatewayLog.Added(logger, root);
                 return null;
+            }
+            catch (RpcException error) when (!exchange.HasStarted && Denials.IsDenial(error.Status))
+            {
+                // The server sends it with the status of a denied pin.
+                throw;
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested && GetErrorMessage(error) is not null)
             {

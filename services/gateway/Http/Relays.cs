@@ -1,3 +1,4 @@
+using Cluster.Gateway.Clients;
 using Cluster.Model;
 using Microsoft.AspNetCore.Http;
 
@@ -12,13 +13,22 @@ internal static class Relays
     private static readonly TimeSpan AbortDelay = TimeSpan.FromMilliseconds(500);
 
     // ipfs-cluster-ctl sends the last one together with "TE", which a proxy removes unless it passes trailers on.
-    private static readonly string[] Signs = ["X-Forwarded-For", "X-Real-IP", "Forwarded", "Via", "Sec-Fetch-Site", "X-Expects-Trailers"];
+    private static readonly string[] Signs =
+        ["X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Forwarded", "Via", "Sec-Fetch-Site", "X-Expects-Trailers"];
+
+    // These clients close their connections too, and read trailers without announcing it.
+    private static readonly string[] TrailerReaders = ["go-", "ipfs-cluster-ctl/"];
 
     public static bool IsRelayed(RequestContext context)
     {
         IHeaderDictionary headers = context.RequestHeaders;
-        return context.Protocol == "HTTP/1.0"
-            || (Signs.Any(headers.ContainsKey) && !headers.TE.ToString().Contains("trailers", StringComparison.OrdinalIgnoreCase));
+        if (context.Protocol == "HTTP/1.0")
+            return true;
+        if (headers.TE.ToString().Contains("trailers", StringComparison.OrdinalIgnoreCase))
+            return false;
+
+        // v1.1.6 has no keys, so no client with one relies on its trailers.
+        return CurrentCaller.Value is { Role: not Contracts.V1.Role.Unspecified } || Signs.Any(headers.ContainsKey) || MayBeNginx(headers);
     }
 
     /// <summary>
@@ -46,4 +56,9 @@ internal static class Relays
         await Task.Delay(AbortDelay, context.Time, context.Aborted);
         context.Abort();
     }
+
+    /// <summary>Returns whether a request has "Connection: close", the only header that nginx adds without being told to.</summary>
+    private static bool MayBeNginx(IHeaderDictionary headers) =>
+        string.Equals(headers.Connection, "close", StringComparison.OrdinalIgnoreCase) && headers.UserAgent is [{ } agent]
+        && !TrailerReaders.Any(reader => agent.StartsWith(reader, StringComparison.OrdinalIgnoreCase));
 }

@@ -46,6 +46,9 @@ public sealed class RelayTests
     [InlineData(500, "Via: 1.1 proxy")]
     [InlineData(500, "X-Expects-Trailers: 1")]
     [InlineData(500, "Sec-Fetch-Site: same-origin")]
+    [InlineData(500, "Connection: close\r\nUser-Agent: curl/8")]
+    [InlineData(200, "Connection: close\r\nUser-Agent: go-ipfs-cmds/http")]
+    [InlineData(200, "User-Agent: curl/8")]
     [InlineData(200, "Via: 1.1 proxy\r\nTE: trailers")]
     public async Task A_failed_add_has_an_error_status_where_trailers_are_dropped(int status, string headers)
     {
@@ -80,6 +83,8 @@ public sealed class RelayTests
         using var http = new HttpClient();
 
         await Task.WhenAll(CheckAsync(rest.BarePort, ipfs.BarePort), CheckAsync(rest.DocumentedPort, ipfs.DocumentedPort));
+        http.DefaultRequestHeaders.UserAgent.ParseAdd("python-requests/2");
+        await CheckAsync(rest.Http11Port, ipfs.Http11Port);
         var client = new ClusterClient([new RestEndpoint("http", "localhost", ConnectAsync)], new ClusterClientOptions());
         await Assert.ThrowsAsync<ClusterApiException>(async () => await client.StreamAsync("GET", "/pins", _ => 0, default).ToListAsync());
 
