@@ -8,6 +8,9 @@ public static class MessagePages
     /// <summary>Bytes from which on a message of a stream takes no further item.</summary>
     public const int PageBytes = 128 << 10;
 
+    /// <summary>Bytes of content with which a message stays below the 4 MB.</summary>
+    public const int MaxBytes = 3_900_000;
+
     /// <summary>Returns the items in order, in pages that pass <see cref="PageBytes"/> by less than one item. No page is empty.</summary>
     public static IEnumerable<IReadOnlyList<T>> Split<T>(IEnumerable<T> items)
         where T : IMessage

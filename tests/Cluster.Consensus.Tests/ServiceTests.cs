@@ -221,6 +221,19 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Large_pins_are_looked_up_and_exported_in_messages_below_4_MB()
+    {
+        await _served.Peer.ForceAsync([.. Enumerable.Range(0, 5).Select(i => TestPeer.Request(i, new PinOptions { Name = new(i == 0 ? '<' : 'a', 900_000) }))]);
+        var found = await _served.State.GetAsync(new() { Cids = { Enumerable.Range(0, 6).Select(Bytes) }, Paged = true }, cancellationToken: Limit);
+        Assert.Equal((4, 2u), (found.Pins.Count, found.Remaining));
+
+        using var export = _served.State.Export(new V1.Empty(), cancellationToken: Limit);
+        var parts = await export.ResponseStream.ReadAllAsync(Limit).ToListAsync(Limit);
+        Assert.InRange(parts.Max(part => part.CalculateSize()), 3_000_000, 4_000_000);
+        Assert.Equal(CrdtReplication.CrdtTestPeer.Export(_served.Peer.State), string.Concat(parts.Select(part => part.Lines.ToStringUtf8())));
+    }
+
+    [Fact]
     public async Task Lists_of_many_pins_come_in_large_messages_after_a_small_first_one()
     {
         await _served.Peer.ForceAsync([.. Enumerable.Range(0, 5000).Select(i => TestPeer.Request(i, new PinOptions { Name = $"pin {i}" }))]);

@@ -31,7 +31,9 @@ public sealed class LimitTests : IAsyncLifetime
     {
         _ipfs = await IpfsDaemon.StartAsync();
         _peer = await PeerProcess.InitialiseAsync(_ipfs.ApiMultiaddress);
-        _peer.Variables["DOTNET_GCHeapHardLimit"] = "0x10000000";
+
+        // Hexadecimal. Native programs ignore a value that begins with 0x.
+        _peer.Variables["DOTNET_GCHeapHardLimit"] = "10000000";
         await _peer.StartDaemonAsync();
         _services = _peer.Services();
         foreach (var cid in _cids)
@@ -69,6 +71,11 @@ public sealed class LimitTests : IAsyncLifetime
         await calls.RequestStream.WriteAsync(new() { Calls = { lookups } });
         await calls.RequestStream.CompleteAsync();
         await AssertListAsync(calls.ResponseStream, page => page.Results.Count(result => result.Pin is not null));
+
+        var connector = new V1.Connector.ConnectorClient(channels.For(ServiceName.Connector));
+        var block = (await connector.GetBlockAsync(new() { Cid = cids[0] })).Data;
+        Assert.Equal(block.Skip(1).Take(2), (await connector.GetBlockAsync(new() { Cid = cids[0], Offset = 1, Length = 2 })).Data);
+        Assert.Empty((await connector.GetBlockAsync(new() { Cid = cids[0], Offset = uint.MaxValue, Length = 2 })).Data);
         AssertUnharmed();
     }
 

@@ -194,10 +194,13 @@ public sealed class ConnectorService(
     });
 
     /// <inheritdoc/>
-    public override Task<Block> GetBlock(GetBlockRequest request, ServerCallContext context) => CallAsync(context, async cancelled => new Block
+    public override Task<Block> GetBlock(GetBlockRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        Cid = request.Cid,
-        Data = UnsafeByteOperations.UnsafeWrap(await client.GetBlockAsync(request.Cid.ToCid(), cancelled)),
+        ReadOnlyMemory<byte> data = await client.GetBlockAsync(request.Cid.ToCid(), cancelled);
+        data = data[(int)Math.Min(request.Offset, data.Length)..];
+        if (request.Length > 0 && request.Length < data.Length)
+            data = data[..(int)request.Length];
+        return new Block { Cid = request.Cid, Data = UnsafeByteOperations.UnsafeWrap(data) };
     });
 
     /// <inheritdoc/>

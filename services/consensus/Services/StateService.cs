@@ -34,10 +34,18 @@ public class StateService(
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"more than {MaxLookups} CIDs in one lookup: use List");
         using var snapshot = _state.CreateSnapshot();
         var response = new V1.StateGetResponse { Sequence = snapshot.Totals.Sequence };
-        foreach (var cid in request.Cids)
+        var bytes = 0;
+        foreach (var (index, cid) in request.Cids.Index())
         {
-            if (snapshot.FindChanged(cid.ToCid(), request.MinSequence) is { } pin)
-                response.Pins.Add(pin.ToMessage());
+            if (snapshot.FindChanged(cid.ToCid(), request.MinSequence)?.ToMessage() is not { } pin)
+                continue;
+            if (request.Paged && (bytes += CodedOutputStream.ComputeMessageSize(pin)) > MessagePages.MaxBytes && response.Pins.Count > 0)
+            {
+                response.Remaining = (uint)(request.Cids.Count - index);
+                break;
+            }
+
+            response.Pins.Add(pin);
         }
 
         return Task.FromResult(response);
@@ -96,8 +104,13 @@ public class StateService(
             var buffer = new ArrayBufferWriter<byte>(PinRecordStreamer.MessageBytes * 2);
             while (export.WriteSome(buffer, PinRecordStreamer.MessageBytes))
             {
-                await responseStream.WriteAsync(
-                    new V1.StateExportResponse { Lines = UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory) }, context.CancellationToken);
+                // Escapes can make a line six times as long as its pin.
+                for (var start = 0; start < buffer.WrittenCount; start += MessagePages.MaxBytes)
+                {
+                    var part = buffer.WrittenMemory.Slice(start, Math.Min(MessagePages.MaxBytes, buffer.WrittenCount - start));
+                    await responseStream.WriteAsync(new V1.StateExportResponse { Lines = UnsafeByteOperations.UnsafeWrap(part) }, context.CancellationToken);
+                }
+
                 buffer.ResetWrittenCount();
             }
         });
