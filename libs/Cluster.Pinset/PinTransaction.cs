@@ -65,7 +65,12 @@ public sealed class PinTransaction : IDisposable
     {
         if (_staged.TryGetValue(cid, out var staged))
             return staged.Record is null ? null : PinRecord.Read(staged.Record);
-        return _store.Find(cid);
+        var pin = _store.Find(cid);
+
+        // A hold reads a content before it writes the pin and its request, which need not read it again.
+        if (pin is null)
+            _staged[cid] = default;
+        return pin;
     }
 
     /// <summary>Adds a pin, or replaces the one of the same CID. Gives its number.</summary>

@@ -1,4 +1,6 @@
+using System.Text;
 using Cluster.Ctl.Commands;
+using Cluster.Fuzzing;
 
 namespace Cluster.Ctl.Tests;
 
@@ -19,6 +21,10 @@ public sealed class ByteSizeTests
         Assert.Equal(expected, ByteSize.TryParse(text, out var bytes) ? bytes : null);
 
     [Fact]
+    public void Fuzzed_sizes_are_rejected_or_read_back() =>
+        FuzzRunner.Run(Fuzz, [[.. "1.5 TiB"u8], [.. "9223372036854775807"u8], [.. "8191.999PiB"u8]], 5000, 30);
+
+    [Fact]
     public void No_text_throws_or_turns_a_quota_into_none()
     {
         var random = new Random(1);
@@ -27,5 +33,11 @@ public sealed class ByteSizeTests
             var text = "1" + random.GetString("0123456789.", random.Next(32)) + random.GetString(" kMGPiB-é", random.Next(4));
             Assert.True(!ByteSize.TryParse(text, out var bytes) || bytes > 0, text);
         }
+    }
+
+    private static void Fuzz(ReadOnlySpan<byte> data)
+    {
+        if (ByteSize.TryParse(Encoding.UTF8.GetString(data), out var bytes))
+            Assert.True(ByteSize.TryParse(FormattableString.Invariant($"{bytes} B"), out var again) && again == bytes);
     }
 }

@@ -17,6 +17,7 @@ public sealed record PinningRequest
     private const string MaximumKey = "max";
     private const string ExpiryKey = "until";
     private const string SizeKey = "size";
+    private const string RetainedSizeKey = "retained";
     private const string FailureKey = "failure";
     private const string FailedContentKey = "failed-cid";
 
@@ -35,7 +36,7 @@ public sealed record PinningRequest
     /// <summary>Addresses of peers that may have the content. A peer ID is not required.</summary>
     public IReadOnlyList<Multiaddr> Origins { get; init; } = [];
 
-    /// <summary>The user with the role <c>pin</c> who made the request; empty for any other. Only such a request stores the next four.</summary>
+    /// <summary>The user with the role <c>pin</c> who made the request; empty for any other. Only such a request stores the next five.</summary>
     public string Owner { get; init; } = string.Empty;
 
     /// <summary>The copies that the owner requires.</summary>
@@ -46,6 +47,9 @@ public sealed record PinningRequest
 
     /// <summary>Bytes of the content as far as they were known when the request was made.</summary>
     public long Size { get; init; }
+
+    /// <summary>Bytes of the version that this one replaces. The peers keep that until they have this one, so it counts as long.</summary>
+    public long RetainedSize { get; init; }
 
     /// <summary>The reason why the cluster no longer fetches the content; empty if the request has not failed.</summary>
     public string Failure { get; init; } = string.Empty;
@@ -86,12 +90,16 @@ public sealed record PinningRequest
                 Replication = new((int)ReadNumber(metadata, MinimumKey), (int)ReadNumber(metadata, MaximumKey)),
                 ExpireAt = ReadNumber(metadata, ExpiryKey) is > 0 and var seconds ? GoTime.FromUnix(seconds) : GoTime.Zero,
                 Size = Math.Max(0, ReadNumber(metadata, SizeKey)),
+                RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
             };
         }
 
         return true;
     }
+
+    /// <summary>Returns the part of a counted size that is known to be of this content, and not of the replaced version.</summary>
+    public long GetOwnSize(long counted) => counted > RetainedSize ? counted : Math.Min(counted, Size);
 
     /// <summary>Returns the pin that stores the request in the pinset.</summary>
     public Pin ToPin() => new()
@@ -134,13 +142,15 @@ public sealed record PinningRequest
     {
         if (Owner.Length == 0)
             yield break;
-        yield return new(OwnerKey, Owner);
-        yield return new(MinimumKey, Replication.Minimum.ToString(CultureInfo.InvariantCulture));
         yield return new(MaximumKey, Replication.Maximum.ToString(CultureInfo.InvariantCulture));
+        yield return new(MinimumKey, Replication.Minimum.ToString(CultureInfo.InvariantCulture));
+        yield return new(OwnerKey, Owner);
         if (!ExpireAt.IsZero)
             yield return new(ExpiryKey, ExpireAt.UnixSeconds.ToString(CultureInfo.InvariantCulture));
         if (Size > 0)
             yield return new(SizeKey, Size.ToString(CultureInfo.InvariantCulture));
+        if (RetainedSize > 0)
+            yield return new(RetainedSizeKey, RetainedSize.ToString(CultureInfo.InvariantCulture));
         if (Failure.Length == 0)
             yield break;
         yield return new(FailureKey, Failure);

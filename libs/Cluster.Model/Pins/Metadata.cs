@@ -31,11 +31,15 @@ public sealed class Metadata : IReadOnlyDictionary<string, string>, IEquatable<M
         if (entries is Metadata metadata)
             return metadata;
         var list = entries.ToArray();
-        switch (list.Length)
-        {
-            case 0: return Empty;
-            case 1: return new(list);
-        }
+        if (list.Length == 0)
+            return Empty;
+
+        // Stored and replicated metadata is sorted already.
+        var inOrder = 1;
+        while (inOrder < list.Length && Utf8Comparer.Compare(list[inOrder - 1].Key, list[inOrder].Key) < 0)
+            inOrder++;
+        if (inOrder == list.Length)
+            return new(list);
 
         var byKey = new Dictionary<string, string>(list.Length, StringComparer.Ordinal);
         foreach (var (key, value) in list)

@@ -9,7 +9,8 @@ internal static class RequestEntries
     /// <summary>Returns the entries of one transaction. A request that another one for the same content replaces is not removed.</summary>
     internal static IEnumerable<JournalEntry> Create(IReadOnlyCollection<RequestChange> changes)
     {
-        var kept = changes.Where(change => change.After is not null).Select(change => (change.After!.Owner, change.After.Cid)).ToHashSet();
+        var remaining = changes.Where(change => change.After is not null).Select(change => (change.After!.Owner, change.After.Cid));
+        HashSet<(string, Ipld.Cid)>? kept = null;
         foreach (var change in changes)
         {
             var (before, after) = change;
@@ -20,7 +21,7 @@ internal static class RequestEntries
             {
                 yield return new(failure.Length > 0 ? JournalKind.RequestFailed : JournalKind.RequestAdded, record, request.Owner, failure);
             }
-            else if (!kept.Contains((request.Owner, request.Cid)))
+            else if (!(kept ??= [.. remaining]).Contains((request.Owner, request.Cid)))
             {
                 if (change.Remover is { } remover)
                     record = PinRecord.WithRemover(record, remover);

@@ -78,7 +78,7 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
     public (Pin Pin, long? RemainingBytes) PlanUpload(string owner, Pin requested)
     {
         var (user, usage) = (GetUser(owner), state.Owners.GetUsage(owner));
-        if (QuotaGuard.FindError(user, usage, new OwnerUsage(1, 0)) is { } error)
+        if (QuotaGuard.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true) is { } error)
             throw error;
         return (Confine(user, requested), user.MaxBytes > 0 ? user.MaxBytes - usage.Bytes : null);
     }
@@ -95,6 +95,8 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
         if (PinProtobuf.Size(pin) > MaxRequestBytes)
             throw Forbidden($"with the role pin, name, metadata and origins may have {MaxRequestBytes} bytes");
         var (options, freed) = (pin.Options, GetSize(replaced));
+        var isRepeated = replaced?.Cid == pin.Cid;
+        var ownSize = isRepeated ? replaced!.GetOwnSize(freed) : 0;
         var request = new PinningRequest
         {
             Id = id,
@@ -105,17 +107,21 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
             Origins = options.Origins ?? [],
             Replication = options.Replication,
             ExpireAt = options.ExpireAt.ToStoredPrecision(),
-            Size = Math.Max(size, replaced?.Cid == pin.Cid ? freed : 0),
+            Size = Math.Max(size, ownSize),
+            RetainedSize = Math.Max(
+                freed > ownSize ? freed : 0,
+                options.PinUpdate.IsDefined && options.PinUpdate != pin.Cid ? GetSize(FindNewest(user.Name, options.PinUpdate)) : 0),
         };
         var content = planner.PlanHold(ToContent(pin) with { Author = user.Name }, existing);
         StateOperation[] removal = replaced is null || replaced.Id == id ? [] : PlanRemoval([replaced]);
-        var growth = new OwnerUsage(replaced is null ? 1 : 0, request.Size - freed);
+        var growth = new OwnerUsage(replaced is null ? 1 : 0, (isRepeated ? Math.Max(size, freed) : size) - freed);
         return new OwnedWrite(
             user,
             request,
             request.ToOwnedPin(content),
             removal.Length > 0 ? replaced!.Id : null,
             growth,
+            IsNewContent: replaced?.HeldCid != pin.Cid,
             [StateOperation.Hold(content), StateOperation.Put(request.ToPin()), .. removal]);
     }
 

@@ -11,6 +11,13 @@ namespace Cluster.Consensus.Pinning;
 /// <param name="Pin">The pin as the user sees it.</param>
 /// <param name="Replaced">The request that it removes, if any.</param>
 /// <param name="Growth">The change of its usage.</param>
+/// <param name="IsNewContent">Whether the request did not hold its content before.</param>
 /// <param name="Operations">The operations to commit.</param>
 public sealed record OwnedWrite(
-    User User, PinningRequest Request, Pin Pin, PinningRequestId? Replaced, OwnerUsage Growth, StateOperation[] Operations);
+    User User,
+    PinningRequest Request,
+    Pin Pin,
+    PinningRequestId? Replaced,
+    OwnerUsage Growth,
+    bool IsNewContent,
+    StateOperation[] Operations);

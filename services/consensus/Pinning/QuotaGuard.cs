@@ -12,13 +12,14 @@ internal sealed class QuotaGuard(PinStore state)
     private readonly Dictionary<string, Pending> _pending = [];
 
     /// <summary>Returns the error for a growth that a user has no room for, or null.</summary>
-    public static ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth)
+    public static ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent)
     {
         if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
             return CreateError($"{user.Name} has {usage.Pins} of {user.MaxPins} pins");
 
         // Content of an unknown size needs at least a byte.
-        return growth != default && user.MaxBytes > 0 && usage.Bytes + growth.Bytes + (growth.Bytes > 0 ? 0 : 1) > user.MaxBytes
+        var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
+        return (isNewContent || growth != default) && user.MaxBytes > 0 && usage.Bytes + needed > user.MaxBytes
             ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes")
             : null;
     }
@@ -35,8 +36,9 @@ internal sealed class QuotaGuard(PinStore state)
             // Two replacements of one request free it only once.
             if (write.Replaced is { } replaced && (!Exists(replaced) || !pending.Replaced.Add(replaced)))
                 throw new ClusterException(ClusterErrorKind.Unavailable, "the request is being replaced by another call: try again");
-            if (FindError(user, state.Owners.GetUsage(user.Name).Add(pending.Sum.Pins, pending.Sum.Bytes), write.Growth) is not null
-                && FindError(user, CountExactly(user.Name, pending), write.Growth) is { } error)
+            var estimate = state.Owners.GetUsage(user.Name).Add(pending.Sum.Pins, pending.Sum.Bytes);
+            if (FindError(user, estimate, write.Growth, write.IsNewContent) is not null
+                && FindError(user, CountExactly(user.Name, pending), write.Growth, write.IsNewContent) is { } error)
             {
                 pending.Replaced.Remove(write.Replaced ?? default);
                 throw error;

@@ -81,9 +81,17 @@ public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICo
             if (!consensus.State.Access.Current.Users.TryGetValue(requests.Key, out var user))
                 continue;
             var used = snapshot.Owned.GetUsage(user.Name).Bytes;
+            var sizes = new List<(PinningRequest Request, long Size)>();
+            foreach (var request in requests)
+            {
+                // A replaced version keeps further pins out, but must not end the fetch that would free it.
+                var counted = snapshot.Owned.GetSize(request);
+                sizes.Add((request, Math.Max(request.GetOwnSize(counted), Math.Min(counted, states.GetValueOrDefault(request.Cid).Bytes))));
+                used -= counted - sizes[^1].Size;
+            }
 
             // The largest first: without it the others may fit.
-            foreach (var (request, size) in requests.Select(each => (each, Size: snapshot.Owned.GetSize(each))).OrderBy(pair => -pair.Size))
+            foreach (var (request, size) in sizes.OrderBy(pair => -pair.Size))
             {
                 // The owner may have removed the request, or uploaded its content, while the peers reported.
                 if (states.GetValueOrDefault(request.Cid).FindFailure(request, size, user, used, now) is { } reason

@@ -49,7 +49,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// <param name="cancellationToken">Cancels the streams too.</param>
     protected async ValueTask<BlockStreamer> AllocateAsync(Cid root, CancellationToken cancellationToken)
     {
-        string? owner = CurrentCaller.Value is { Role: Role.Pin } caller ? caller.User : null;
+        string? owner = CurrentCaller.Owner;
         // No request of the user would account for such blocks.
         if (owner is not null && (parameters.Shard || parameters.NoPin))
             throw new RpcException(new Status(StatusCode.PermissionDenied, $"{Denials.Forbidden}the role pin cannot add in shards or without a pin"));

@@ -16,4 +16,7 @@ internal static class CurrentCaller
         get => Ambient.Value;
         set => Ambient.Value = value;
     }
+
+    /// <summary>The name of the caller if its role is <c>pin</c>; otherwise null.</summary>
+    public static string? Owner => Value is { Role: Role.Pin } caller ? caller.User : null;
 }

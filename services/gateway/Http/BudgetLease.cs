@@ -22,6 +22,9 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
     /// <summary>Whether the request counts as a list or an upload, which covers its buffers.</summary>
     public bool HasSlot { get; private set; }
 
+    /// <summary>The user of the request, if its role is <c>pin</c>.</summary>
+    public string? Owner { get; init; }
+
     public bool IsStalled => Volatile.Read(ref _waits) > 0 && timeProvider.GetElapsedTime(Volatile.Read(ref _progressTime)) >= StallTimeout;
 
     /// <summary>Reserves memory until the request ends.</summary>
@@ -29,8 +32,9 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
     public void Reserve(long bytes)
     {
         long charged = Interlocked.Add(ref _bytes, bytes) - FreeBytes;
-        if (charged > budgets.Bytes.Capacity)
-            throw new LimitException(413, $"the request needs more than {budgets.Bytes.Capacity} bytes of memory: split it");
+        long limit = budgets.Bytes.GetLimit(this);
+        if (charged > limit)
+            throw new LimitException(413, $"the request needs more than {limit} bytes of memory: split it");
         if (charged > 0)
             budgets.Bytes.Take(this, Math.Min(bytes, charged));
     }

@@ -1,3 +1,5 @@
+using Cluster.Gateway.Clients;
+
 namespace Cluster.Gateway.Http;
 
 public sealed partial class RequestContext
@@ -9,7 +11,7 @@ public sealed partial class RequestContext
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
-    private BudgetLease Lease => _lease ??= new BudgetLease(Budgets, Time, Abort);
+    private BudgetLease Lease => _lease ??= new BudgetLease(Budgets, Time, Abort) { Owner = CurrentCaller.Owner };
 
     /// <inheritdoc cref="BudgetLease.Reserve"/>
     internal void Reserve(long bytes) => Lease.Reserve(bytes);

@@ -1,6 +1,9 @@
 namespace Cluster.Gateway.Http;
 
-/// <summary>An amount that concurrent requests share. When it runs out, stalled clients lose their part. Thread-safe.</summary>
+/// <summary>
+/// An amount that concurrent requests share. When it runs out, stalled clients lose their part. A user with the role <c>pin</c> gets a
+/// quarter of it and of its queue at most. Thread-safe.
+/// </summary>
 /// <param name="capacity">The whole amount.</param>
 /// <param name="unit">The plural of the counted thing, for errors.</param>
 internal sealed class SharedBudget(long capacity, string unit)
@@ -9,15 +12,20 @@ internal sealed class SharedBudget(long capacity, string unit)
     public static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(30);
 
     private const int MaxQueued = 512;
+    private const int Shares = 4;
 
     private static readonly TimeSpan EvictionInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<BudgetLease, long> _held = [];
+    private readonly Dictionary<string, long> _owned = [];
     private readonly LinkedList<(BudgetLease Lease, TaskCompletionSource Admitted)> _queue = [];
     private readonly Lock _lock = new();
     private long _used;
 
     public long Capacity => capacity;
+
+    /// <summary>Returns the amount that all requests of a lease's user may hold.</summary>
+    public long GetLimit(BudgetLease lease) => lease.Owner is null ? capacity : Math.Max(1, capacity / Shares);
 
     /// <summary>Takes an amount without waiting.</summary>
     /// <exception cref="LimitException">Other requests hold too much.</exception>
@@ -31,8 +39,8 @@ internal sealed class SharedBudget(long capacity, string unit)
                     return;
             }
         }
-        while (TryEvict());
-        throw CreateError();
+        while (TryEvict(lease, amount));
+        throw CreateError(lease, amount);
     }
 
     /// <summary>Takes one unit, in the order of arrival.</summary>
@@ -44,8 +52,9 @@ internal sealed class SharedBudget(long capacity, string unit)
         {
             if (_held.ContainsKey(lease) || TryAdd(lease, 1))
                 return;
-            if (_queue.Count == MaxQueued)
-                throw CreateError();
+            int ofOwner = lease.Owner is null ? 0 : _queue.Count(queued => queued.Lease.Owner == lease.Owner);
+            if (_queue.Count == MaxQueued || ofOwner == MaxQueued / Shares)
+                throw CreateError(lease, 1);
             entry = _queue.AddLast((lease, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
         }
 
@@ -56,10 +65,10 @@ internal sealed class SharedBudget(long capacity, string unit)
             while (!admitted.IsCompleted)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                if (TryEvict())
+                if (TryEvict(lease, 1))
                     continue;
                 if (timeProvider.GetElapsedTime(started) >= QueueTimeout)
-                    throw CreateError();
+                    throw CreateError(lease, 1);
                 await Task.WhenAny(admitted, Task.Delay(EvictionInterval, timeProvider, cancellationToken));
             }
         }
@@ -76,30 +85,44 @@ internal sealed class SharedBudget(long capacity, string unit)
         lock (_lock)
         {
             if (_held.Remove(lease, out long amount))
-                _used -= amount;
-            while (_queue.First is { Value: var next } && TryAdd(next.Lease, 1))
+                Count(lease, -amount);
+            for (var next = _queue.First; next is { } entry && _used < capacity;)
             {
-                _queue.RemoveFirst();
-                next.Admitted.SetResult();
+                next = entry.Next;
+                if (!TryAdd(entry.Value.Lease, 1))
+                    continue;
+                _queue.Remove(entry);
+                entry.Value.Admitted.SetResult();
             }
         }
     }
 
     private bool TryAdd(BudgetLease lease, long amount)
     {
-        if (_used + amount > capacity)
+        if (_used + amount > capacity || PassesShare(lease, amount))
             return false;
-        _used += amount;
+        Count(lease, amount);
         _held[lease] = _held.GetValueOrDefault(lease) + amount;
         return true;
     }
 
-    private bool TryEvict()
+    private void Count(BudgetLease lease, long amount)
+    {
+        _used += amount;
+        if (lease.Owner is { } owner && (_owned[owner] = _owned.GetValueOrDefault(owner) + amount) == 0)
+            _owned.Remove(owner);
+    }
+
+    private bool PassesShare(BudgetLease lease, long amount) =>
+        lease.Owner is { } owner && _owned.GetValueOrDefault(owner) + amount > GetLimit(lease);
+
+    private bool TryEvict(BudgetLease wanting, long amount)
     {
         BudgetLease? stalled;
         lock (_lock)
         {
-            stalled = _held.Keys.FirstOrDefault(static lease => lease.IsStalled);
+            bool onlyOwn = PassesShare(wanting, amount);
+            stalled = _held.Keys.FirstOrDefault(lease => lease.IsStalled && (!onlyOwn || lease.Owner == wanting.Owner));
             if (stalled is null)
                 return false;
             Release(stalled);
@@ -109,5 +132,13 @@ internal sealed class SharedBudget(long capacity, string unit)
         return true;
     }
 
-    private LimitException CreateError() => new(503, $"this peer is busy with its limit of {capacity} {unit}: try again later");
+    private LimitException CreateError(BudgetLease lease, long amount)
+    {
+        lock (_lock)
+        {
+            return PassesShare(lease, amount)
+                ? new(503, $"{lease.Owner} is at a user's limit of {GetLimit(lease)} {unit}: try again later")
+                : new(503, $"this peer is busy with its limit of {capacity} {unit}: try again later");
+        }
+    }
 }

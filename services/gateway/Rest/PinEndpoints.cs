@@ -17,7 +17,7 @@ internal sealed class PinEndpoints(ServiceClients peer)
         new("GET", "/pins/{hash}", Permission.ReadOwnPins, StatusAsync),
         new("POST", "/pins/{hash}", Permission.WritePins, PinAsync),
         new("DELETE", "/pins/{hash}", Permission.WritePins, UnpinAsync),
-        new("POST", "/pins/{hash}/recover", Permission.Admin, RecoverAsync),
+        new("POST", "/pins/{hash}/recover", Permission.WritePins, RecoverAsync),
         new("POST", "/pins/{namespace:ipfs|ipns|ipld}/{path*}", Permission.WritePins, PinPathAsync),
         new("DELETE", "/pins/{namespace:ipfs|ipns|ipld}/{path*}", Permission.WritePins, UnpinPathAsync),
     ];

@@ -29,16 +29,16 @@ internal static class PinsetEntryMapper
             MaxDepth = pin.MaxDepth,
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
             Created = pin.Timestamp.ToDateTimeOffset(),
-            Source = SourceOf(options),
+            Source = SourceOf(pin.Author, options),
             Details = pin.ToDetails().ToByteArray(),
         };
     }
 
-    /// <summary>Users of one IPFS node name it as the origin of their pins; nothing else in a pin tells them apart.</summary>
-    private static ulong SourceOf(PinOptions options)
+    /// <summary>A user with the role <c>pin</c> is one source. People who share a login, or have none, differ in the origins of their pins.</summary>
+    private static ulong SourceOf(string author, PinOptions options)
     {
-        if (options.Origins.Count == 0)
-            return 0;
+        if (options.Origins.Count == 0 || Model.PinningService.RequestedContent.IsMetered(options.Metadata))
+            return author.Length == 0 ? 0 : (uint)author.GetHashCode(StringComparison.Ordinal);
         var hash = new HashCode();
         foreach (var origin in options.Origins)
             hash.AddBytes(origin.Span);

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Users;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -67,6 +68,34 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     }
 
     [Fact]
+    public async Task A_user_beyond_the_quota_neither_retries_nor_replaces_an_empty_request()
+    {
+        await Alice.PinAsync(_peer, 2);
+        _copies[TestPeer.Cid(2)] = Waiting with { State = CopyState.Good, Size = 5000 };
+        Assert.StartsWith("quota exceeded", await ReportAsync(Waiting));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "5000 of 1000", Alice.PinAsync(_peer, 1));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "5000 of 1000", ReplaceAsync(1, 3));
+        await ReplaceAsync(2, 3);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_replaced_version_counts_until_the_new_one_has_a_copy(bool isUpdate)
+    {
+        await Alice.UnpinAsync(_peer, 1);
+        await _peer.Operations.WriteAsync(_peer.Operations.Owned.PlanPin("alice", TestPeer.Request(2), 900), default);
+        await (isUpdate ? Alice.PinAsync(_peer, 1, new PinOptions { PinUpdate = TestPeer.Cid(2) }) : ReplaceAsync(2, 1));
+        Assert.Empty(await ReportAsync(Waiting with { FetchedBytes = 10 }));
+        if (isUpdate)
+            await Alice.UnpinAsync(_peer, 2);
+        await Alice.PinAsync(_peer, 1, new PinOptions { Name = "renamed" });
+        Assert.Equal(new(1, 900), Usage);
+        Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Good, Size = 50 }));
+        Assert.Equal(new(1, 50), Usage);
+    }
+
+    [Fact]
     public async Task An_upload_counts_at_once_and_is_not_given_up()
     {
         await _peer.Operations.WriteAsync(_peer.Operations.Owned.PlanPin("alice", TestPeer.Request(1), 700), default);
@@ -107,6 +136,9 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     Task<CensusSummary> ICopyCensus.TakeAsync(
         CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken) => _peer.Copies.TakeAsync(
             query, counted => visit!(counted with { Copies = [_copies.GetValueOrDefault(counted.Pin.Cid, Waiting)] }), cancellationToken);
+
+    private Task<Pin> ReplaceAsync(int old, int next) => Alice.RunAsync(() => _peer.GetRequests().ReplaceAsync(
+        $"{TestPeer.Cid(old)}", new() { Id = new PinningRequestIds(_peer.Clock).Next(), Cid = TestPeer.Cid(next) }, default).AsTask());
 
     /// <summary>Reports the copy of the first content, and returns the failure of Alice's request for it.</summary>
     private async Task<string> ReportAsync(PeerCopy copy, int hours = 0)

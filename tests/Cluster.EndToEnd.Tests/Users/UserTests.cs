@@ -53,6 +53,7 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
 
         Assert.Contains("Pins removed: 2", await First.RunAsAsync(Root, "users rm --unpin alice"));
         await WaitAsync(Root, $"{Second.Rest}allocations/{shared}", "^404");
+        await WaitAsync(Root, $"{Second.Rest}api/v1/changes?author=root&types=request.removed", shared);
     }
 
     [KuboFact]
@@ -71,7 +72,7 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
         Assert.True(Ipld.Varint.TryRead(car.AsSpan(header), out var rootBlock, out var prefix, out _));
         await File.WriteAllBytesAsync(file, car[..(header + prefix + (int)rootBlock)]);
         Assert.Contains("whole DAG", await First.RunAsAsync(key, $"add --format car {file}", fails: true));
-        Assert.Contains("in shards", await SendFileAsync(key, "shard=true"));
+        Assert.Matches("^403.*in shards", await SendFileAsync(key, "shard=true"));
         Assert.Matches("carol +pin +1 of 2 +600 kB of 1.0 MB +1", await First.RunAsAsync(Root, "users ls"));
 
         Assert.StartsWith("200", await SendAsync(key, "POST", $"{First.Rest}pins/{InlineCids.Create(30, 1)}"));
@@ -132,8 +133,8 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
         using var client = First.NewClient();
         client.DefaultRequestHeaders.Authorization = new("Bearer", key);
         using var form = new MultipartFormDataContent { { new StringContent("text"), "file", "file" } };
-        using var response = await client.PostAsync(new Uri(First.Rest, $"add?stream-channels=false&{query}"), form);
-        return await response.Content.ReadAsStringAsync();
+        using var response = await client.PostAsync(new Uri(First.Rest, $"add?{query}"), form);
+        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
     }
 
     private Task<string> RequestAsync(string key, string cid) =>

@@ -36,6 +36,28 @@ public sealed class BudgetTests
     }
 
     [Fact]
+    public async Task One_user_fills_neither_a_budget_nor_its_queue()
+    {
+        var slots = new SharedBudget(2, "slots");
+        BudgetLease[] ofAnn = [.. Enumerable.Range(0, 130).Select(_ => CreateLease("ann"))];
+        Task[] entering = [.. ofAnn.Select(lease => lease.EnterAsync(slots, default).AsTask())];
+        Assert.StartsWith("ann is at a user's limit of 1 slots", (await Assert.ThrowsAsync<LimitException>(() => entering[^1])).Message);
+
+        using BudgetLease ben = CreateLease("ben"), cleo = CreateLease("cleo");
+        Assert.True(ben.EnterAsync(slots, default).AsTask().IsCompletedSuccessfully);
+        Task last = cleo.EnterAsync(slots, default).AsTask();
+        slots.Release(ben);
+        await last.WaitAsync(TimeSpan.FromMinutes(1));
+        Array.ForEach(ofAnn, slots.Release);
+        await Task.WhenAll(entering[..^1]).WaitAsync(TimeSpan.FromMinutes(1));
+
+        ofAnn[0].Reserve(Capacity / 4);
+        Assert.Equal(503, Assert.Throws<LimitException>(() => ofAnn[1].Reserve(Capacity / 4)).Status);
+        ben.Reserve(Capacity / 4);
+        Assert.Equal(413, Assert.Throws<LimitException>(() => cleo.Reserve(Capacity / 2)).Status);
+    }
+
+    [Fact]
     public async Task A_stalled_client_is_ended_only_when_another_needs_its_part()
     {
         using BudgetLease stalled = CreateLease(), early = CreateLease(), late = CreateLease();
@@ -152,7 +174,7 @@ public sealed class BudgetTests
         Assert.Equal(503, server.Request("POST", "/pins", "Content-Length: 900000").Status);
     }
 
-    private BudgetLease CreateLease() => new(_budgets, _timeProvider, () => _aborts++);
+    private BudgetLease CreateLease(string? owner = null) => new(_budgets, _timeProvider, () => _aborts++) { Owner = owner };
 
     private sealed class FakePins : PinService.PinServiceBase
     {

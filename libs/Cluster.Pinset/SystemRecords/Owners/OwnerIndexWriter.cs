@@ -65,7 +65,7 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
 
         if (after is not { Owner.Length: > 0 })
             return;
-        size = after.Failure.Length > 0 ? 0 : Math.Max(after.Size, continues ? size : 0);
+        size = after.Failure.Length > 0 ? 0 : Math.Max(after.Size, continues ? size : after.RetainedSize);
         WriteSize(after, size);
         WriteOrders(after, isPresent: true);
         Count(after.Owner, 1, size);
@@ -76,12 +76,15 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
             batch.Put(GetQueueKey(isNew ? SizeQueue.Fetching : SizeQueue.Unmeasured, after), default);
     }
 
-    /// <summary>Raises the size of a request and moves it, unless it has left its queue.</summary>
+    /// <summary>Updates the size of a request and moves it, unless it has left its queue.</summary>
     public void Measure(PinningRequest request, long size, SizeQueue from, SizeQueue to)
     {
         if (!database.Contains(GetQueueKey(from, request)) || ReadSize(request) is not { } stored)
             return;
-        if (size > stored)
+
+        // With a whole copy the replaced version goes.
+        size = Math.Max(size, to == SizeQueue.None ? request.GetOwnSize(stored) : stored);
+        if (size != stored)
         {
             WriteSize(request, size);
             Count(request.Owner, 0, size - stored);

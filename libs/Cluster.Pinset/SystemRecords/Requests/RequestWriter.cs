@@ -18,9 +18,11 @@ public sealed class RequestWriter : ISystemRecordWriter
     private readonly Dictionary<PinningRequestId, RequestChange> _changes = [];
     private readonly Dictionary<Cid, long> _requestCounts = []; // by content
     private readonly HashSet<Cid> _touchedContents = [];
+    private readonly HashSet<Cid> _newLastingPins = []; // without an expiry, and written once
     private readonly ListIndexWriter? _lists;
     private RequestTotals _requests;
     private bool _unsettled;
+    private bool _hasStoredUnpinned; // if not, a content without a pin has no stored request
     private OwnerIndexWriter? _owners;
 
     internal RequestWriter(PinStore store, PinTransaction transaction)
@@ -29,6 +31,7 @@ public sealed class RequestWriter : ISystemRecordWriter
         _transaction = transaction;
         _generation = store.Totals.Generation;
         _requests = store.Requests.Totals;
+        _hasStoredUnpinned = _requests.Unpinned > 0;
         _lists = store.Lists.CreateWriter(transaction.Batch);
     }
 
@@ -115,9 +118,9 @@ public sealed class RequestWriter : ISystemRecordWriter
 
     private void Count(Cid content, int change)
     {
-        var before = CountRequests(content);
-        var after = before + change;
         var pinned = _transaction.IsData(content);
+        var before = pinned || _hasStoredUnpinned ? CountRequests(content) : _requestCounts.GetValueOrDefault(content);
+        var after = before + change;
         _requests = new RequestTotals(
             _requests.Requests + change,
             _requests.Contents + (pinned ? (after > 0 ? 1 : 0) - (before > 0 ? 1 : 0) : 0),
@@ -130,13 +133,16 @@ public sealed class RequestWriter : ISystemRecordWriter
     {
         _lists?.OnPinChanged(content, pin);
         var isData = pin?.Type == PinType.Data;
-        if (isData && pin!.Options.Metadata is not null && RequestedContent.IsMarked(pin))
+        if (!_newLastingPins.Remove(content) && isData && !wasData && !pin!.Options.HasExpiry && _requestCounts.ContainsKey(content))
+            _newLastingPins.Add(content);
+        if (isData && pin!.Options.Metadata?.ContainsKey(RequestedContent.Key) == true)
             _touchedContents.Add(content);
-        if (_requests.Requests == 0 || CountRequests(content) is not (> 0 and var count))
+        if (_requests.Requests == 0 || (!wasData && _requests.Unpinned == 0) || CountRequests(content) is not (> 0 and var count))
             return;
         _touchedContents.Add(content);
         if (wasData == isData)
             return;
+        _hasStoredUnpinned |= !isData;
         _requests = isData
             ? _requests with { Contents = _requests.Contents + 1, Unpinned = _requests.Unpinned - count }
             : _requests with { Contents = _requests.Contents - 1, Unpinned = _requests.Unpinned + count };
@@ -157,6 +163,9 @@ public sealed class RequestWriter : ISystemRecordWriter
 
         foreach (var content in _touchedContents)
         {
+            // The usual case needs no read. Should an earlier pin have left a row, the next settling drops it.
+            if (_newLastingPins.Contains(content) && _requestCounts[content] > 0)
+                continue;
             var isUnsettled = TrySettle(content, GoTime.Zero, out _);
             _unsettled |= isUnsettled;
             _key.Begin(_generation, RequestKeys.Unsettled).Add(content.Bytes);
