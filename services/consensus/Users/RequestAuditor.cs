@@ -46,7 +46,12 @@ public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICo
             consensus.State.Owners.Record(
                 queue, page.Select(request => (request, states.GetValueOrDefault(request.Cid).Bytes, GetNext(request, states, queue))));
             if (queue == SizeQueue.Fetching)
+            {
+                // A stale peer would bring a removed request back.
+                await consensus.StateMergedAsync(cancellationToken);
                 await FailAsync(FindFailures(page, states, now), now, cancellationToken);
+            }
+
             if (page.Length < PageSize)
                 return;
             after = last.Id;
