@@ -1,3 +1,4 @@
+using Cluster.Consensus.Events;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -79,8 +80,9 @@ public abstract class ConsensusContractTests : IAsyncLifetime
         foreach (var peer in peers)
         {
             await WaitAsync(peer, () => peer.State.Totals.Count == 0);
-            var removers = Enumerable.Range(1, 4).Select(i => peer.State.History.Find(TestPeer.Cid(i))!.Pin.RemovedBy);
-            Assert.Equal([name, "", "ben", ""], removers);
+            var filter = new EventFilter(new HashSet<string> { "pin.removed", "request.removed" });
+            var authors = EventLister.List(peer.State, new(), filter, Timeout).Events.ToLookup(each => each.Cid, each => each.Author);
+            Assert.Equal([name, "", "ben", "ben", ""], Enumerable.Range(1, 4).SelectMany(i => authors[$"{TestPeer.Cid(i)}"]));
         }
     }
 

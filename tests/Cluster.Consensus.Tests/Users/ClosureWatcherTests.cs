@@ -22,7 +22,7 @@ public sealed class ClosureWatcherTests
         await announcing.StartAsync(default);
         await first.StartAsync(default);
 
-        await second.DialAsync(first.Id, first.Addresses, default);
+        await second.DialAsync(first.Id, first.ListenAddresses, default);
         await Task.WhenAll(joining.WhenContacted, foreign.WhenContacted).WaitAsync(Limit);
         Assert.Equal((true, false, false), (joining.LacksKeys, distrusting.LacksKeys, foreign.LacksKeys));
 
