@@ -66,7 +66,6 @@ internal sealed class GrpcTestPeer : IAsyncDisposable
         builder.Services.AddSingleton<ClusterService>().AddSingleton<StateService>().AddSingleton<PeerNetworkService>();
         builder.Services.AddSingleton(provider => new GrpcMethods([new(typeof(ClusterService)), new(typeof(StateService)), new(typeof(PeerNetworkService))], provider));
         builder.Services.AddSingleton<IServiceMethodProvider<GrpcMethods>>(provider => provider.GetRequiredService<GrpcMethods>());
-        builder.Services.AddSingleton<ClusterService>().AddSingleton<StateService>().AddSingleton<PeerNetworkService>();
         var application = builder.Build();
         application.MapGrpcService<GrpcMethods>();
         await application.StartAsync();
