@@ -8,10 +8,10 @@ namespace Cluster.EndToEnd.Tests;
 public sealed class MemoryTests
 {
     /// <summary>The program for the .NET runtime, which <c>./build --quick</c> writes, takes about three times as much as the native one.</summary>
-    private static readonly int limit = File.Exists(Path.Combine(PublishedPrograms.Out, "ipfs-cluster.dll")) ? 450 : 135;
+    private static readonly int limit = File.Exists(Path.Combine(PublishedPrograms.Out, "ipfs-cluster.dll")) ? 450 : 112;
 
     [Fact]
-    public async Task Six_idle_processes_share_135_MB()
+    public async Task Six_idle_processes_share_112_MB()
     {
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);

@@ -30,6 +30,15 @@ public sealed class PinStatusVerifier(PinTracker tracker, ConnectorConnection li
     /// <summary>Long-term number of requests per second: an IPFS daemon needs one or two milliseconds for each.</summary>
     public const int PerSecond = 50;
 
+    /// <summary>
+    /// The same after <see cref="MinFloodStatuses"/> statuses in a row without a request. Hardly any status of such a flood is verified anyway, and one that is
+    /// costs as much as five others.
+    /// </summary>
+    public const int PerSecondInFlood = 10;
+
+    /// <summary>Number of statuses in a row beyond the budget that make a flood.</summary>
+    public const int MinFloodStatuses = 10;
+
     /// <summary>Total time that statuses may wait for the IPFS daemon before they come from the index.</summary>
     public static readonly TimeSpan MaxCheckTime = TimeSpan.FromSeconds(5);
 
@@ -63,6 +72,7 @@ public sealed class PinStatusVerifier(PinTracker tracker, ConnectorConnection li
     private readonly Lock _lock = new();
     private Task<string?>? _refreshing;
     private int _waiting;
+    private long _unverified;
     private double _budget = Burst;
     private double _patience = MaxCheckTime.TotalSeconds;
     private long _budgetAt = time.GetTimestamp();
@@ -200,11 +210,16 @@ public sealed class PinStatusVerifier(PinTracker tracker, ConnectorConnection li
         {
             var now = time.GetTimestamp();
             var passed = time.GetElapsedTime(_budgetAt, now).TotalSeconds;
-            _budget = Math.Min(Burst, _budget + passed * PerSecond);
+            _budget = Math.Min(Burst, _budget + passed * (_unverified < MinFloodStatuses || passed >= 1 ? PerSecond : PerSecondInFlood));
             _patience = Math.Min(MaxCheckTime.TotalSeconds, _patience + passed * CheckTimePerSecond);
             _budgetAt = now;
             if (_budget < 1 || _patience <= 0)
+            {
+                _unverified++;
                 return false;
+            }
+
+            _unverified = 0;
             _budget--;
             return true;
         }

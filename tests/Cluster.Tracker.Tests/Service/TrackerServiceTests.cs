@@ -270,6 +270,12 @@ public class TrackerServiceTests
         for (var i = 0; i < 1000; i++)
             Assert.Equal(TrackerStatus.Pinned, (await house.StatusAsync(C(1))).Status);
         Assert.Equal(Cluster.Tracker.Reconciliation.PinStatusVerifier.Burst, house.Connector.Questions);
+
+        // During such a flood the budget returns more slowly.
+        ((FakeTimeProvider)house.Time).Advance(TimeSpan.FromMilliseconds(250));
+        for (var i = 0; i < 20; i++)
+            await house.StatusAsync(C(1));
+        Assert.Equal(Cluster.Tracker.Reconciliation.PinStatusVerifier.Burst + 2, house.Connector.Questions);
     }
 
     [Fact]
