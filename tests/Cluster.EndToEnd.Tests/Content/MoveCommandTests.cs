@@ -24,6 +24,8 @@ public sealed class MoveCommandTests
         Assert.True(JsonNode.Parse(await RunAsync(first, 0, "--enc json peers drain peer2 --wait"))!["settled"]!.GetValue<bool>());
         Assert.Equal(1, await new[] { first.Ipfs }.CountCopiesAsync(cid, file));
 
+        await second.Peer.StopDaemonAsync();
+        await Eventually.HoldsAsync(Timeout, async () => (await first.Peer.LinesAsync("peers")).Length == 1 ? null : "peer2 is a member");
         Assert.Contains("no orders in force", await RunAsync(first, 0, "peers drain peer2 --cancel"));
         Assert.Contains("nothing left to move", await RunAsync(first, 0, "repair --dry-run"));
         Assert.Contains("peer1: 0.0% -> 0.0%", await RunAsync(first, 0, "rebalance plan"));
