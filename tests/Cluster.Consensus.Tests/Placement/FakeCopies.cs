@@ -35,7 +35,8 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
         foreach (var pin in query.Cids?.Order().Select(state.Find).OfType<Pin>() ?? List(query.After))
         {
             var copies = pin.Allocations!
-                .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size, FetchedBytes = Fetched }).ToList();
+                .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size, FetchedBytes = Fetched })
+                .ToList();
             var good = copies.Where(copy => copy.State == CopyState.Good).Select(copy => copy.Peer).ToList();
             var (needed, elsewhere) = (pin.Options.Replication.Minimum, good.Except(query.Leaving).Count());
             var isOnLeaving = pin.Allocations!.Any(query.Leaving.Contains);
@@ -49,7 +50,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
                 break;
         }
 
-        return new(new Dictionary<PinHealth, long>(), lastCopies, []);
+        var lagging = States.Where(peer => peer.Value == CopyState.Unknown)
+            .Select(peer => new PeerCensus(peer.Key, PeerPresence.Lagging, "it lags", new Dictionary<CopyState, long>()));
+        return new(new Dictionary<PinHealth, long>(), lastCopies, [.. lagging]);
     }
 
     public Task<byte> GetRankAsync(PeerId peer, CancellationToken cancellationToken) => Task.FromResult(Ranks.GetValueOrDefault(peer));

@@ -30,6 +30,25 @@ public sealed class MoveTests
         Assert.Equal((150, 150), (cluster.CountPins(1), cluster.CountPins(2)));
     }
 
+    [Theory]
+    [InlineData(CopyState.Absent, 10, 1)]
+    [InlineData(CopyState.Unknown, 600, 0)]
+    public async Task A_repair_waits_a_while_for_the_report_of_a_lagging_holder(CopyState later, int seconds, int moved)
+    {
+        await using var cluster = new MoveFixture(Manual, 1, 2, 3);
+        await cluster.PinAsync([1, 2]);
+        cluster.Set(1, CopyState.Unknown);
+        await cluster.Commands.StartAsync(MarkType.Repair, default, default);
+        await cluster.RunAsync();
+        Assert.Single(cluster.Peer.State.Marks.All);
+
+        cluster.Set(1, later);
+        cluster.Pass(TimeSpan.FromSeconds(seconds));
+        await cluster.RunAsync();
+        Assert.Equal(moved, cluster.CountPins(3));
+        Assert.Empty(cluster.Peer.State.Marks.All);
+    }
+
     [Fact]
     public async Task A_repair_names_the_maintenance_that_blocks_it()
     {

@@ -17,7 +17,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     private const int MaxQueued = 1024;
 
     private static readonly TimeSpan MinScanInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxDrainScanInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxOrderScanInterval = TimeSpan.FromSeconds(10);
 
     private readonly MoveWindow _window = new(context.Options.ConcurrentMoves, context.Time);
     private readonly Rebalancer _rebalancer = new(context);
@@ -105,7 +105,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         if (_queue.Count > 0 || !_scan!.IsCompleted)
             return await StartQueuedAsync(view, cancellationToken) || freed;
 
-        if (context.FindMark(MarkType.Repair) is { } order && situation.Marks.Contains(order) && MayEnd(order))
+        if (context.FindMark(MarkType.Repair) is { } order && situation.Marks.Contains(order) && MayEnd(order) && !NeedsRescan(order))
             await context.RemoveMarkAsync(MarkType.Repair, default, cancellationToken);
         if (_window.Moves.Any(static move => move.Reason != MoveReason.Rebalance))
             return freed;
@@ -122,7 +122,8 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         var regular = Min(context.Options.StateSyncInterval, context.Options.RepairDelay);
 
         // A peer that had not heard of the drain yet may have allocated more.
-        var interval = situation.IsDraining && _queue.Count == 0 ? Min(regular, MaxDrainScanInterval) : regular;
+        var isOpen = situation.IsDraining || situation.Marks.Any(NeedsRescan);
+        var interval = isOpen && _queue.Count == 0 ? Min(regular, MaxOrderScanInterval) : regular;
         var elapsed = context.Time.GetElapsedTime(_scannedAt);
         if (_scan is null || !situation.IsLike(_scanned!) || (elapsed >= interval && elapsed >= MinScanInterval))
         {
@@ -171,6 +172,10 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
 
     /// <summary>Keeps an order from before the start until the peers that could take its moves are known.</summary>
     private bool MayEnd(Mark order) => !IsStarting || order.Since >= _startedAt;
+
+    /// <summary>Keeps a repair order while a peer lags, but not for ever: it replaces faulty holders without delay.</summary>
+    private bool NeedsRescan(Mark order) =>
+        order.Type == MarkType.Repair && _scan is { HasGaps: true } && context.Time.GetUtcNow() - order.Since < context.Options.RepairDelay;
 
     private sealed record Situation(PlacementView View, Mark[] Marks, PeerId[] Lost, PeerId[] Receivers, bool IsDraining)
     {

@@ -18,6 +18,9 @@ internal sealed class RepairScan(ICopyCensus census)
     /// <summary>The reports of the peers in the last walk.</summary>
     public IReadOnlyList<PeerCensus> Peers { get; private set; } = [];
 
+    /// <summary>Whether a peer lagged in any walk, so that faults of its copies may have been missed.</summary>
+    public bool HasGaps { get; private set; }
+
     /// <summary>Number of pins below their minimum for which no peer has room.</summary>
     public long Unrepairable { get; private set; }
 
@@ -29,6 +32,7 @@ internal sealed class RepairScan(ICopyCensus census)
         {
             var query = new CensusQuery { After = _after, Leaving = view.Draining, Filter = IsDue };
             Peers = (await census.TakeAsync(query, Visit, cancellationToken)).Peers;
+            HasGaps |= Peers.Any(static peer => peer.Presence == PeerPresence.Lagging);
             if (found.Count < count)
                 (IsCompleted, _copies, _nextCopies, _after) = (_nextCopies is null, _nextCopies ?? 0, null, default);
         }
