@@ -43,7 +43,8 @@ public sealed partial class PinTracker
         Sequence.Advance(0);
         Commit(_ => _core.HoldUnpins());
         Commit(_ => _core.BeginSnapshot(anotherLife: _resetReason != StateResetReason.LogTrimmed, response.Resumed));
-        Commit(_ => _confirmed = 0, known with { Sequence = 0, Generation = _core.Generation, Load = response.Resumed ? known.Load : default });
+        var load = response.Resumed ? known.Load : default;
+        Commit(_ => _confirmed = 0, known with { Sequence = 0, Generation = _core.Generation, Load = load });
         for (var hasUnpins = _resetReason == StateResetReason.TrackerOutdated; hasUnpins;)
             Commit(now => hasUnpins = _core.ForgetUnpins(SweepPage, now));
     }

@@ -13,7 +13,7 @@ namespace Cluster.Tracker.Reconciliation;
 /// Searches the IPFS daemon for pins of other peers that were not checked one by one. Only its pins without a row are looked up in the
 /// pinset, so the work follows what the IPFS daemon holds.
 /// </summary>
-internal sealed class CopyFinder(
+public sealed class CopyFinder(
     PinTracker tracker, ConnectorConnection connector, State.StateClient state, LocalPeer peer, TimeProvider timeProvider, ILogger logger)
 {
     private const int CidsPerLookup = 512;
@@ -21,16 +21,36 @@ internal sealed class CopyFinder(
     /// <summary>Ratio of the delay to the duration of a search.</summary>
     private const int DelayFactor = 20;
 
+    /// <summary>The same while a caller waits.</summary>
+    private const int MinDelayFactor = 3;
+
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxCountedDuration = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Channel<bool> _due =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
+    private Round _next = new();
+
+    private bool IsDue => tracker.Omissions is { HasAny: true, UncheckedFrom: not null };
+
+    /// <summary>Brings a search that is due forward, and waits briefly for it.</summary>
+    public async Task RefreshAsync(CancellationToken cancellationToken)
+    {
+        if (!IsDue)
+            return;
+        var round = Volatile.Read(ref _next);
+        round.Requested.TrySetResult();
+        _due.Writer.TryWrite(true);
+        await WaitAsync(round.Completed.Task, RefreshTimeout, cancellationToken);
+    }
+
     /// <summary>Starts a search if one is due.</summary>
     public void Signal()
     {
-        if (tracker.Omissions is { HasAny: true, UncheckedFrom: not null })
+        if (IsDue)
             _due.Writer.TryWrite(true);
     }
 
@@ -39,15 +59,24 @@ internal sealed class CopyFinder(
     {
         while (await _due.Reader.ReadAsync(cancellationToken))
         {
-            if (tracker.BeginSearch() is not { } from)
+            var (round, started) = (Interlocked.Exchange(ref _next, new()), timeProvider.GetTimestamp());
+            var from = tracker.BeginSearch();
+            if (from is not null && connector.Health is not { Up: false })
+                await SearchAsync(from.Value, cancellationToken);
+            round.Completed.SetResult();
+            if (from is null)
                 continue;
-            var started = timeProvider.GetTimestamp();
-            if (connector.Health is not { Up: false })
-                await SearchAsync(from, cancellationToken);
-            var delay = Math.Min(timeProvider.GetElapsedTime(started).Ticks * DelayFactor, tracker.Settings.PinRecoverInterval.Ticks);
-            await Task.Delay(MinDelay + TimeSpan.FromTicks(delay), timeProvider, cancellationToken);
+            var duration = TimeSpan.FromTicks(Math.Min(timeProvider.GetElapsedTime(started).Ticks, MaxCountedDuration.Ticks));
+            await Task.Delay(duration * MinDelayFactor, timeProvider, cancellationToken);
+            await WaitAsync(_next.Requested.Task, MinDelay + (duration * (DelayFactor - MinDelayFactor)), cancellationToken);
             Signal();
         }
+    }
+
+    private async Task WaitAsync(Task signal, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await signal.WaitAsync(timeout, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
     private async Task SearchAsync(ulong from, CancellationToken cancellationToken)
@@ -109,5 +138,12 @@ internal sealed class CopyFinder(
             foreach (var part in cids.Chunk(cids.Length / 2))
                 await LookUpAsync(part, from, cancellationToken);
         }
+    }
+
+    private sealed class Round
+    {
+        public TaskCompletionSource Requested { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Completed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -10,8 +10,8 @@ namespace Cluster.Tracker.Services;
 
 /// <summary>The contract <c>CopyReportService</c>.</summary>
 public sealed class CopyReportApiService(
-    PinTracker tracker, ConnectorConnection connector, PinStatusVerifier verifier, PinReconciler reconciler, TimeProvider timeProvider)
-    : CopyReportService.CopyReportServiceBase
+    PinTracker tracker, ConnectorConnection connector, PinStatusVerifier verifier, PinReconciler reconciler, CopyFinder finder,
+    TimeProvider timeProvider) : CopyReportService.CopyReportServiceBase
 {
     private const int MaxPageBytes = 64 << 10;
     private const string DiskFull = "the disk of its tracker is full";
@@ -67,8 +67,12 @@ public sealed class CopyReportApiService(
             return (PeerPresence.IpfsDown, "its IPFS daemon does not respond");
         if (cids.Length == 0 && !tracker.DiskSpaceAvailable.IsCompleted)
             return (PeerPresence.Lagging, DiskFull);
+        if (tracker.Load is { Total: >= LoadObserver.MinPins } load)
+            return (PeerPresence.Lagging, $"its tracker is loading the pinset: {load.Read} of {load.Total} pins");
         if (!await TryReachAsync(request.AtLeastSequence, cancellationToken) || tracker.InSnapshot)
             return (PeerPresence.Lagging, "its tracker is behind its pinset");
+        if (cids.Length == 0)
+            await finder.RefreshAsync(cancellationToken);
         if (((request.Refresh && cids.Length == 0) || IsIndexOutdated) && await verifier.RefreshAsync(cancellationToken) is { } error)
             return (PeerPresence.IpfsDown, error);
         foreach (var row in Find(request.Refresh ? cids : []).Where(row => row.State is TrackedPinState.Pinned or TrackedPinState.Retained))
