@@ -1,6 +1,7 @@
 -- Requests for wrk: POST or GET /pins/<cid>, each with another CID that holds its data, so that pinning needs no network.
 --   wrk ... -s bench/requests.lua URL -- METHOD SEED [COUNT]      after COUNT CIDs the first comes again
 -- The METHOD "ASK" posts the CID to the Pinning Service API. KEY in the environment is sent as the bearer token.
+-- CIDS names a file with the CIDs to use instead.
 local bit = require("bit")
 local alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
@@ -19,8 +20,10 @@ local function base32(bytes)
 end
 
 local method, seed, count, sent = "GET", "00", 1e9, 0
+local listed = {}
 
 function init(arguments)
+  for cid in io.lines(os.getenv("CIDS") or "/dev/null") do listed[#listed + 1] = cid end
   method, seed, count = arguments[1], arguments[2], tonumber(arguments[3] or 1e9)
   if (os.getenv("KEY") or "") ~= "" then wrk.headers["Authorization"] = "Bearer " .. os.getenv("KEY") end
 end
@@ -29,7 +32,7 @@ function request()
   local data = string.format("%s%010d", seed, sent % count)
   sent = sent + 1
   -- CIDv1, raw, identity hash
-  local cid = "b" .. base32("\1\85\0" .. string.char(#data) .. data)
+  local cid = #listed > 0 and listed[sent % #listed + 1] or "b" .. base32("\1\85\0" .. string.char(#data) .. data)
   if method == "ASK" then return wrk.format("POST", "/pins", nil, '{"cid":"' .. cid .. '"}') end
   return wrk.format(method, "/pins/" .. cid)
 end
