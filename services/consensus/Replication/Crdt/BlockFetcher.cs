@@ -23,7 +23,7 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
     /// <summary>Time for a fetch before others get its turn.</summary>
     private static readonly TimeSpan RequestTurn = TimeSpan.FromSeconds(10);
 
-    private const long MaxUnmergedBytes = 32 << 20;
+    internal const long MaxUnmergedBytes = 8 << 20;
 
     /// <summary>Approximate memory of a pending block in addition to its bytes.</summary>
     private const int OverheadPerBlock = 256;

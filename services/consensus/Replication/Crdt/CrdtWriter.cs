@@ -19,7 +19,7 @@ namespace Cluster.Consensus.CrdtReplication;
 internal sealed partial class CrdtWriter : IGroupCommitWriter
 {
     /// <summary>Bytes of fetched blocks in one transaction, about: some thousand pins. A pin of this peer waits for one such write at most.</summary>
-    private const int BytesPerWrite = 1 << 20;
+    private const int BytesPerWrite = 896 << 10;
 
     private readonly PinStore _store;
     private readonly CrdtInputQueue _inbox;

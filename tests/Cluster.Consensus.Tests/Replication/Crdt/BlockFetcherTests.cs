@@ -89,7 +89,7 @@ public sealed class BlockFetcherTests : IAsyncLifetime
     [Fact]
     public async Task Ancestors_are_read_no_faster_than_they_are_merged()
     {
-        const int told = 60;
+        const int told = 20;
         var chain = ChainOf(BlockFetcher.MinChainLength + told, size: 1 << 20);
         Give(chain.Take(BlockFetcher.MinChainLength));
         _network.Teller = new FakeAncestorReader();
@@ -98,9 +98,9 @@ public sealed class BlockFetcherTests : IAsyncLifetime
         _network.Teller.End();
         _fetcher.Request([(chain[0].Block, TestPeer.Id(7))]);
 
-        // Nothing is merged before the fetcher has all that it may have: 32 MiB.
+        // Nothing is merged before the fetcher has all that it may have.
         var arrived = new List<CrdtInput.BlockReceived>();
-        while (arrived.Sum(a => a.Size) <= 32 << 20)
+        while (arrived.Sum(a => a.Size) <= BlockFetcher.MaxUnmergedBytes)
             arrived.Add(Assert.IsType<CrdtInput.BlockReceived>(await DeliveredAsync()));
         Assert.Equal(arrived.Count - BlockFetcher.MinChainLength, _network.Teller.Asked);
         for (var i = 0; i < chain.Count; i++)
