@@ -93,6 +93,34 @@ public sealed class RecoveryTests
         await cluster.AssertContentAsync(pins: 42);
     }
 
+    [KuboFact]
+    public async Task Damage_in_a_pinset_that_is_checked_after_the_start_ends_the_peer_too()
+    {
+        await using var cluster = new RecoveryFixture("crdt");
+        await cluster.StartAsync(1);
+        var cid = await cluster.PinAsync();
+        await cluster.Peer.StopDaemonAsync();
+
+        // The database holds each record three times, which makes 75 MB.
+        var export = Path.Combine(cluster.Peer.Folder, "large.json");
+        var filler = Enumerable.Range(0, 250)
+            .Select(i => (Cid: InlineCids.Create(33, i), Name: Convert.ToBase64String(IpfsContent.CreateFile(75_000))))
+            .Select(pin => $$"""{"cid":"{{pin.Cid}}","type":"meta-pin","name":"{{pin.Name}}"}""");
+        await File.WriteAllLinesAsync(export, filler.Append($$"""{"cid":"{{cid}}"}"""));
+        await RaftPeers.RunAsync(cluster.Peer, "state", "import", "-f", export);
+        var tables = new DirectoryInfo(cluster.Database).GetFiles("*.sst");
+        Assert.True(tables.Sum(table => table.Length) > 64 << 20);
+        foreach (var table in tables.Where(table => table.Length > 1 << 20))
+            RecoveryFixture.FlipBit(table.FullName);
+
+        var (code, output) = await PublishedPrograms.RunAsync(PublishedPrograms.Service, ["--config", cluster.Peer.Folder, "daemon"]);
+        Assert.True(code == 65, output);
+        Assert.Contains("state cleanup", output);
+        await RaftPeers.RunAsync(cluster.Peer, "state", "cleanup", "-f");
+        await cluster.Peer.StartDaemonAsync();
+        await cluster.AssertContentAsync(pins: 0);
+    }
+
     private static async Task AssertRaftFilesAreCheckedAsync(RecoveryFixture cluster)
     {
         // The last bit is the sign of the term.
