@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json.Nodes;
+using Cluster.Hosting.Configuration;
 using Cluster.Model.Configuration;
 using Cluster.Testing.FakeIpfs;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -78,6 +80,79 @@ public sealed class FetchedConfigurationTests : IDisposable
         Assert.Equal("redirected", (await FollowAsync($"localhost:{gateway.Port}")).Cluster.PeerName);
         Assert.Contains(Assert.Single(content.Received).Headers, header => header.Value == host);
     }
+
+    [Fact]
+    public async Task An_upgraded_peer_keeps_the_paths_that_it_used_and_takes_no_new_one()
+    {
+        const string Key = "datastore.pebble.folder";
+        var published = Publish(Key, "../disk");
+        await using var server = new FakeIpfsDaemon(_ => Step.Answer(200, published));
+        WriteFolder(server, releasedCache: published);
+
+        // The first start replaces the cache.
+        await LoadPeerAsync();
+        var restarted = await LoadPeerAsync();
+        Assert.Equal("../disk", restarted.Pebble.Folder);
+        Assert.Contains(restarted.Log, line => line.Level == "WARN" && line.Message.EndsWith("set CLUSTER_PEBBLE_FOLDER"));
+
+        published = Publish(Key, "../other");
+        Assert.Contains("is not inside", (await Assert.ThrowsAsync<Hosting.StartupException>(LoadPeerAsync)).Message);
+    }
+
+    [Fact]
+    public async Task A_fetched_program_is_rejected_although_the_former_release_cached_it()
+    {
+        await using var server = new FakeIpfsDaemon(_ => Step.Answer(200, Publish("kubo.binary", "x")));
+        WriteFolder(server, releasedCache: Publish("kubo.binary", "x"));
+
+        Assert.Contains("is a program to run", (await Assert.ThrowsAsync<Hosting.StartupException>(LoadPeerAsync)).Message);
+    }
+
+    [Fact]
+    public async Task Neither_a_follower_nor_the_cache_of_this_release_inherits_a_path()
+    {
+        var published = Publish("cluster.peerstore_file", "../notes.txt");
+        await using var server = new FakeIpfsDaemon(_ => Step.Answer(200, published));
+        WriteFolder(server, releasedCache: published);
+        Dictionary<string, string> environment = [];
+        Task StartAsync() => Follower.Find(_folder, "mine", environment)!.LoadConfigurationAsync(NullLoggerFactory.Instance, default);
+        Assert.Contains("is not inside", (await Assert.ThrowsAsync<Hosting.StartupException>(StartAsync)).Message);
+
+        environment["CLUSTER_PEERSTOREFILE"] = "peers";
+        await StartAsync();
+
+        Assert.Contains("is not inside", (await Assert.ThrowsAsync<Hosting.StartupException>(LoadPeerAsync)).Message);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task A_configuration_published_with_a_byte_order_mark_is_read_and_cached(string encoding)
+    {
+        var body = Encoding.GetEncoding(encoding).GetBytes("\uFEFF" + Publish("cluster.peername", "saved"));
+        var head = Step.Text($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\n\r\n");
+        var answers = new Queue<IReadOnlyList<Step>>([[head, new Step.Send(body)], Step.Answer(503, "away")]);
+        await using var server = new FakeIpfsDaemon(_ => answers.Dequeue());
+        WriteFolder(server);
+
+        Assert.Equal("saved", (await LoadPeerAsync()).Cluster.PeerName);
+        Assert.Equal("saved", (await LoadPeerAsync()).Cluster.PeerName);
+    }
+
+    private void WriteFolder(FakeIpfsDaemon server, string? releasedCache = null)
+    {
+        var url = $"http://127.0.0.1:{server.Port}/";
+        Directory.CreateDirectory(Context.Folder);
+        File.WriteAllText(Path.Combine(Context.Folder, "service.json"), DefaultConfiguration.SourceOnly(url));
+        if (releasedCache is null)
+            return;
+        File.WriteAllText(
+            Path.Combine(Context.Folder, "fetched-service.json"),
+            $$"""{"source": "{{url}}", "fetched_at": "2026-01-01T00:00:00Z", "configuration": {{releasedCache}} }""");
+    }
+
+    private async Task<ClusterConfiguration> LoadPeerAsync() =>
+        (await ConfigurationFile.LoadAsync(Context.Folder, Context.Environment, checkTlsFiles: false, _ => { }, default)).Configuration;
 
     private async Task<ClusterConfiguration> FollowAsync(string gateway)
     {

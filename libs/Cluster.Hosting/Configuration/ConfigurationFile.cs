@@ -40,13 +40,17 @@ public static class ConfigurationFile
             HostName = System.Environment.MachineName,
             ReadFile = checkTlsFiles ? File.ReadAllBytes : null,
         };
-        return LoadAsync(surroundings, log, cancellationToken);
+        return LoadAsync(surroundings, inheritsPaths: true, log, cancellationToken);
     }
 
-    /// <summary>Loads the configuration of a context's folder.</summary>
+    /// <summary>Loads the configuration of a context's folder. No fetched path may leave it, not even one that was in use.</summary>
     /// <exception cref="StartupException">The configuration cannot be loaded.</exception>
-    public static async Task<LoadedConfiguration> LoadAsync(
-        ConfigurationContext surroundings, Action<ConfigurationLogLine> log, CancellationToken cancellationToken)
+    public static Task<LoadedConfiguration> LoadAsync(
+        ConfigurationContext surroundings, Action<ConfigurationLogLine> log, CancellationToken cancellationToken) =>
+        LoadAsync(surroundings, inheritsPaths: false, log, cancellationToken);
+
+    private static async Task<LoadedConfiguration> LoadAsync(
+        ConfigurationContext surroundings, bool inheritsPaths, Action<ConfigurationLogLine> log, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(surroundings);
         ArgumentNullException.ThrowIfNull(log);
@@ -83,6 +87,8 @@ public static class ConfigurationFile
             isFetched = true;
             log(new ConfigurationLogLine("INFO", "config", "loading configuration from " + url));
             var source = new ConfigurationSource(folder, url);
+            var cache = await source.ReadCachedAsync(cancellationToken);
+            surroundings = surroundings with { InheritedConfiguration = inheritsPaths ? cache?.Inherited : null };
             string fetched;
             try
             {
@@ -90,7 +96,7 @@ public static class ConfigurationFile
             }
             catch (ConfigurationSourceException error) when (error.IsTemporary)
             {
-                if (await source.ReadCachedAsync(cancellationToken) is not var (cached, fetchedAt))
+                if (cache is not var (cached, fetchedAt, _))
                     throw;
                 log(new ConfigurationLogLine("WARN", "config", $"error fetching {url}: {error.Reason}. Using the configuration that it had at {fetchedAt:yyyy-MM-dd HH:mm:ss} UTC"));
                 return new LoadedConfiguration(Logged(ConfigurationLoader.LoadFetched(cached, url, surroundings)), cached) { SourceError = error, FetchedAt = fetchedAt };
@@ -103,7 +109,7 @@ public static class ConfigurationFile
             var now = TimeProvider.System.GetUtcNow();
             try
             {
-                source.Cache(fetched, now);
+                source.Cache(fetched, surroundings.InheritedConfiguration, now);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {

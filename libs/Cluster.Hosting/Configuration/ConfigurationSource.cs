@@ -36,7 +36,9 @@ internal sealed class ConfigurationSource(string folder, string url)
             var uri = ToUri();
             handler.UseProxy = !uri.IsLoopback && !IsBelowLocalhost(uri.Host);
             using var response = await client.GetAsync(uri, cancellationToken);
-            var body = Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(cancellationToken));
+            // The reader follows a byte order mark, which editors on Windows write.
+            using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
+            var body = await reader.ReadToEndAsync(cancellationToken);
             if ((int)response.StatusCode < 300)
                 return body;
             // IPFS gateways return 504 if they do not find the content.
@@ -58,7 +60,7 @@ internal sealed class ConfigurationSource(string folder, string url)
     /// <summary>Caches a valid configuration.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">The file cannot be written.</exception>
-    public void Cache(string text, DateTimeOffset now)
+    public void Cache(string text, string? inherited, DateTimeOffset now)
     {
         using var copy = new MemoryStream();
         using (var writer = new Utf8JsonWriter(copy, new JsonWriterOptions { Indented = true }))
@@ -66,6 +68,7 @@ internal sealed class ConfigurationSource(string folder, string url)
             writer.WriteStartObject();
             writer.WriteString("source", url);
             writer.WriteString("fetched_at", now.UtcDateTime.ToString("O", CultureInfo.InvariantCulture));
+            writer.WriteString("inherited", inherited);
             writer.WritePropertyName("configuration");
             // Go's JSON, which the loader accepts, is less strict than that of the writer.
             writer.WriteRawValue(text, skipInputValidation: true);
@@ -76,14 +79,17 @@ internal sealed class ConfigurationSource(string folder, string url)
     }
 
     /// <summary>Reads the cached configuration and the time at which it was fetched; null if there is none from this URL.</summary>
-    public async Task<(string Text, DateTimeOffset FetchedAt)?> ReadCachedAsync(CancellationToken cancellationToken)
+    /// <remarks>A file without the key <c>inherited</c> is from a release that took any path, so its own text is inherited.</remarks>
+    public async Task<(string Text, DateTimeOffset FetchedAt, string? Inherited)?> ReadCachedAsync(CancellationToken cancellationToken)
     {
         try
         {
             using var copy = GoJsonSyntax.Parse(await File.ReadAllBytesAsync(_cachePath, cancellationToken));
             var root = copy.RootElement;
+            var text = root.GetProperty("configuration").GetRawText();
+            var inherited = root.TryGetProperty("inherited", out var stored) ? stored.GetString() : text;
             return root.GetProperty("source").GetString() == url
-                ? (root.GetProperty("configuration").GetRawText(), root.GetProperty("fetched_at").GetDateTimeOffset())
+                ? (text, root.GetProperty("fetched_at").GetDateTimeOffset(), inherited)
                 : null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException or KeyNotFoundException or InvalidOperationException)

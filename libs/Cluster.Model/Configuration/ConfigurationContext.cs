@@ -15,6 +15,9 @@ public sealed record ConfigurationContext
     /// <summary>Sections whose components keep their defaults, whatever a fetched configuration says.</summary>
     public IReadOnlyList<string> IgnoredSections { get; init; } = [];
 
+    /// <summary>The text that this peer ran with before fetched paths were restricted. Its paths stay allowed.</summary>
+    public string? InheritedConfiguration { get; init; }
+
     /// <summary>
     /// Reads a TLS certificate or key, so that an invalid one is rejected when the configuration is loaded. Null skips the check. May throw
     /// the exceptions of <see cref="System.IO.File.ReadAllBytes(string)"/>.

@@ -87,6 +87,16 @@ public static class ConfigurationLoader
         };
     }
 
+    /// <summary>Returns the settings of one component in a text; null if it lacks the component.</summary>
+    internal static RawSettings? ReadComponent(string json, Schema schema)
+    {
+        using var document = Parse(json);
+        var parent = schema.IsTopLevel ? document.RootElement : Member(document.RootElement, schema.Section);
+        return parent is { ValueKind: JsonValueKind.Object } section && Member(section, schema.Name) is { } component
+            ? SettingsReader.Read(schema, component)
+            : null;
+    }
+
     internal static JsonDocument Parse(string json)
     {
         ArgumentNullException.ThrowIfNull(json);

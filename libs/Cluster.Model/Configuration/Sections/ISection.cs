@@ -63,7 +63,7 @@ internal static class SectionLoading
         }
 
         if (context.IsFetched)
-            FetchedPathValidator.Validate(T.Schema, raw, context.Context);
+            FetchedPathValidator.Validate(T.Schema, raw, context);
         return defaults.Apply(raw, context);
     }
 

@@ -17,25 +17,35 @@ internal static class FetchedPathValidator
     ];
 
     /// <exception cref="ConfigurationException">A setting names a program or a forbidden path, and no variable replaces it.</exception>
-    public static void Validate(Schema schema, RawSettings raw, ConfigurationContext context)
+    public static void Validate(Schema schema, RawSettings raw, LoadingContext loading)
     {
+        var context = loading.Context;
         foreach (var key in schema.GetPaths())
         {
             var name = key.Replace("_", string.Empty, StringComparison.Ordinal).Replace('.', '_').ToUpperInvariant();
             var variable = $"{schema.EnvironmentPrefix}_{name}";
             if (!string.IsNullOrWhiteSpace(context.Environment.GetValueOrDefault(variable)))
                 continue;
-            foreach (var value in raw.List(key) ?? [raw.Text(key)])
+            foreach (var value in GetValues(raw, key))
             {
-                if (value.Length > 0 && GetError(key, value, context.Folder) is { } error)
-                {
-                    throw new ConfigurationException(
-                        $"the fetched configuration sets {schema.Name}.{key} to {GoQuote.Quote(value)}, which {error}: "
-                        + $"have it removed there, or choose the value yourself with {variable}");
-                }
+                if (value.Length == 0 || GetError(key, value, context.Folder) is not { } error)
+                    continue;
+                var reason = $"the fetched configuration sets {schema.Name}.{key} to {GoQuote.Quote(value)}, which {error}";
+                if (!IsInherited(schema, key, value, context))
+                    throw new ConfigurationException($"{reason}: have it removed there, or choose the value yourself with {variable}");
+                loading.Log.Add(new("WARN", "config", $"{reason}. It is allowed because it was in use before the upgrade: set {variable}"));
             }
         }
     }
+
+    private static IEnumerable<string> GetValues(RawSettings raw, string key) => raw.List(key) ?? [raw.Text(key)];
+
+    // The releases that took any path ignored the section "kubo", so none of its values was in use.
+    private static bool IsInherited(Schema schema, string key, string value, ConfigurationContext context) =>
+        schema.Name != "kubo"
+        && context.InheritedConfiguration is { } text
+        && ConfigurationLoader.ReadComponent(text, schema) is { } inherited
+        && GetValues(inherited, key).Contains(value);
 
     private static string? GetError(string key, string value, string folder) => key.Split('_', '.')[^1] switch
     {
