@@ -65,8 +65,11 @@ spec:
             - name: CLUSTER_PEERNAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: CLUSTER_SECRET_FILE, value: /secret/secret}
-            - {name: CLUSTER_RESTAPI_BASICAUTHCREDENTIALS_FILE, value: /secret/credentials}
-            - {name: CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS_FILE, value: /secret/credentials}
+            # Optional, because the secret of a cluster that was set up without passwords lacks the key.
+            - name: CLUSTER_RESTAPI_BASICAUTHCREDENTIALS
+              valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials, optional: true}}
+            - name: CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS
+              valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials, optional: true}}
             - {name: CLUSTER_DISABLEREPINNING, value: "false"}
             # The addresses of all pods.
             - {name: CLUSTER_PEERADDRESSES, value: /dns4/peers/tcp/9096}
@@ -97,10 +100,7 @@ spec:
             - {name: secret, mountPath: /secret, readOnly: true}
       volumes:
         - name: secret
-          secret:
-            secretName: ipfs-cluster
-            optional: false
-            items: [{key: secret, path: secret}, {key: credentials, path: credentials}]
+          secret: {secretName: ipfs-cluster, optional: false}
   volumeClaimTemplates:
     - metadata: {name: ipfs}
       spec:

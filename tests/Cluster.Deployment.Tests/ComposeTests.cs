@@ -47,6 +47,23 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         Assert.DoesNotMatch("derived from the cluster secret|without mutual TLS|has no effect|go-libp2p Resource|pebble", log);
     }
 
+    [ContainerFact]
+    public async Task The_compose_file_of_the_last_release_runs_with_the_certificate_script()
+    {
+        await ComposeAsync("build");
+        var deploy = Path.Combine(compose.Context.Folder, "deploy");
+        var folder = Directory.CreateDirectory(Path.Combine(deploy, "released")).FullName;
+        _file = Path.Combine(folder, "compose.yaml");
+        await File.WriteAllTextAsync(_file, await Command.RunAsync("git", ["show", "4c2b66a:deploy/compose-services.yaml"]));
+        await File.WriteAllTextAsync(Path.Combine(folder, ".env"), "CLUSTER_SECRET=" + new string('4', 64));
+        await Command.RunAsync("deploy/container/certificate", [Path.Combine(folder, "certificate")]);
+
+        await ComposeAsync("up", "-d");
+
+        await UntilAsync(Containers.Cid, "gateway", "pin", "add", "--replication", "1", Containers.Cid);
+        await UntilAsync(": PINNED", "gateway", "status", Containers.Cid);
+    }
+
     /// <summary>Checks what the variables of the tests would hide, then starts the file.</summary>
     private async Task UpAsync()
     {

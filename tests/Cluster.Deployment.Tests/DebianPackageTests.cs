@@ -69,6 +69,24 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     }
 
     [ContainerFact]
+    public async Task The_unit_runs_its_own_Kubo_as_the_manual_says()
+    {
+        await containers.PodmanAsync("stop", "-t", "2", Ipfs);
+        File.Copy(KuboCommand.Executable, Path.Combine(packages, "ipfs"));
+        await RunAsync("dpkg -i /packages/*.deb && install /packages/ipfs /usr/local/bin/");
+        await RunAsync("grep ^DAEMON_ARGUMENTS= /usr/share/doc/ipfs-cluster/docs/setup.md >>/etc/default/ipfs-cluster");
+        await RunAsync("systemctl enable --now ipfs-cluster || { journalctl -u ipfs-cluster; false; }");
+        var cid = (await RunAsync("echo kept >/tmp/file && ipfs-cluster-ctl add -Q /tmp/file")).Trim();
+
+        const string Service = "ipfs-cluster-service --config /var/lib/ipfs-cluster";
+        Assert.Contains("IPFS network: private", await RunAsync(Service + " invite 2>&1"));
+        Assert.Equal("no problems\n", await RunAsync(Service + " doctor"));
+        Assert.Empty(await RunAsync("find /var/lib/ipfs-cluster ! -user ipfs-cluster"));
+        Assert.Equal("success\n", await RunAsync("systemctl stop ipfs-cluster && systemctl show -P Result ipfs-cluster"));
+        Assert.Equal("kept\n", await RunAsync($"systemctl start ipfs-cluster && curl -sS http://127.0.0.1:8080/ipfs/{cid}"));
+    }
+
+    [ContainerFact]
     public async Task The_Ansible_role_installs_a_peer_with_the_variables_of_the_former_role()
     {
         await File.WriteAllTextAsync(Path.Combine(packages, "inventory"), "[ipfs_cluster]\nlocalhost ansible_connection=local ansible_python_interpreter=/usr/bin/python3\n");

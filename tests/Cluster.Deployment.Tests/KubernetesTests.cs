@@ -23,6 +23,31 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     }
 
     [ContainerFact]
+    public async Task A_secret_of_the_last_release_starts_a_peer_whose_open_API_doctor_names()
+    {
+        await kubernetes.UntilReadyAsync();
+        try
+        {
+            await ChangeSecretAsync("""{"data": {"credentials": null}}""");
+            string[] exec = ["exec", "ipfs-cluster-2", "-c", "cluster", "--"];
+            Assert.Contains("ipfs-cluster-2", await kubernetes.KubectlAsync([.. exec, "ipfs-cluster-ctl", "id"]));
+            var (_, findings, _) = await kubernetes.RunAsync("kubectl", ["-n", "ipfs-cluster", .. exec, "ipfs-cluster-service", "doctor"]);
+            Assert.Contains("problem [access]", findings);
+        }
+        finally
+        {
+            await ChangeSecretAsync($$"""{"stringData": {"credentials": "{{KubernetesCluster.Credentials}}"} }""");
+        }
+
+        async Task ChangeSecretAsync(string patch)
+        {
+            await kubernetes.KubectlAsync("patch", "secret", "ipfs-cluster", "-p", patch);
+            await kubernetes.KubectlAsync("delete", "pod", "ipfs-cluster-2");
+            await kubernetes.UntilReadyAsync();
+        }
+    }
+
+    [ContainerFact]
     public async Task The_peers_offer_the_space_of_their_volumes()
     {
         await kubernetes.UntilReadyAsync();
