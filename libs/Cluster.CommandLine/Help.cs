@@ -62,7 +62,7 @@ internal static class Help
         text.Append("\n\nUSAGE:\n   ").Append(path).Append(options.Length > 0 ? " [command options]" : string.Empty);
         text.Append(' ').Append(ArgumentsOf(command));
         if (description.Length > 0)
-            text.Append("\n\nDESCRIPTION:\n   ").Append(description);
+            text.Append("\n\nDESCRIPTION:\n").Append(Indent(description));
         if (options.Length > 0)
             AppendOptions(text.Append("\n\n"), options);
         return TabWriter.Format(text.Append('\n').ToString());
@@ -76,7 +76,7 @@ internal static class Help
         text.Append("\n\nUSAGE:\n   ").Append(name).Append(" [global options] command [command options] [arguments...]");
         text.Append("\n\nVERSION:\n   ").Append(version);
         if (description.Length > 0)
-            text.Append("\n\nDESCRIPTION:\n   ").Append(description);
+            text.Append("\n\nDESCRIPTION:\n").Append(Indent(description));
         text.Append("\n\nCOMMANDS:\n");
         foreach (var line in commands)
             text.Append("   ").Append(line).Append('\n');
@@ -89,6 +89,9 @@ internal static class Help
 
         return TabWriter.Format(text.ToString());
     }
+
+    private static string Indent(string text) =>
+        string.Join('\n', text.Trim().Split('\n').Select(static line => line.Length > 0 ? "   " + line : line));
 
     private static string Description(Command command) =>
         command.Description.Length == 0 && command.Subcommands.Count > 0 && command.DescribedByUsage ? command.Usage : command.Description;

@@ -75,6 +75,8 @@ internal static class DaemonCommand
             ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("WARN", "config", text), alreadySaid: false);
         if (options.Init)
             setup.Complete(configuration);
+        if (!options.WithIpfs && new KuboRepository(configuration) is { Exists: true } repository)
+            DaemonLog.KuboNotStarted(logger, repository.Root);
         _ = IdentityLoader.Load(run.Folder.Root, invocation.Channels.Environment, invocation.Error.WriteLine);
         if (configuration.Consensus.Length == 0)
             throw new StartupException("creating state manager", "could not determine the consensus component");
@@ -170,4 +172,7 @@ internal static partial class DaemonLog
 
     [LoggerMessage(EventId = 8002, Level = LogLevel.Information, Message = "Datastore backend: rocksdb")]
     public static partial void Datastore(ILogger service);
+
+    [LoggerMessage(EventId = 8090, Level = LogLevel.Warning, Message = "the Kubo in {Folder} is not started: add --with-ipfs, unless you run it yourself")]
+    public static partial void KuboNotStarted(ILogger service, string folder);
 }

@@ -26,6 +26,14 @@ internal static class DoctorCommand
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
     {
+        if (!ConfigurationFolder.MayExist(context.Folder.Configuration))
+        {
+            throw new StartupException(
+                "checking the peer",
+                $"{context.Folder.Root} has no service.json: run \"daemon --init --with-ipfs\", "
+                + "or name the peer's directory, for the systemd unit with --config /var/lib/ipfs-cluster");
+        }
+
         var (configuration, _) = await ConfigurationFile.LoadAsync(
             context.Folder.Root, invocation.Channels.Environment, checkTlsFiles: false, static _ => { }, cancellationToken);
         var repository = new KuboRepository(configuration);

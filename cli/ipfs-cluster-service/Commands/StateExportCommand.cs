@@ -19,7 +19,7 @@ internal static class StateExportCommand
         Options =
         [
             Option.Text("write to this file instead of standard output", "file", "f"),
-            Option.Boolean("exports what is still readable of a damaged state", "salvage"),
+            Option.Boolean("export what is still readable of a damaged state", "salvage"),
             OfflinePeer.ConsensusOption,
         ],
         Action = CommandContext.WithErrorHandling(RunAsync),

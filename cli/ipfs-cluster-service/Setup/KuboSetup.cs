@@ -38,13 +38,18 @@ internal sealed class KuboSetup(
         try
         {
             var (binary, api) = (FindBinary(configuration, environment), GetApiEndPoint());
-            var network = await OpenAsync(binary, cancellationToken);
+            var network = await OpenAsync(binary, serviceEnvironment.ContainsKey(ServiceOptions.BootstrapVariable), cancellationToken);
             var kubo = _repository.ReadConfiguration();
             kubo.Apply(configuration);
 
             // The services would take another IPFS daemon on the port for theirs, and give it the content.
             if (PortProbe.Check(kubo).FirstOrDefault() is { } port)
-                throw new StartupException(Operation, $"{port.Description}; {port.Cure}. Beside a running IPFS daemon, omit --with-ipfs");
+            {
+                // The other IPFS daemon is probably public, and would publish the content.
+                var advice = network == IpfsNetworks.Public ? ". Beside a running IPFS daemon, omit --with-ipfs" : "";
+                throw new StartupException(Operation, $"{port.Description}; {port.Cure}{advice}");
+            }
+
             _repository.Write(kubo);
             notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
             serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
@@ -77,7 +82,7 @@ internal sealed class KuboSetup(
                 Operation, "with --with-ipfs, ipfshttp.node_multiaddress must be a port on loopback, such as /ip4/127.0.0.1/tcp/5001");
 
     /// <summary>Returns the network of the repository, which is created first if it is missing.</summary>
-    private async Task<string> OpenAsync(string binary, CancellationToken cancellationToken)
+    private async Task<string> OpenAsync(string binary, bool joins, CancellationToken cancellationToken)
     {
         var wanted = options.Network.Length > 0 ? options.Network : configuration.Kubo.Network;
         var key = options.Invite is { SwarmKey.IsEmpty: false } invite ? invite.SwarmKey.ToByteArray() : null;
@@ -85,6 +90,8 @@ internal sealed class KuboSetup(
         {
             if (!options.Init)
                 throw new StartupException(Operation, $"{_repository.Root} has no repository: add --init to create one");
+            if (key is null && configuration.Kubo.Network == IpfsNetworks.Private)
+                RequireKeyOfMembers(joins);
             await _repository.CreateAsync(
                 binary, wanted.Length > 0 ? wanted : IpfsNetworks.Public, key ?? RandomNumberGenerator.GetBytes(32), cancellationToken);
         }
@@ -100,6 +107,19 @@ internal sealed class KuboSetup(
         return key is null || key.AsSpan().SequenceEqual(_repository.ReadSwarmKey())
             ? network
             : throw new StartupException(Operation, $"{_repository.Root}/swarm.key is not the key of the invite: copy that of a member");
+    }
+
+    /// <summary>Rejects a new swarm key for a member of a cluster: its Kubo could exchange no content with the others.</summary>
+    private void RequireKeyOfMembers(bool joins)
+    {
+        var peerstore = new FileInfo(configuration.Cluster.PeerstorePath);
+        if ((joins || peerstore is { Exists: true, Length: > 0 }) && _repository.ReadSwarmKey().Length == 0)
+        {
+            throw new StartupException(
+                Operation,
+                $"the key of the private network is missing: start with an invite, or copy a member's swarm.key to {_repository.Root}. "
+                + $"If no member is left, delete {peerstore.FullName}");
+        }
     }
 
     private Dictionary<string, string> CreateEnvironment(string network)

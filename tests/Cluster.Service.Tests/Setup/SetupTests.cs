@@ -134,8 +134,35 @@ public sealed class SetupTests : IDisposable
         Directory.Delete(repository.Root, recursive: true);
 
         Assert.Contains("add --init", await RejectAsync(Options() with { Init = false }));
+        Assert.Contains("start with an invite", await RejectAsync(Options()));
+        File.Delete(Path.Combine(_folder.Root, "peerstore"));
         Assert.Equal("private", (await PrepareAsync(Options())).ReadNetwork());
         Assert.Contains("is not the key of the invite", await RejectAsync(Options(invite)));
+    }
+
+    [KuboFact]
+    public async Task A_private_peer_that_joins_without_an_invite_needs_a_copy_of_the_swarm_key()
+    {
+        var options = Options() with { Network = "private" };
+        _services[ServiceOptions.BootstrapVariable] = InviteTests.Address;
+        Assert.Contains("copy a member's swarm.key", await RejectAsync(options));
+
+        var folder = Directory.CreateDirectory(Path.Combine(_folder.Root, "ipfs")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "swarm.key"), $"/key/swarm/psk/1.0.0/\n/base16/\n{new string('0', 64)}\n");
+
+        Assert.Equal(new byte[32], (await PrepareAsync(options)).ReadSwarmKey());
+    }
+
+    [Theory]
+    [InlineData("daemon")]
+    [InlineData("init")]
+    public async Task Help_indents_all_lines_of_a_description_alike(string command)
+    {
+        var output = new StringWriter();
+        var streams = new StandardStreams(output, output, TextReader.Null, _environment);
+        await CommandLineRunner.RunAsync(ServiceProgram.Create(), [command, "--help"], streams, default);
+
+        Assert.Matches(@"DESCRIPTION:\n   \w.*\n(   .+\n|\n)+OPTIONS:", output.ToString());
     }
 
     [KuboFact]
@@ -146,6 +173,8 @@ public sealed class SetupTests : IDisposable
         rest.Start();
 
         Assert.Contains($"{_ports.First}: address already in use", await RejectAsync(Options() with { Network = "local" }));
+
+        Assert.DoesNotContain("omit --with-ipfs", await RejectAsync(Options()));
 
         var findings = await FailAsync("doctor");
         Assert.Contains("change ipfs_connector.ipfshttp.node_multiaddress", findings);
@@ -200,6 +229,10 @@ public sealed class SetupTests : IDisposable
         _environment[$"CLUSTER_{api}_BASICAUTHCREDENTIALS"] = "user:password";
         Assert.Empty(Findings.FromConfiguration(Initialize(Options()).Configuration, false));
     }
+
+    [Fact]
+    public async Task Doctor_says_how_to_find_a_peer_if_its_directory_has_none() =>
+        Assert.Contains("--config /var/lib/ipfs-cluster", await FailAsync("doctor"));
 
     [Fact]
     public void Doctor_names_an_empty_secret()
