@@ -31,7 +31,6 @@ services:
       dockerfile: deploy/container/Dockerfile
       args: [SDK_IMAGE, NODE_IMAGE, PROGRAMS]
     restart: "no"
-    network_mode: none
     command: [share-secret, /data/shared/secret]
     environment: [CLUSTER_SECRET]
     volumes: [cluster0:/data/ipfs-cluster, shared:/data/shared]

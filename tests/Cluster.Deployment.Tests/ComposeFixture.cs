@@ -45,6 +45,15 @@ public sealed class ComposeFixture(Containers containers) : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
+    /// <summary>Starts a file of the clone with podman-compose. podman would expect a file in <c>DOCKER_CONFIG</c>.</summary>
+    public Task UpWithPodmanAsync(string project, string file) => Command.RunAsync(
+        "podman-compose",
+        ["-p", project, "-f", Path.Combine(Context.Folder, file), "up", "-d"],
+        new Dictionary<string, string>(_variables.Where(static variable => variable.Key != "DOCKER_CONFIG").Concat(containers.Variables))
+        {
+            ["CLUSTER_IMAGE"] = containers.ClusterImage,
+        });
+
     /// <summary>Runs Docker Compose with a file of the clone and returns what it printed.</summary>
     public Task<string> RunAsync(string project, string file, string[] arguments) =>
         Command.RunAsync("docker-compose", ["-p", project, "-f", Path.Combine(Context.Folder, file), .. arguments], _variables);

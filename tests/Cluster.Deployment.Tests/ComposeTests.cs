@@ -64,6 +64,22 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         await UntilAsync(": PINNED", "gateway", "status", Containers.Cid);
     }
 
+    [ContainerFact]
+    public async Task Three_peers_also_start_with_podman_compose()
+    {
+        try
+        {
+            await compose.UpWithPodmanAsync(_project, "deploy/compose.yaml");
+
+            await containers.UntilAsync("cluster0 | Sees 2 other", "exec", _project + "_cluster0_1", "ipfs-cluster-ctl", "peers", "ls");
+        }
+        finally
+        {
+            // Removes the containers too.
+            await containers.PodmanAsync("network", "rm", "--force", "-t", "2", _project + "_default");
+        }
+    }
+
     /// <summary>Checks what the variables of the tests would hide, then starts the file.</summary>
     private async Task UpAsync()
     {

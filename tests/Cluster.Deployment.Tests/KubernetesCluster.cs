@@ -12,7 +12,7 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
     /// <summary>The pods, as kubectl names them.</summary>
     public static IReadOnlyList<string> Pods { get; } = ["pod/ipfs-cluster-0", "pod/ipfs-cluster-1", "pod/ipfs-cluster-2"];
 
-    public const string Credentials = "admin:password";
+    private const string Credentials = "admin:password";
 
     /// <summary>The options with which <c>ipfs-cluster-ctl</c> is let in.</summary>
     public static IReadOnlyList<string> Login { get; } = ["--force-http", "--basic-auth", Credentials];

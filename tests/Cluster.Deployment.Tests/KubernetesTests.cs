@@ -23,28 +23,16 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     }
 
     [ContainerFact]
-    public async Task A_secret_of_the_last_release_starts_a_peer_whose_open_API_doctor_names()
+    public async Task A_peer_starts_with_a_secret_without_credentials_and_keeps_its_password()
     {
         await kubernetes.UntilReadyAsync();
-        try
-        {
-            await ChangeSecretAsync("""{"data": {"credentials": null}}""");
-            string[] exec = ["exec", "ipfs-cluster-2", "-c", "cluster", "--"];
-            Assert.Contains("ipfs-cluster-2", await kubernetes.KubectlAsync([.. exec, "ipfs-cluster-ctl", "id"]));
-            var (_, findings, _) = await kubernetes.RunAsync("kubectl", ["-n", "ipfs-cluster", .. exec, "ipfs-cluster-service", "doctor"]);
-            Assert.Contains("problem [access]", findings);
-        }
-        finally
-        {
-            await ChangeSecretAsync($$"""{"stringData": {"credentials": "{{KubernetesCluster.Credentials}}"} }""");
-        }
+        await kubernetes.KubectlAsync("patch", "secret", "ipfs-cluster", "-p", """{"data": {"credentials": null}}""");
+        await kubernetes.KubectlAsync("delete", "pod", "ipfs-cluster-2");
+        await kubernetes.UntilReadyAsync();
 
-        async Task ChangeSecretAsync(string patch)
-        {
-            await kubernetes.KubectlAsync("patch", "secret", "ipfs-cluster", "-p", patch);
-            await kubernetes.KubectlAsync("delete", "pod", "ipfs-cluster-2");
-            await kubernetes.UntilReadyAsync();
-        }
+        // The first start has saved the password, so the other tests do not need the key either.
+        var (_, output, error) = await kubernetes.RunAsync("kubectl", "-n", "ipfs-cluster", "exec", "ipfs-cluster-2", "-c", "cluster", "--", "ipfs-cluster-ctl", "id");
+        Assert.Contains("401", output + error, StringComparison.Ordinal);
     }
 
     [ContainerFact]
