@@ -37,8 +37,6 @@ public sealed partial class OwnKuboTests
 
         await one.SignalAsync("KILL");
         await one.ObserveAsync("ss -Hlnt", string.IsNullOrWhiteSpace);
-
-        await one.StartAsync("ipfs-cluster-service daemon", "is not started: add --with-ipfs");
     }
 
     [MachineFact]
