@@ -29,17 +29,24 @@ public readonly record struct BlockHistory(long Bytes, bool IsComplete)
     }
 
     /// <inheritdoc cref="MerkleCrdt.Trim"/>
-    internal static long Trim(ICrdtTransaction transaction, long maxBytes, ulong belowHeight, Func<BlockId, bool> isNeeded)
+    internal static long Trim(
+        ICrdtTransaction transaction, long maxBytes, ref ulong minHeight, ulong belowHeight, Func<BlockId, bool> isNeeded)
     {
         var (bytes, deleted, count) = (Read(transaction).Bytes, 0L, 0);
-        foreach (var (row, size) in transaction.Scan(CrdtKeys.BlocksByHeight.ToArray()))
+        var hasKept = false;
+        foreach (var (row, size) in transaction.Scan(CrdtKeys.BlocksByHeight.ToArray(), CrdtKeys.BlockByHeight(minHeight, default)))
         {
             var height = BinaryPrimitives.ReadUInt64BigEndian(row.AsSpan(1));
+            minHeight = hasKept ? minHeight : height;
             if (bytes - deleted <= maxBytes || height >= belowHeight || count == MaxDeletionsPerCall)
                 break;
             var id = BlockId.FromDigest(row.AsSpan(1 + sizeof(ulong)));
             if (isNeeded(id))
+            {
+                hasKept = true;
                 continue;
+            }
+
             if (SeenSet.GetRef(transaction, id).Stamp.IsDefined)
                 transaction.Delete(CrdtKeys.Processed(id));
             transaction.Delete(CrdtKeys.Block(id));

@@ -8,7 +8,8 @@ namespace Crdt;
 /// </summary>
 public static class FormatMigration
 {
-    public static bool IsDue(ICrdtTransaction store) => !store.TryGet(CrdtKeys.History, out _) && store.Scan(CrdtKeys.Marks.ToArray()).Any();
+    public static bool IsDue(ICrdtTransaction store) =>
+        !store.TryGet(CrdtKeys.History, out _) && store.Scan(CrdtKeys.Marks.ToArray()).Any();
 
     /// <exception cref="CrdtFormatException">A key or a block is damaged.</exception>
     public static void Run(ICrdtTransaction transaction, Action checkpoint)

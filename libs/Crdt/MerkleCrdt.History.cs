@@ -7,6 +7,9 @@ public sealed partial class MerkleCrdt
 {
     private Stamp _lastStamp;
 
+    // No stored block is lower. Scans begin here, because a store skips deleted keys one by one.
+    private ulong _minHeight;
+
     /// <summary>Whether a state is merged in part. Keys that were written together may then be apart.</summary>
     public bool IsMergingState { get; private set; }
 
@@ -28,8 +31,9 @@ public sealed partial class MerkleCrdt
 
     /// <summary>Deletes some of the lowest blocks below a height while all have more than a size. Heads and roots stay.</summary>
     /// <returns>The deleted bytes; 0 if there is no more to delete.</returns>
-    public long Trim(ICrdtTransaction transaction, long maxBytes, ulong belowHeight) =>
-        IsMergingState ? 0 : BlockHistory.Trim(transaction, maxBytes, belowHeight, id => _heads.ContainsKey(id) || _roots.ContainsKey(id));
+    public long Trim(ICrdtTransaction transaction, long maxBytes, ulong belowHeight) => IsMergingState
+        ? 0
+        : BlockHistory.Trim(transaction, maxBytes, ref _minHeight, belowHeight, id => _heads.ContainsKey(id) || _roots.ContainsKey(id));
 
     /// <summary>Begins to merge a state whose pages are all staged. From its commit on, the merge needs no other replica.</summary>
     /// <exception cref="InvalidOperationException">The pages are not staged.</exception>
@@ -38,6 +42,7 @@ public sealed partial class MerkleCrdt
         var frontier = Frontier.Read(transaction).Unite(transaction, StateMerge.ReadFrontier(transaction, pages));
         StateMerge.Begin(transaction, pages);
         IsMergingState = true;
+        _minHeight = 0;
         ClearFrontier(transaction);
         foreach (var (node, height) in frontier.Tips)
             SetHead(transaction, node.Id, height);

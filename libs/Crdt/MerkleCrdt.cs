@@ -211,6 +211,7 @@ public sealed partial class MerkleCrdt
         KeyValueSet.Merge(transaction, id, node.Delta, output);
         var merged = new NodeRef(id, node.Delta.Stamp);
         SeenSet.Add(transaction, merged);
+        _minHeight = Math.Min(_minHeight, node.Delta.Priority);
         output.Merged.Add(id);
         Walk(transaction, merged, [.. node.Links.Select((link, i) => new NodeRef(link, node.Delta.GetLinkStamp(i)))], root, height, output);
     }
@@ -239,6 +240,8 @@ public sealed partial class MerkleCrdt
             }
             if (merged || _missing.ContainsKey(link))
             {
+                // The first link may have come from an older replica, without the stamp by which others know a deleted node.
+                if (!merged && target.Stamp.IsDefined) new MissingLink(target, node).Write(transaction, _missing[link]);
                 attached = true;
                 continue;
             }

@@ -17,7 +17,7 @@ public readonly record struct MissingLink(NodeRef Node, NodeRef Parent)
     /// <summary>Returns whether a replica waits for the node.</summary>
     public bool IsMissingIn(ICrdtTransaction store) => store.TryGet(CrdtKeys.MissingBlock(Node.Id), out _);
 
-    /// <summary>Returns whether a replica has merged the node. The parent tells if an older replica wrote the link without a stamp.</summary>
+    /// <summary>Returns whether a replica has merged the node. The parent tells if the link has no stamp.</summary>
     public bool IsMergedIn(ICrdtTransaction store) =>
         SeenSet.Contains(store, Node) || (SeenSet.Contains(store, Parent) && !IsMissingIn(store));
 

@@ -8,7 +8,8 @@ internal sealed record Frontier(List<(NodeRef Node, ulong Height)> Tips, List<Mi
     public static Frontier Read(ICrdtTransaction store)
     {
         var core = MerkleCrdt.Open(store);
-        return new([.. core.HeadsToBroadcast.Select(id => (SeenSet.GetRef(store, id), core.GetHeight(id)))], [.. MissingLink.ReadAll(store)]);
+        var tips = core.HeadsToBroadcast.Select(id => (SeenSet.GetRef(store, id), core.GetHeight(id)));
+        return new([.. tips], [.. MissingLink.ReadAll(store)]);
     }
 
     public static Frontier Parse(ReadOnlySpan<byte> page)
@@ -48,7 +49,7 @@ internal sealed record Frontier(List<(NodeRef Node, ulong Height)> Tips, List<Mi
         var theirs = incoming.Except(this, node => SeenSet.ContainsLocal(store, node));
         return new(
             [.. ours.Tips.UnionBy(theirs.Tips, static tip => tip.Node.Id)],
-            [.. ours.Missing.UnionBy(theirs.Missing, static link => link.Node.Id)]);
+            [.. ours.Missing.Concat(theirs.Missing).OrderBy(link => !link.Node.Stamp.IsDefined).DistinctBy(link => link.Node.Id)]);
     }
 
     /// <summary>Leaves out the tips that another replica has a link to, and the missing nodes that it has merged.</summary>

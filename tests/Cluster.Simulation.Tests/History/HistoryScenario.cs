@@ -155,8 +155,10 @@ internal sealed class HistoryScenario(int seed, BrokenHistoryRule broken)
             Require(_hasRestored || replica.Core.Missing.Count == 0, "a node stays missing");
             foreach (var key in Cids.Select(CrdtPinEntry.FromCid))
                 Require(GetAdditions(replica.Set, key).SequenceEqual(live[key].Order()), "a pin is lost or has returned");
-            var bytes = _blocks.Where(block => MerkleCrdt.TryGetBlock(replica.Set, block.Key, out _)).Sum(block => block.Value.Length);
-            Require(BlockHistory.Read(replica.Set).Bytes == bytes, "the size of the history is wrong");
+            replica.Core.Trim(replica.Set, maxBytes: 0, ulong.MaxValue);
+            BlockId[] stored = [.. _blocks.Keys.Where(id => MerkleCrdt.TryGetBlock(replica.Set, id, out _))];
+            Require(replica.Core.Missing.Count > 0 || heads.SetEquals(stored), "other blocks than the heads stay");
+            Require(BlockHistory.Read(replica.Set).Bytes == stored.Sum(id => _blocks[id].Length), "the size of the history is wrong");
         }
     }
 

@@ -21,7 +21,7 @@ public sealed partial class CrdtConsensus
             ? Task.CompletedTask
             : throw new ClusterException(ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
 
-    /// <summary>Begins to serve and merge states and to delete blocks. Once, after <see cref="Start"/> and before the host listens.</summary>
+    /// <summary>Serves and merges states, and deletes blocks. Once, after <see cref="Start"/> and before the host listens.</summary>
     internal void StartHistory(Libp2pHost host)
     {
         var protocol = new StateProtocol(host, State, IsTrusted, _logger);

@@ -29,7 +29,7 @@ internal sealed class HistoryHostedService : IHostedService, IDisposable
         AddGauge("ipfscluster_history_bytes", "Size of the stored DAG nodes", () => BlockHistory.Read(set).Bytes);
         AddGauge("ipfscluster_history_complete", "1 if all DAG nodes are stored", () => BlockHistory.Read(set).IsComplete ? 1 : 0);
         AddGauge("ipfscluster_history_old_peers", "Trusted peers that need all DAG nodes", () => _consensus.LegacyPeers!.Remembered.Count);
-        _meter.CreateObservableCounter("ipfscluster_history_state_merges_total", () => _consensus.StateMerges, description: "Merged states");
+        _meter.CreateObservableCounter("ipfscluster_history_state_merges_total", () => _consensus.StateMerges, null, "Merged states");
         return Task.CompletedTask;
     }
 
