@@ -250,4 +250,12 @@ public sealed record PinStoreOptions
 
     /// <summary>Bytes of a batch of a replacement.</summary>
     public int ReplacementBatchBytes { get; init; } = 1 << 20;
+
+    /// <summary>Returns options whose journal and confirmed removals each fit a small limit of the history; 0 is no limit.</summary>
+    public PinStoreOptions WithHistoryLimit(long bytes) => bytes == 0 ? this : this with
+    {
+        // The journal needs room for a few of the largest pins. The log keeps up to twice as many removals, of about 128 bytes.
+        MaxJournalBytes = Math.Min(MaxJournalBytes, Math.Max(bytes, 4 << 20)),
+        MaxRemovals = (int)Math.Min(MaxRemovals, Math.Max(bytes / 256, 4096)),
+    };
 }

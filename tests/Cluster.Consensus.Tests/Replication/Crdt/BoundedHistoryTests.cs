@@ -144,6 +144,11 @@ public sealed class BoundedHistoryTests
         Assert.Empty(MerkleCrdt.All(peer.Set));
     }
 
+    [Theory, InlineData(0, 128, 65_536), InlineData(1, 4, 4096), InlineData(8, 8, 32_768), InlineData(256, 128, 65_536)]
+    public void A_small_limit_bounds_the_journal_and_only_confirmed_removals(long limitMiB, long journalMiB, int removals) => Assert.Equal(
+        new PinStoreOptions { MaxJournalBytes = journalMiB << 20, MaxRemovals = removals },
+        new PinStoreOptions().WithHistoryLimit(limitMiB << 20));
+
     [Fact]
     public void A_jump_of_the_wall_clock_is_detected_once()
     {
