@@ -34,7 +34,7 @@ public sealed partial class CrdtConsensus
         async Task RunAsync()
         {
             using var observing = host.Observe(LegacyPeers);
-            await Task.WhenAll(_states.RunAsync(_stop.Token), new HistoryTrimmer(dependencies).RunAsync(_stop.Token));
+            await Task.WhenAll(_states.RunAsync(_stop.Token), new HistoryTrimmer(dependencies, protocol).RunAsync(_stop.Token));
         }
     }
 }

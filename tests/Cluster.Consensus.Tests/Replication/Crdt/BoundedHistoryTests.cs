@@ -65,6 +65,37 @@ public sealed class BoundedHistoryTests
     }
 
     [Fact]
+    public async Task A_source_keeps_the_nodes_that_are_written_while_it_sends_its_state()
+    {
+        await using var source = await new ReplicatingTestPeer(settings: Limited).StartAsync();
+
+        // More than the buffers of a stream hold.
+        var options = CrdtTestPeer.Pin(0).Options with { Name = new string('n', 100_000) };
+        for (var i = 10; i < 70; i++)
+            await CommitAsync(source, StateOperation.Put(CrdtTestPeer.Pin(i) with { Options = options }));
+        await UntilTrimmedAsync(source);
+        await using var peer = await new ReplicatingTestPeer(settings: Unlimited with { TrustAll = false }).StartAsync();
+        await peer.DialAsync(source);
+        var client = new StateProtocol(peer.Network.Host, peer.State, static _ => true, NullLogger.Instance);
+
+        await client.DownloadAsync(source.Id, (number, _) => number == 0 ? WriteAsync() : Task.CompletedTask, default);
+
+        await UntilTrimmedAsync(source);
+
+        int CountDelays() => source.Log.Lines.Count(line => line.Text.StartsWith("keeping the history", StringComparison.Ordinal));
+
+        async Task WriteAsync()
+        {
+            await CommitAsync(source, Pin(1));
+            var node = Assert.Single(source.Heads.Keys);
+            await CommitAsync(source, Pin(2));
+            var delays = CountDelays();
+            await source.UntilAsync(() => CountDelays() >= delays + 3);
+            Assert.True(MerkleCrdt.TryGetBlock(new CrdtStoreReader(source.State), node, out _));
+        }
+    }
+
+    [Fact]
     public async Task A_merge_continues_after_a_kill_and_settles_no_pin_until_its_end()
     {
         await using var source = await new ReplicatingTestPeer(5).StartAsync();

@@ -43,4 +43,7 @@ internal static partial class HistoryLog
 
     [LoggerMessage(1145, LogLevel.Debug, "deleted {Bytes} bytes of history below height {Height}")]
     internal static partial void Trimmed(ILogger logger, long bytes, ulong height);
+
+    [LoggerMessage(1146, LogLevel.Debug, "keeping the history for a peer that merges the state")]
+    internal static partial void TrimDelayed(ILogger logger);
 }

@@ -4,7 +4,7 @@ using Crdt;
 namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>Keeps the blocks within <see cref="CrdtOptions.MaxHistoryBytes"/>, unless a trusted peer needs them all.</summary>
-internal sealed class HistoryTrimmer(HistoryDependencies dependencies)
+internal sealed class HistoryTrimmer(HistoryDependencies dependencies, StateProtocol protocol)
 {
     /// <summary>Intervals after the start in which the members become known.</summary>
     private const int StartIntervals = 4;
@@ -42,7 +42,10 @@ internal sealed class HistoryTrimmer(HistoryDependencies dependencies)
         if (blockers.Length > 0 && blockers != _blockers)
             HistoryLog.LimitRests(dependencies.Logger, blockers);
         _blockers = blockers;
-        return blockers.Length == 0;
+        if (!protocol.IsServingTrustedPeer)
+            return blockers.Length == 0;
+        HistoryLog.TrimDelayed(dependencies.Logger);
+        return false;
     }
 
     private async Task TrimAsync(CancellationToken cancellationToken)

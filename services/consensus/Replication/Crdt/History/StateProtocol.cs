@@ -25,8 +25,23 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PageTimeout = TimeSpan.FromMinutes(1);
 
+    private readonly Lock _lock = new();
     private int _trustedStreams;
     private int _untrustedStreams;
+    private long _servingUntil = long.MinValue;
+
+    /// <summary>
+    /// Whether a trusted peer is receiving a state or, for as long again, may be fetching the nodes written meanwhile. If those were
+    /// deleted it would need another state, without end while the writes go on.
+    /// </summary>
+    internal bool IsServingTrustedPeer
+    {
+        get
+        {
+            lock (_lock)
+                return Volatile.Read(ref _trustedStreams) > 0 || host.Options.Time.GetTimestamp() < _servingUntil;
+        }
+    }
 
     /// <summary>Serves requests until the host ends: other peers must not remember a stopping peer as an old one.</summary>
     internal void Serve() => host.Handle(Protocol, HandleStreamAsync, maxInboundPerPeer: 2);
@@ -137,6 +152,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
         {
             if (streams > (trusted ? MaxStreams : MaxUntrustedStreams))
                 throw new InvalidOperationException("too many states are being sent");
+            var started = host.Options.Time.GetTimestamp();
             using var snapshot = store.CreateSnapshot();
             foreach (var page in StateSource.ReadPages(new CrdtSnapshotReader(snapshot)))
             {
@@ -144,6 +160,12 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
                 stream.Output.WriteFrame(page);
                 await stream.Output.FlushAsync(cancellationToken);
             }
+
+            if (!trusted)
+                return;
+            var ended = host.Options.Time.GetTimestamp();
+            lock (_lock)
+                _servingUntil = Math.Max(_servingUntil, ended + (ended - started));
         }
         finally
         {
