@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Operations;
 using Cluster.Tracker.Pinset;
 using Google.Protobuf;
 using Grpc.Core;
@@ -27,14 +28,14 @@ public sealed class PinsetStatuses(PinTracker tracker, State.StateClient state, 
             : string.Create(CultureInfo.InvariantCulture, $"the tracker is loading the pinset: {sequence - handled} changes are left");
     }
 
-    /// <summary>Returns the status of a CID without the fields of the peer; null if it is not in the pinset.</summary>
-    public async ValueTask<PinInfo?> FindAsync(Cid cid, string progress, CancellationToken cancellationToken)
+    /// <summary>Returns the status of a CID without the fields of the peer; null if its row applies or it is not in the pinset.</summary>
+    public async ValueTask<PinInfo?> FindAsync(Cid cid, TrackedPin? row, string progress, CancellationToken cancellationToken)
     {
-        if (progress.Length == 0 && !tracker.Omissions.HasAny)
+        if (progress.Length == 0 && (row is not null || !tracker.Omissions.HasAny))
             return null;
         var request = new StateGetRequest { Cids = { cid.ToByteString() } };
         var response = await state.GetAsync(request, null, DateTime.UtcNow + CallTimeout, cancellationToken);
-        return response.Pins is [var pin] ? Describe(pin, progress) : null;
+        return response.Pins is [var pin] && (row is null || RequiresMore(pin, row)) ? Describe(pin, progress) : null;
     }
 
     /// <summary>Lists in the order of the CIDs all pins that may match a filter and may have had no row after a change.</summary>
@@ -56,6 +57,11 @@ public sealed class PinsetStatuses(PinTracker tracker, State.StateClient state, 
         await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
             yield return page.Pins.Select(pin => Describe(pin, progress));
     }
+
+    /// <summary>Returns whether a pin needs a local copy that the row of an earlier write does not stand for.</summary>
+    private bool RequiresMore(Pin pin, TrackedPin row) => pin.Type != PinType.Meta && !pin.IsRemote(peer.Id.Span)
+        && (row is { InPinset: false } or { State: TrackedPinState.Remote or TrackedPinState.Retained or TrackedPinState.Sharded }
+            || (row.MaxDepth == 0 && pin.MaxDepth != 0));
 
     private PinInfo Describe(Pin pin, string progress)
     {

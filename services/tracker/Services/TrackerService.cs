@@ -112,7 +112,7 @@ public sealed class TrackerService(
     {
         var progress = pinset.GetProgress(sequence);
         var view = statuses.View(cid);
-        if (view.Pin is null && await pinset.FindAsync(cid, progress, cancellation) is { } info)
+        if (await pinset.FindAsync(cid, view.Pin, progress, cancellation) is { } info)
             return statuses.WithPeer(info);
         if (view.State is not (TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned))
             return statuses.Create(cid, view, null);

@@ -58,5 +58,27 @@ public sealed class LargePinsetTests
         Assert.Equal(unread.Cid, Assert.Single(peer.Connector.PinRequests).Cid);
     }
 
+    [Fact]
+    public async Task During_a_load_a_direct_copy_is_not_pinned_for_a_pin_that_became_recursive()
+    {
+        await using var peer = await TrackerFixture.OpenInStillTimeAsync();
+        peer.State.Put(FakeState.PinOf(CidOf(700), depth: 0), FakeState.PinOf(CidOf(701), depth: 0));
+        await peer.UntilAsync(CidOf(700), TrackerStatus.Pinned);
+        await peer.UntilAsync(CidOf(701), TrackerStatus.Pinned);
+        await peer.StopTrackerAsync();
+        var loading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        (peer.State.Loading, peer.State.AnnouncedTotal) = (loading.Task, 50_000);
+        peer.State.Put([.. Enumerable.Range(0, 701).Select(i => CreatePin(i, i == 700 ? TrackerFixture.Self : TrackerFixture.Other))]);
+        peer.State.Forget(newEpoch: false);
+        await peer.StartTrackerAsync();
+        await TrackerFixture.UntilAsync(() => peer.Tracker.Load is { Read: 700 });
+
+        var changed = await peer.StatusAsync(CidOf(700), peer.State.Sequence);
+        var unchanged = await peer.StatusAsync(CidOf(701), peer.State.Sequence);
+        loading.SetResult();
+
+        Assert.Equal((TrackerStatus.PinQueued, TrackerStatus.Pinned), (changed.Status, unchanged.Status));
+    }
+
     private static Pin CreatePin(int number, byte[] peer) => FakeState.PinOf(CidOf(number), -1, "name", peer);
 }
