@@ -54,6 +54,8 @@ public sealed partial class KuboClient
     /// <summary>Returns the pin that makes a CID available at a depth: a recursive one also where a direct one is wanted.</summary>
     public async Task<KuboPinStatus> FindPinAsync(Cid cid, int maxDepth, CancellationToken cancellationToken = default)
     {
+        // A batch also pins its cancelled members. A tracker that found no pin would never remove that one.
+        await _batcher.WaitForBatchAsync(cid, cancellationToken);
         var found = await CheckPinAsync(cid, direct: maxDepth == 0, cancellationToken);
         return found == KuboPinStatus.Unpinned && maxDepth == 0 ? await CheckPinAsync(cid, direct: false, cancellationToken) : found;
     }
