@@ -277,6 +277,15 @@ public sealed class SettingEffectsTests
             Assert.Throws<ConfigurationException>(() => Load(flat)).Message, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData("-1"), InlineData("\"256MiB\""), InlineData("1e9"), InlineData("9223372036854775808")]
+    public void An_invalid_limit_of_the_history_is_named(string value)
+    {
+        var text = GoldenFiles.Text("files/service.crdt.json")
+            .Replace("\"cluster_name\"", $"\"max_history_bytes\": {value}, \"cluster_name\"", StringComparison.Ordinal);
+        Assert.StartsWith(
+            "crdt.max_history_bytes is invalid", Assert.Throws<ConfigurationException>(() => Load(text)).Message, StringComparison.Ordinal);
+    }
+
     private static ClusterConfiguration Load(string text, Dictionary<string, string>? environment = null) =>
         ConfigurationLoader.Load(text, new ConfigurationContext { Folder = "/nowhere", Environment = environment ?? [], HostName = "the-host" });
 }

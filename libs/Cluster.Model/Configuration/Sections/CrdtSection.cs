@@ -11,6 +11,9 @@ public sealed record BatchingSettings(int MaxBatchSize, GoDuration MaxBatchAge, 
 /// <summary>The section <c>consensus.crdt</c>.</summary>
 public sealed record CrdtSection : ISection<CrdtSection>
 {
+    internal const string MaxHistoryBytesError =
+        "crdt.max_history_bytes is invalid: expected a number of bytes such as 268435456, without quotes, or 0 to keep all history";
+
     private static readonly Schema Keys = new("consensus", "crdt", "CLUSTER_CRDT", "crdt.jsonConfig",
     [
         new("cluster_name", SettingKind.Text),
@@ -95,7 +98,7 @@ public sealed record CrdtSection : ISection<CrdtSection>
             MaxHistoryBytes = raw.Integer("max_history_bytes"),
         };
         if (section.MaxHistoryBytes < 0)
-            throw new ConfigurationException("crdt.max_history_bytes is invalid: expected a number of bytes, or 0 to keep all history");
+            throw new ConfigurationException(MaxHistoryBytesError);
         if (section.RebroadcastInterval <= GoDuration.Zero)
             throw new ConfigurationException("crdt.rebroadcast_interval is invalid");
         if (section.Batching.MaxQueueSize <= 0)

@@ -56,6 +56,9 @@ internal static class SectionLoading
         {
             throw T.Schema.Name switch
             {
+                "crdt" when e.Message.Contains(".max_history_bytes ", StringComparison.Ordinal) =>
+                    new ConfigurationException(CrdtSection.MaxHistoryBytesError, e),
+
                 // v1.1.6 omits the reason here.
                 "crdt" => new ConfigurationException("error unmarshaling crdt config", e),
                 _ => e,
