@@ -24,7 +24,7 @@ export const text = {
   loading: 'Loading…',
   never: 'never',
   none: 'none',
-  unknown: 'not known',
+  unknown: 'unknown',
   command: 'Command',
   copied: 'Copied',
   copyDetails: 'Copy details',
@@ -146,14 +146,14 @@ export const text = {
     doneIn: (time: string) => `done in about ${duration(time)}`,
     ofCapacity: (size: Count) => `of ${bytes(size)}`,
     oldestScrub: 'Oldest scrub',
-    scrubMeaning: 'all copies checked since',
+    scrubMeaning: 'last hashed or fetched',
   },
 
   health: {
-    healthy: { title: 'Healthy', meaning: 'enough good copies' },
-    degraded: { title: 'Degraded', meaning: 'too few good copies' },
-    unavailable: { title: 'Unavailable', meaning: 'no good copy' },
-    pending: { title: 'Pending', meaning: 'first copy on its way' },
+    healthy: { title: 'Healthy', meaning: 'with enough copies' },
+    degraded: { title: 'Degraded', meaning: 'with too few copies' },
+    unavailable: { title: 'Unavailable', meaning: 'without a good copy' },
+    pending: { title: 'Pending', meaning: 'still being fetched' },
   },
 
   jobs: {
@@ -233,6 +233,7 @@ export const text = {
   causes: {
     stalled: 'No new data came in time. Perhaps nobody who has this content is online.',
     format: 'The IPFS daemon cannot read this format.',
+    unreachable: 'The peer cannot be reached.',
     diskFull: 'The disk is full.',
     missing: 'The IPFS daemon has lost the pin.',
   },
@@ -481,7 +482,11 @@ export const text = {
       unpinned: (pin: Node) => ['Unpinned ', pin],
       requested: (pin: Node) => ['Requested ', pin],
       withdrawn: (pin: Node) => ['Withdrew the request for ', pin],
-      copies: (pin: Node, good: number, needed: number) => [pin, ` has ${copies(good)} and needs ${needed}`],
+      copies: (pin: Node, good: number, needed: number) => [
+        pin,
+        good < needed ? ` has only ${good} of ${copies(needed)}` : ` has ${copies(good)}`,
+      ],
+      fault: (peer: Node) => [' because of ', peer],
       failed: (pin: Node, peer: Node) => [pin, ' failed', peer && ' on ', peer],
       away: (peer: Node) => [peer, ' stopped answering'],
       back: (peer: Node) => [peer, ' answers again'],

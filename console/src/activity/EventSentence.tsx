@@ -1,10 +1,10 @@
 import { ArrowRightLeft, type IconNode, Pencil, Pin, PinOff } from 'lucide';
 import type { ComponentChildren } from 'preact';
 import type { Event } from '../api/schema';
+import { Cause } from '../problems/Cause';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 import { SIGNS, type Tone } from '../ui/Status';
-import { UserText } from '../ui/UserText';
 import { PeerLink, PinLink } from '../ui/values';
 
 function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
@@ -24,7 +24,7 @@ function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
     case 'pin.replicated':
       return ['good', words.copies(pin, event.goodCopies, event.neededCopies)];
     case 'pin.degraded':
-      return ['warning', words.copies(pin, event.goodCopies, event.neededCopies)];
+      return ['warning', [words.copies(pin, event.goodCopies, event.neededCopies), peer && words.fault(peer)]];
     case 'pin.failed':
     case 'request.failed':
       return ['bad', words.failed(pin, peer)];
@@ -49,11 +49,7 @@ export function EventSentence({ event }: { event: Event }) {
           {sentence}
           {event.similarCount > 0 && text.activity.similar(event.similarCount)}
         </p>
-        {event.reason && (
-          <small>
-            <UserText>{event.reason}</UserText>
-          </small>
-        )}
+        {event.reason && <Cause error={event.reason} />}
       </div>
     </div>
   );

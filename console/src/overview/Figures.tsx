@@ -27,7 +27,7 @@ export function Figures({ cluster }: { cluster: Overview }) {
       <Figure
         title={words.oldestScrub}
         value={counts?.oldestScrubTime && text.ago(secondsSince(counts.oldestScrubTime))}
-        note={words.scrubMeaning}
+        note={counts?.oldestScrubTime && words.scrubMeaning}
       />
     </dl>
   );

@@ -3,6 +3,7 @@ import type { GetPeerResponse, Peer } from '../api/schema';
 import { Charts } from '../charts/Charts';
 import { links } from '../links';
 import { Jobs } from '../overview/Jobs';
+import { Cause } from '../problems/Cause';
 import { ProblemList } from '../problems/ProblemList';
 import { findPeer, overview, peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
@@ -33,7 +34,7 @@ function Facts({ peer, details }: { peer: Peer; details: GetPeerResponse }) {
     <dl class="facts">
       {error && (
         <Fact title={words.error}>
-          <UserText>{error}</UserText>
+          <Cause error={error} />
         </Fact>
       )}
       <Values title={words.id} values={[peer.id]} />

@@ -1,6 +1,6 @@
 import type { CountedPin, PinHealth } from '../api/schema';
 import { RepairDialog } from '../peers/RepairDialog';
-import { mayManage, peerName } from '../state/cluster';
+import { mayManage, overview, peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Button } from '../ui/Button';
@@ -26,7 +26,8 @@ const describeFaults = ({ copies }: CountedPin) =>
 export function PinsAtRisk({ health, title }: { health: PinHealth; title: string }) {
   const pages = usePages();
   // A page can cost the peers a pass over the pinset.
-  const list = useCall('CopyService/ListCopies', { health, pageSize: 10, pageToken: pages.token }, 60_000);
+  const interval = Number(overview.value?.pinCount) > 10_000 ? 60_000 : 5000;
+  const list = useCall('CopyService/ListCopies', { health, pageSize: 10, pageToken: pages.token }, interval);
   const mayRepair = mayManage.value && health === 'PIN_HEALTH_DEGRADED';
   return (
     <Card title={title} actions={mayRepair && <Button onClick={() => openDialog(<RepairDialog />)}>{text.repair.open}</Button>}>

@@ -8,6 +8,7 @@ import { Notice } from '../ui/Status';
 import { Toast } from '../ui/Toast';
 import { ConnectionBanner } from './ConnectionBanner';
 import { Navigation } from './Navigation';
+import { PageBoundary } from './PageBoundary';
 import { ProblemAnnouncer } from './ProblemAnnouncer';
 import { Routes } from './Routes';
 import { TopBar } from './TopBar';
@@ -25,7 +26,9 @@ export function Shell() {
       <main class="stack">
         <ConnectionBanner />
         {isFollower.value && <Notice tone="neutral">{text.follower}</Notice>}
-        <Routes />
+        <PageBoundary>
+          <Routes />
+        </PageBoundary>
         <ProblemAnnouncer />
       </main>
       {isDragging && <div class="drop-cover">{text.add.dropNow}</div>}
