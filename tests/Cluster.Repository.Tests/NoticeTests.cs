@@ -5,6 +5,18 @@ namespace Cluster.Repository.Tests;
 public sealed class NoticeTests
 {
     [Fact]
+    public void Every_package_in_the_web_console_is_named_in_the_notices()
+    {
+        var bundled = JsonNode.Parse(RepositoryFiles.Read("console/package-lock.json"))!["packages"]!.AsObject()
+            .Where(item => item.Key.Length > 0 && item.Value!["dev"] is null && item.Value["peer"] is null)
+            .Select(item => item.Key.Split("node_modules/")[^1])
+            .ToArray();
+
+        Assert.Contains("uplot", bundled);
+        Assert.Empty(bundled.Except(RepositoryFiles.Read("deploy/THIRD-PARTY-NOTICES").Split([", ", "\n"], StringSplitOptions.None)));
+    }
+
+    [Fact]
     public void Every_package_in_the_executable_is_named_in_the_notices()
     {
         // A restore lists the packages of a project with all that they need. Those without libraries are tools of the build.

@@ -1,0 +1,74 @@
+namespace Cluster.WebConsole.Tests;
+
+[Trait("Category", "Long")]
+[Collection(nameof(BrowserFixture))]
+public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<ClusterFixture>
+{
+    private readonly List<string> _faults = [];
+
+    private ConsoleTab Tab => fixture.Tab;
+
+    [BrowserFact]
+    public async Task Every_page_passes_axe_when_empty_healthy_and_in_trouble()
+    {
+        var (cluster, members) = (fixture.Cluster, fixture.Cluster.Members);
+        await Tab.SeeAsync("No pins yet. Drop a file on this page, or pin a CID.");
+        await VisitAsync("empty", "", "/pins", "/problems", "/activity", "/add");
+
+        var cid = await cluster.StoreAsync("invoices 2026-10", "finance", members[0], members[2]);
+        await cluster.StoreAsync("press photos", "media", members[2]);
+        await cluster.StoreAsync(new string('W', 120), new string('x', 80), members[0], members[1]);
+        await fixture.Peer.UnpinAsync(await cluster.StoreAsync("old backup"));
+        var key = await fixture.Peer.CreateUserAsync("alice", "pin", new { maxPins = 100, maxBytes = 20_000_000_000 });
+        await Tab.ShowAsync("");
+        await Tab.SeeAsync("Your content is safe");
+        await VisitAsync("healthy", "", "/pins", $"/pins/{cid}");
+        await OpenDialogAsync("Share", "Close");
+        await VisitAsync("healthy", "/peers");
+        await VisitAsync("healthy", $"/peers/{members[1].Id}", "/users");
+        await OpenDialogAsync("Change", "Cancel");
+        await Tab.PressAsync("New key");
+        await OpenDialogAsync("Create the key", "Close");
+
+        await fixture.Peer.PinAsync(ApiCalls.CreateUnreadableCid(), $"name=sensor+log&replication=1&user-allocations={members[0].Id}");
+        await members[1].SetStorageMaxAsync("500kB");
+        cluster.Separate(LinkState.Cut, members[2]);
+        await fixture.Peer.CallAsync("JobService/StartDrain", new { peer = members[1].Id });
+        await Tab.ShowAsync("");
+        await Tab.SeeAsync("peer3 has not answered");
+        await Tab.SeeAsync("2 pins have no good copy");
+        await VisitAsync("trouble", "", "/pins", $"/pins/{cid}", "/problems", "/peers", "/activity", "/add");
+
+        await OpenDialogAsync("anna", "Sign out");
+        await Tab.Page.Locator(".entrance form").WaitForAsync();
+        _faults.AddRange(await Tab.AuditLooksAsync("sign-in"));
+        await Tab.SignInAsync(key);
+        await VisitAsync("customer", "/pins");
+
+        Assert.True(_faults.Count == 0, string.Join('\n', _faults));
+        Tab.AssertCleanLog();
+    }
+
+    private async Task VisitAsync(string state, params string[] paths)
+    {
+        foreach (var path in paths)
+        {
+            await Tab.ShowAsync(path);
+            var page = path.Split('/') switch
+            {
+                [_, var list] => list,
+                [_, var list, _] => list.TrimEnd('s'),
+                _ => "overview",
+            };
+            _faults.AddRange(await Tab.AuditLooksAsync($"{state}-{page}"));
+        }
+    }
+
+    private async Task OpenDialogAsync(string open, string close)
+    {
+        await Tab.PressAsync(open);
+        await Tab.Control(close, Tab.Dialog).WaitForAsync();
+        _faults.AddRange(await Tab.AuditLooksAsync($"dialog-{open.Replace(' ', '-')}"));
+        await Tab.ConfirmAsync(close);
+    }
+}

@@ -1,0 +1,51 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Content;
+
+namespace Cluster.WebConsole.Tests.Fixtures;
+
+/// <summary>Prepares and checks a cluster past the console.</summary>
+internal static class ApiCalls
+{
+    /// <summary>Returns a new CID with inline data of a codec that no IPFS daemon knows, so that its pin fails at once.</summary>
+    public static string CreateUnreadableCid() => $"f018080c0010010{Guid.NewGuid():N}";
+
+    public static async Task<JsonNode> CallAsync(this PeerProcess peer, string method, object? request = null)
+    {
+        using var response = await peer.Http.PostAsJsonAsync($"api/v1/{method}", request ?? new { });
+        var body = await response.Content.ReadAsStringAsync();
+        return response.IsSuccessStatusCode ? JsonNode.Parse(body)! : throw new HttpRequestException($"{method}: {body}");
+    }
+
+    public static Task WaitAsync(this PeerProcess peer, string method, object? request, Func<JsonNode, bool> condition) =>
+        Eventually.HoldsAsync(BrowserFixture.Timeout, async () =>
+        {
+            var response = await peer.CallAsync(method, request);
+            if (condition(response))
+                return null;
+            await Task.Delay(400);
+            return $"{method}: {response}";
+        });
+
+    public static async Task<string[]> ListAsync(this PeerProcess peer, string field = "name") =>
+        [.. (await peer.CallAsync("PinService/ListPins"))["pins"]!.AsArray().Select(pin => (string)pin![field]!).Order()];
+
+    /// <summary>Pins a new file of 600 kB on the given peers, or else on any two, and returns its CID.</summary>
+    public static async Task<string> StoreAsync(this LocalCluster cluster, string name, string team = "web", params ClusterMember[] holders)
+    {
+        var cid = await cluster.Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(), "&pin=false");
+        var options = new { name, metadata = new { team }, minCopies = holders.Length, preferredPeers = holders.Select(peer => peer.Id) };
+        await cluster.Members[0].Peer.CallAsync("PinService/CreatePin", new { cid, options, wait = new { } });
+        return cid;
+    }
+
+    /// <summary>Creates a user, and returns a key for it.</summary>
+    public static async Task<string> CreateUserAsync(this PeerProcess peer, string name, string role, object? limits = null)
+    {
+        await peer.CallAsync("UserService/CreateUser", new { name, role = $"USER_ROLE_{role.ToUpperInvariant()}", limits });
+        return (string)(await peer.CallAsync("UserService/CreateKey", new { user = name, label = "laptop", force = true }))["secret"]!;
+    }
+
+    public static Task SetStorageMaxAsync(this ClusterMember member, string size) =>
+        member.Ipfs.CallAsync($"config?arg=Datastore.StorageMax&arg={size}");
+}

@@ -1,0 +1,7 @@
+namespace Cluster.WebConsole.Tests.Fixtures;
+
+public enum InputDevice
+{
+    Mouse,
+    Keyboard,
+}

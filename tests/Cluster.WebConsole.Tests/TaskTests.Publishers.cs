@@ -1,0 +1,124 @@
+using Cluster.EndToEnd.Tests.Content;
+
+namespace Cluster.WebConsole.Tests;
+
+public sealed partial class TaskTests
+{
+    [BrowserTheory]
+    [MemberData(nameof(Devices))]
+    public async Task An_added_folder_has_the_CID_that_ctl_gives(InputDevice device)
+    {
+        using var files = new TemporaryFiles();
+        foreach (var name in (string[])["a/1", "a/.hidden", "a.txt", "a b/2", "a/z/3", "kept/.keep", "50%20+\"ü\";日本.txt"])
+            files.Create($"photos/{name}");
+        files.Create("photos/empty", 0);
+        files.Create("photos/large", 700_000);
+        await BeginAsync(device);
+
+        await Tab.PressAsync("Add");
+        await Tab.ChooseFilesAsync("Choose a folder", $"{files.Root}/photos");
+        await Tab.SeeAsync("7 files, 701 kB");
+        await Tab.PressAsync("Upload and pin");
+
+        await Tab.SeeAsync("photos is pinned.");
+        Assert.Equal(["photos"], await Peer.ListAsync());
+        await Tab.SeeAsync(await files.AddWithCtlAsync(fixture, "photos"));
+        await AuditOnceAsync();
+    }
+
+    [BrowserTheory]
+    [MemberData(nameof(Devices))]
+    public async Task A_CID_is_pinned_with_options_that_a_change_of_name_keeps(InputDevice device)
+    {
+        var cid = await Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(), "&pin=false");
+        await BeginAsync(device, "/add");
+
+        await Tab.TypeAsync("Or pin what is on IPFS already", $" /ipfs/{cid}\n");
+        await Tab.TypeAsync("Name", "draft");
+        await Tab.ChooseAsync("Copies", "Choose…");
+        await Tab.TypeAsync("At least", "4");
+        await Tab.TypeAsync("At most", "4");
+        await Tab.SeeAsync("This pin needs 4 peers, but only 3 can take it.");
+        await Tab.TypeAsync("At least", "1");
+        await Tab.ChooseAsync("Expires", "In 30 days");
+        await Tab.TypeAsync("Key 1", "team");
+        await Tab.TypeAsync("Value 1", "a&b=c");
+        await Tab.PressAsync("Pin");
+        await Expect(Tab.Page.Locator("h1")).ToHaveTextAsync("draft");
+        await Tab.PressAsync("Change");
+        await Tab.TypeAsync("Name", "final");
+        await Tab.ConfirmAsync("Save");
+
+        var pin = await Peer.CallAsync("PinService/GetPin", new { cid });
+        Assert.Equal("final 1 4 a&b=c", $"{pin["name"]} {pin["minCopies"]} {pin["maxCopies"]} {pin["metadata"]!["team"]}");
+        Assert.InRange(((DateTimeOffset)pin["expireTime"]! - DateTimeOffset.UtcNow).TotalDays, 29.9, 30.1);
+    }
+
+    [BrowserTheory]
+    [MemberData(nameof(Devices))]
+    public async Task Pins_are_found_by_name_and_metadata_and_only_those_are_unpinned(InputDevice device)
+    {
+        await fixture.Cluster.StoreAsync("Old invoices", "finance");
+        await fixture.Cluster.StoreAsync("budget", "finance");
+        await fixture.Cluster.StoreAsync("logo");
+        await BeginAsync(device);
+
+        await Tab.SearchAsync("INVOICE");
+        await Expect(Tab.PinNames).ToHaveTextAsync(["Old invoices"]);
+        await Tab.SearchAsync("team=finance");
+        await Expect(Tab.Row("budget")).ToContainTextAsync("2 of 2");
+        await Tab.PressAsync(Tab.Field("Select budget"), "Space");
+        await Tab.PressAsync("Select all that match");
+        await Tab.SeeAsync("2 selected");
+        await AuditOnceAsync();
+        await Tab.PressAsync("Unpin");
+        await Tab.ConfirmAsync("Unpin");
+
+        await Tab.SeeAsync("No pin matches \"team=finance\".");
+        await Tab.PressAsync("Clear the search");
+        await Expect(Tab.PinNames).ToHaveTextAsync(["logo"]);
+    }
+
+    [BrowserTheory]
+    [MemberData(nameof(Devices))]
+    public async Task A_link_is_copied_and_the_focus_returns(InputDevice device)
+    {
+        var cid = await fixture.Cluster.StoreAsync("flyer");
+        await Tab.Page.Context.GrantPermissionsAsync(["clipboard-read", "clipboard-write"]);
+        await BeginAsync(device, $"/pins/{cid}");
+
+        await Tab.PressAsync("Share");
+        await Tab.PressAsync("Copy: Your gateway");
+
+        await Eventually.HoldsAsync(BrowserFixture.Timeout, async () =>
+        {
+            var link = await Tab.Page.EvaluateAsync<string>("navigator.clipboard.readText()");
+            return link == $"https://ipfs.example.org/ipfs/{cid}" ? null : $"the clipboard has {link}";
+        });
+        await Expect(Tab.Dialog.Locator("a")).ToContainTextAsync([$"dweb.link/ipfs/{cid}", $"ipfs://{cid}", $"/console/pins/{cid}"]);
+        await (device == InputDevice.Mouse ? Tab.ConfirmAsync("Close") : Tab.Page.Keyboard.PressAsync("Escape"));
+        await Expect(Tab.Control("Share")).ToBeFocusedAsync();
+    }
+
+    [BrowserFact]
+    public async Task Markup_and_bidi_marks_stay_text()
+    {
+        const string name = "<img src=x onerror=alert(1)>\u202Egpj\n";
+        const string shown = "<img src=x onerror=alert(1)>‹U+202E›gpj‹U+000A›";
+        var cid = await fixture.Cluster.StoreAsync(name, name);
+        await BeginAsync(InputDevice.Mouse);
+
+        foreach (var path in (string[])["/pins", $"/activity?cid={cid}", $"/pins?query={Uri.EscapeDataString(name)}", $"/pins/{cid}"])
+        {
+            await Tab.ShowAsync(path);
+            await Expect(Tab.Page.Locator("main bdi", new() { HasText = shown }).First).ToBeVisibleAsync();
+            Assert.Equal(0, await Tab.Page.Locator("main img").CountAsync());
+        }
+
+        await Expect(Tab.Fact("Metadata")).ToHaveTextAsync($"team={shown}");
+        await Tab.PressAsync("Unpin");
+        await Tab.SeeAsync($"Unpin {shown}?");
+        await Tab.ConfirmAsync("Keep");
+        Assert.Equal([name], await Peer.ListAsync());
+    }
+}
