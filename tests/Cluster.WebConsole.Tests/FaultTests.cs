@@ -1,0 +1,111 @@
+namespace Cluster.WebConsole.Tests;
+
+[Trait("Category", "Long")]
+[Collection(nameof(BrowserFixture))]
+public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) : IClassFixture<ClusterFixture>, IAsyncLifetime
+{
+    private ConsoleTab Tab => fixture.Tab;
+
+    public Task InitializeAsync() => fixture.ResetAsync();
+
+    public async Task DisposeAsync()
+    {
+        await Tab.LoadAsync("/peers");
+        Tab.AssertCleanLog();
+    }
+
+    [BrowserFact]
+    public async Task An_upload_that_a_kill_breaks_off_is_not_pinned_and_can_be_repeated()
+    {
+        using var files = new TemporaryFiles();
+        Tab.ExpectedErrors.AddRange(["net::ERR_", "status of 503"]);
+        await Tab.LoadAsync("/add");
+        await Tab.ChooseFilesAsync("Choose files", files.Create("video", 20_000_000));
+        var session = await Tab.Page.Context.NewCDPSessionAsync(Tab.Page);
+        await session.SendAsync("Network.enable");
+        await LimitUploadsAsync(100_000);
+        await Tab.PressAsync("Upload and pin");
+        await Tab.SeeAsync("B/s");
+
+        await fixture.Peer.KillDaemonAsync();
+        await Tab.SeeAsync("It was not pinned.");
+        await Tab.SeeAsync($"No connection to {fixture.Peer.Rest.Authority}. This page shows");
+        await LimitUploadsAsync(-1);
+        await fixture.Peer.StartDaemonAsync();
+        fixture.Peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", fixture.Key);
+        await fixture.Cluster.WaitUntilCompleteAsync();
+        Assert.Empty(await fixture.Peer.ListAsync());
+
+        await Tab.SeeAsync("Goes to 2 peers");
+        await Tab.PressAsync("Try again");
+        await Tab.SeeAsync("video is pinned.");
+
+        Task LimitUploadsAsync(int bytesPerSecond) => session.SendAsync("Network.emulateNetworkConditions", new()
+        {
+            ["offline"] = false,
+            ["latency"] = 0,
+            ["downloadThroughput"] = -1,
+            ["uploadThroughput"] = bytesPerSecond,
+        });
+    }
+
+    [BrowserFact]
+    public async Task A_stopped_IPFS_daemon_is_announced_and_its_copy_is_repaired()
+    {
+        var members = fixture.Cluster.Members;
+        await fixture.Cluster.StoreAsync("report", "web", members[0], members[1]);
+        await Tab.LoadAsync("/problems");
+
+        await members[1].Ipfs.StopAsync();
+        await Tab.SeeAsync("The IPFS daemon of peer2 does not answer. Its pins wait until it is back.");
+        await Expect(Tab.Page.Locator("#announcer")).ToContainTextAsync("peer2");
+        await Expect(Tab.Row("report")).ToContainTextAsync("peer2: no answer");
+        await Tab.PressAsync("Repair now");
+        await Tab.ConfirmAsync("Repair");
+        await Expect(Tab.Row("report")).ToHaveCountAsync(0);
+
+        await members[1].Ipfs.RestartAsync();
+        await fixture.Cluster.ConnectDaemonsAsync();
+        await Tab.SeeAsync("Healthy. All 3 peers answer");
+    }
+
+    [BrowserFact]
+    public async Task Seven_tabs_share_a_sign_in_and_new_pins_wait_behind_a_button()
+    {
+        await using var first = await browser.OpenAsync(fixture.Peer);
+        await first.LoadAsync("/pins");
+        await first.SignInAsync(fixture.Key);
+        var context = first.Page.Context;
+        while (context.Pages.Count < 7)
+        {
+            var page = await context.NewPageAsync();
+            await page.RunAndWaitForResponseAsync(() => page.GotoAsync("/console/pins"), "**/events?*");
+            await Expect(page.GetByText("No pins yet.")).ToBeVisibleAsync();
+        }
+
+        await fixture.Cluster.StoreAsync("news");
+        foreach (var page in context.Pages)
+        {
+            await page.GetByText("1 new or changed pin: show it").ClickAsync();
+            await Expect(page.Locator("td.pin-name")).ToHaveTextAsync("news");
+        }
+
+        await first.PressAsync("anna");
+        await first.PressAsync("Sign out");
+        foreach (var page in context.Pages)
+            await Expect(page.Locator(".entrance form")).ToBeVisibleAsync();
+    }
+
+    [BrowserFact]
+    public async Task A_follower_says_why_it_offers_no_change()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, json => json["cluster"]!["follower_mode"] = true);
+        await using var tab = await browser.OpenAsync(cluster.Members[0].Peer);
+
+        await tab.LoadAsync();
+
+        await tab.SeeAsync("This peer only follows the cluster. It shows pins but cannot change them.");
+        await tab.SeeAsync("A follower does not count copies");
+        await Expect(tab.Control("Add")).ToHaveCountAsync(0);
+    }
+}

@@ -1,0 +1,113 @@
+namespace Cluster.WebConsole.Tests;
+
+public sealed partial class TaskTests
+{
+    [BrowserFact]
+    [Trait("Category", "Long")]
+    public async Task A_folder_dropped_on_any_page_keeps_all_files_and_empty_directories()
+    {
+        using var files = new TemporaryFiles();
+        for (var i = 0; i < 700; i++)
+            files.Create($"site/{i % 2}/{i}");
+        Directory.CreateDirectory($"{files.Root}/site/empty");
+        await BeginAsync(InputDevice.Mouse);
+        var session = await Tab.Page.Context.NewCDPSessionAsync(Tab.Page);
+        var data = new { items = Array.Empty<object>(), files = new[] { $"{files.Root}/site" }, dragOperationsMask = 1 };
+
+        foreach (var type in (string[])["dragEnter", "dragOver", "drop"])
+            await session.SendAsync("Input.dispatchDragEvent", new() { ["type"] = type, ["x"] = 600, ["y"] = 500, ["data"] = data });
+        await Tab.PressAsync("Upload and pin");
+
+        await Tab.SeeAsync("site is pinned.");
+        await Tab.SeeAsync(await files.AddWithCtlAsync(fixture, "site"));
+    }
+
+    [BrowserFact]
+    [Trait("Category", "Long")]
+    public async Task A_wrong_line_stays_in_the_form_and_recent_unpins_are_restored()
+    {
+        const string field = "Or pin what is on IPFS already";
+        string[] cids = [InlineCids.Create(2, 1), InlineCids.Create(2, 2)];
+        await BeginAsync(InputDevice.Mouse, "/add");
+        await Tab.TypeAsync(field, $"{cids[0]}\r\nnonsense\n\n{cids[1]}");
+        await Tab.PressAsync("Pin");
+        await Tab.SeeAsync("Pinning did not work: 1 of 3 failed. The first is nonsense:");
+        await Expect(Tab.Field(field)).ToHaveValueAsync("nonsense");
+        await fixture.ResetAsync();
+
+        await Tab.NavigateAsync("Activity");
+        await Tab.PressAsync("Restore recent unpins");
+        await Tab.ConfirmAsync("Restore");
+
+        Assert.Empty(cids.Except(await Peer.ListAsync("cid")));
+    }
+
+    [BrowserFact]
+    [Trait("Category", "Long")]
+    public async Task A_maintenance_starts_and_ends_and_a_rebalance_follows_its_plan()
+    {
+        await BeginAsync(InputDevice.Keyboard);
+        await Tab.PressAsync("Maintenance", Tab.Row("peer3"));
+        await Tab.ConfirmAsync("Start maintenance");
+        await Tab.SeeAsync("Maintenance of peer3");
+        await Tab.PressAsync("End maintenance");
+        await Expect(Tab.Row("Maintenance of peer3")).ToHaveCountAsync(0);
+        await fixture.ResetAsync();
+        for (var i = 0; i < 12; i++)
+            await fixture.Cluster.StoreAsync($"part {i}");
+        var held = (await Peer.CallAsync("PinService/ListPins", new { peer = Peer.Id }))["pins"]!.AsArray().Count;
+        await Members[0].SetStorageMaxAsync("12MB");
+        await Peer.WaitAsync("JobService/GetRebalance", null, plan => (string?)plan["queued"] != "0");
+
+        await Tab.PressAsync("Plan a rebalance");
+        await Tab.SeeAsync("This moves");
+        await Expect(Tab.Dialog.Locator(".bar")).ToHaveCountAsync(6);
+        Assert.Empty(await Tab.AuditLooksAsync("dialog-rebalance"));
+        await Tab.ConfirmAsync("Rebalance");
+
+        await Peer.WaitAsync("PinService/ListPins", new { peer = Peer.Id }, list => list["pins"]!.AsArray().Count < held);
+        await Peer.CallAsync("JobService/CancelRebalance");
+        await Members[0].SetStorageMaxAsync("30GB");
+    }
+
+    [BrowserFact]
+    [Trait("Category", "Long")]
+    public async Task A_user_is_changed_loses_its_key_and_is_removed()
+    {
+        await Peer.CreateUserAsync("bob", "pin", new { maxBytes = 1_234_567_891 });
+        await BeginAsync(InputDevice.Keyboard, "/users?name=bo");
+
+        await Tab.PressAsync("Change");
+        await Tab.TypeAsync("Most pins", "7");
+        await Tab.ConfirmAsync("Save");
+        var limits = (await Peer.CallAsync("UserService/ListUsers"))["users"]![1]!["limits"]!;
+        Assert.Equal("7 1234567891", $"{limits["maxPins"]} {limits["maxBytes"]}");
+        await Tab.PressAsync("Revoke");
+        await Tab.ConfirmAsync("Revoke");
+        await Expect(Tab.Row("laptop")).ToHaveCountAsync(0);
+        await Tab.PressAsync("Remove");
+        await Tab.ConfirmAsync("Remove");
+        await Expect(Tab.Row("bob")).ToHaveCountAsync(0);
+    }
+
+    [BrowserFact]
+    [Trait("Category", "Long")]
+    public async Task Shortcuts_work_until_they_are_switched_off()
+    {
+        await BeginAsync(InputDevice.Keyboard);
+        foreach (var (key, title) in new[] { ("2", "Pins"), ("a", "Add"), ("5", "Activity") })
+        {
+            await Tab.Page.Keyboard.PressAsync(key);
+            await Expect(Tab.Page.Locator("h1:focus")).ToHaveTextAsync(title);
+        }
+
+        await Tab.Page.Keyboard.TypeAsync("/a1");
+        await Expect(Tab.Page.GetByRole(AriaRole.Searchbox)).ToHaveValueAsync("a1");
+        await Tab.Page.Keyboard.PressAsync("Tab");
+        await Tab.Page.Keyboard.PressAsync("?");
+        await Tab.PressAsync(Tab.Field("Keyboard shortcuts"), "Space");
+        await Tab.ConfirmAsync("Close");
+        await Tab.Page.Keyboard.PressAsync("1");
+        Assert.Equal("/console/activity", await Tab.Page.EvaluateAsync<string>("location.pathname"));
+    }
+}
