@@ -17,7 +17,20 @@ export const links = {
   add: (query?: Query) => withQuery('/console/add', query),
 };
 
+/** Returns the CID or IPFS path that a link leads to. Other text stays as it is. */
+export function toTarget(value: string) {
+  const link =
+    /^(?<space>ip[fn]s):\/\/(?<root>[^/?#]+)(?<path>[^?#]*)/.exec(value) ??
+    /^https?:\/\/(?<root>[a-z0-9]{40,})\.(?<space>ip[fn]s)\.[^/?#]+(?<path>[^?#]*)/.exec(value) ??
+    /^(?:https?:\/\/[^/]+|[\w-]+[.:][^/]+)\/(?<space>ip[fn]s)\/(?<root>[^/?#]+)(?<path>[^?#]*)/.exec(value);
+  const { space, root, path = '' } = link?.groups ?? {};
+  // Unlike decodeURIComponent, this accepts a stray percent sign.
+  const decode = (escaped: string) => new URLSearchParams(`path=${escaped}`).get('path') ?? escaped;
+  const target = link ? `/${space}/${root}${path.replace(/(%[0-9a-f]{2})+/gi, decode)}` : value;
+  return /^(?:\/ipfs\/)?(\w+)\/?$/.exec(target)?.[1] ?? target;
+}
+
 /** Returns the CID if the text looks like one, or like a link to one. The peer does the real check. */
-export const findCid = (value: string) => /^(?:ipfs:\/\/|\S*\/ipfs\/)?(Qm[1-9A-Za-z]{44}|ba[a-z2-7]{40,})\/?$/.exec(value)?.[1];
+export const findCid = (value: string) => /^(Qm[1-9A-Za-z]{44}|ba[a-z2-7]{40,})$/.exec(toTarget(value))?.[1];
 
 export const isLoopback = (url: string) => /^https?:\/\/(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/.test(url);

@@ -10,7 +10,7 @@ const copies = (count: Count) => counted(count, 'copy', 'copies');
 const forTime = (seconds: number) => (seconds > 0 ? ` for ${duration(seconds)}` : '');
 
 export const text = {
-  product: 'IPFS Cluster',
+  product: 'Cluster.Micro',
   search: 'Find a CID, a name or key=value',
   cancel: 'Cancel',
   change: 'Change',
@@ -128,6 +128,7 @@ export const text = {
     title: 'Overview',
     question: 'Is my content safe?',
     counted: 'Copies counted',
+    onlyPeer: 'All content is on one peer. Add a second one, so that it outlasts the loss of a disk.',
     verdicts: {
       safe: 'Your content is safe',
       ready: 'The cluster is ready',
@@ -141,7 +142,7 @@ export const text = {
     },
     healthy: (peers: number) => `Healthy. ${peers === 1 ? 'The only peer answers' : `All ${peers} peers answer`}, and no copy is failing.`,
     problems: (count: number) => (count > 0 ? counted(count, 'problem') : 'No problem is known.'),
-    copies: (count: Count) => `with ${copies(count)}`,
+    copies: (count: Count) => `${copies(count)} in all`,
     reporting: (count: number, all: number) => `copies on ${count < all ? `${count} of ` : ''}${counted(all, 'peer')}`,
     doneIn: (time: string) => `done in about ${duration(time)}`,
     ofCapacity: (size: Count) => `of ${bytes(size)}`,
@@ -420,7 +421,12 @@ export const text = {
     chooseFolder: 'Choose a folder',
     clear: 'Clear',
     cids: 'Or pin what is on IPFS already',
-    cidsHint: 'CIDs, /ipfs/ or /ipns/ paths, one a line. An existing pin gets the new options.',
+    cidsHint:
+      'CIDs, paths or links, one a line; a name may follow a CID. Or a table with a column "cid". An existing pin loses its old name and options.',
+    emptyList: 'The list has no CID to pin.',
+    longLine: (line: number, max: number) => `Line ${line} has more than ${number(max)} characters. Write one CID a line.`,
+    unclearLine: (line: number) =>
+      `Line ${line} is unclear, so nothing was pinned. Write one CID a line, or a table with a header such as "cid,name".`,
     pin: 'Pin',
     upload: 'Upload and pin',
     showPin: 'Show the pin',

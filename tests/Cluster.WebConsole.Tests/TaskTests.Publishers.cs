@@ -101,6 +101,33 @@ public sealed partial class TaskTests
     }
 
     [BrowserFact]
+    public async Task A_pasted_list_keeps_its_names_and_a_doubtful_one_pins_nothing()
+    {
+        const string field = "Or pin what is on IPFS already";
+        var cids = await Task.WhenAll(
+            Enumerable.Range(0, 5).Select(_ => Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(), "&pin=false")));
+        await BeginAsync(InputDevice.Mouse, "/add");
+        await Tab.TypeAsync(field, $"{cids[0]}\n{cids[1]},12,MB");
+        await Tab.PressAsync("Pin");
+        await Tab.SeeAsync("Line 2 is unclear, so nothing was pinned.");
+        Assert.Empty(await Peer.ListAsync());
+
+        await Tab.TypeAsync(field, $""""
+            # from the old node
+            {cids[0]} recursive a, b
+            {cids[1]} indirect
+            https://ipfs.example.org/ipfs/{cids[2]}?filename=x c
+            Name;Size;CID
+            "d; ""e""";1;{cids[3]}
+            #1;2;{cids[4]}
+            """");
+        await Tab.PressAsync("Pin");
+
+        await Tab.SeeAsync("Added 4 pins.");
+        Assert.Equal(["#1", "a, b", "c", "d; \"e\""], (await Peer.ListAsync()).Order(StringComparer.Ordinal));
+    }
+
+    [BrowserFact]
     public async Task Markup_and_bidi_marks_stay_text()
     {
         const string name = "<img src=x onerror=alert(1)>\u202Egpj\n";

@@ -7,6 +7,9 @@ import { FormDialog } from '../ui/FormDialog';
 import { Select } from '../ui/fields';
 import { Loaded } from '../ui/Loaded';
 import { notify } from '../ui/Toast';
+import { PinLink } from '../ui/values';
+
+const MAX_EXAMPLES = 5;
 
 export function RestoreDialog() {
   const [maxAge, setMaxAge] = useState('900s');
@@ -36,7 +39,22 @@ export function RestoreDialog() {
     >
       <Select label={text.restore.span} options={text.spans} value={maxAge} onChange={setMaxAge} />
       <Loaded query={preview}>
-        {({ removedPins, nextPageToken }) => <p>{progress || text.restore.preview(removedPins.length, nextPageToken !== '')}</p>}
+        {({ removedPins, nextPageToken }) => (
+          <>
+            <p>{progress || text.restore.preview(removedPins.length, nextPageToken !== '')}</p>
+            <ul class="examples">
+              {removedPins.slice(0, MAX_EXAMPLES).map(
+                ({ pin }) =>
+                  pin && (
+                    <li key={pin.cid}>
+                      <PinLink {...pin} />
+                    </li>
+                  ),
+              )}
+              {removedPins.length > MAX_EXAMPLES && <li>…</li>}
+            </ul>
+          </>
+        )}
       </Loaded>
     </FormDialog>
   );

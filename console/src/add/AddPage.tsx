@@ -2,7 +2,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import { sendBatches } from '../api/batches';
 import { call } from '../api/client';
-import { findCid, links } from '../links';
+import { links } from '../links';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Copyable } from '../ui/Copyable';
@@ -12,12 +12,13 @@ import { Page } from '../ui/layout';
 import { Notice } from '../ui/Status';
 import { notify } from '../ui/Toast';
 import { useAction } from '../ui/useAction';
-import { type Draft, EMPTY_DRAFT, toLines, toOptions } from './draft';
+import { type Draft, EMPTY_DRAFT, toOptions } from './draft';
 import { FileChooser } from './FileChooser';
 import { chosenEntries, type Entry, entriesToSend, findRepeatedPath, MAX_FILES } from './files';
 import { MoreFields } from './MoreFields';
 import { OptionFields } from './OptionFields';
 import { Plan } from './Plan';
+import { formatPinList, parsePinList } from './pinList';
 import { UploadStatus } from './UploadStatus';
 import { startUpload, suggestName, upload } from './upload';
 
@@ -49,12 +50,15 @@ export function AddPage() {
   }
 
   async function pinCids() {
-    const [items, options] = [[...new Set(toLines(cids))], toOptions(draft)];
-    const { done, failed } = await sendBatches(items, (part) =>
-      call('PinService/BatchCreatePins', { requests: part.map((item) => ({ cid: findCid(item) ?? item, options })) }),
-    );
+    const pins = parsePinList(cids);
+    const [items, options] = [[...pins.keys()], toOptions(draft)];
+    const toRequest = (cid: string) => ({
+      cid,
+      options: { ...options, name: pins.get(cid)?.name || options.name, direct: pins.get(cid)?.direct },
+    });
+    const { done, failed } = await sendBatches(items, (part) => call('PinService/BatchCreatePins', { requests: part.map(toRequest) }));
     if (done.length > 0) notify(text.add.pinned(done.length));
-    setCids(failed.map(({ item }) => item).join('\n'));
+    setCids(formatPinList(failed.flatMap(({ item }) => pins.get(item) ?? [])));
     if (failed[0]) throw new Error(text.partlyFailed(failed.length, items.length, failed[0].item, failed[0].reason));
     route(done[0] && done.length === 1 ? links.pin(done[0]) : links.pins());
   }

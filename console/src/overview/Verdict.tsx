@@ -15,6 +15,7 @@ function judge({ pins, pinCount, follower, verdict }: Overview): [Tone, string] 
   if (pins.degraded !== '0') return ['warning', words.degraded(pins.degraded)];
   if (verdict !== 'VERDICT_HEALTHY') return ['warning', words.attention];
   if (pins.pending !== '0') return ['busy', words.pending(pins.pending)];
+  if (pins.healthy === '0' && pinCount !== '0') return ['neutral', words.counting];
   return ['good', pinCount === '0' ? words.ready : words.safe];
 }
 
@@ -28,6 +29,7 @@ export function Verdict({ cluster }: { cluster: Overview }) {
       <div>
         <h2>{headline}</h2>
         {!connectionError.value && <p class="muted">{detail}</p>}
+        {cluster.peers.length === 1 && tone === 'good' && cluster.pinCount !== '0' && <small>{text.overview.onlyPeer}</small>}
       </div>
       {cluster.countTime && (
         <small>

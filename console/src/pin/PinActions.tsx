@@ -15,7 +15,7 @@ import { ShareDialog } from './ShareDialog';
 const UnpinDialog = ({ pin: { cid, name, status, owners } }: { pin: Pin }) => (
   <FormDialog
     isDangerous
-    title={text.pin.unpinTitle(name || shortId(cid))}
+    title={text.pin.unpinTitle(name.trim() ? name : shortId(cid))}
     attempt={text.attempts.unpin}
     confirm={text.pin.unpin}
     cancel={text.keep}

@@ -15,7 +15,7 @@ export function PinPage() {
   const isMissing = hasStatus(query.error, 404);
   const pin = isMissing ? undefined : query.data;
   return (
-    <Page key={cid} title={pin?.name || shortId(cid)} actions={pin && <PinActions pin={pin} />}>
+    <Page key={cid} title={pin?.name.trim() ? pin.name : shortId(cid)} actions={pin && <PinActions pin={pin} />}>
       {isMissing ? (
         <NotPinned cid={cid} />
       ) : (

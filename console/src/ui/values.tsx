@@ -31,7 +31,7 @@ export function PeerLink({ id = '', name }: { id?: string; name?: string }) {
 
 export const PinLink = ({ cid, name = '' }: { cid: string; name?: string }) => (
   <a class="name" href={links.pin(cid)}>
-    <UserText>{name.slice(0, 200) || shortId(cid)}</UserText>
+    <UserText>{name.slice(0, 200).replace(/^\p{Zs}+/u, '') || shortId(cid)}</UserText>
   </a>
 );
 
