@@ -101,6 +101,27 @@ public sealed partial class TaskTests
     }
 
     [BrowserFact]
+    public async Task Random_names_in_pasted_tables_arrive_unchanged()
+    {
+        var random = new Random(1);
+        var names = Enumerable.Range(0, 24).Select(_ => new string(random.GetItems<char>("a\"',;|\t #[\\/ü", random.Next(1, 9)))).ToArray();
+        var tables = names.Select((name, i) =>
+        {
+            var (separator, quoted, cid) = (",;|\t"[i % 4], $"\"{name.Replace("\"", "\"\"")}\"", InlineCids.Create(3, i));
+            return random.Next(2) == 0
+                ? $"cid{separator}name\n{cid}{separator}{quoted}"
+                : $"name{separator}cid\r\n{quoted}{separator}{cid}";
+        });
+        await BeginAsync(InputDevice.Mouse, "/add");
+
+        await Tab.TypeAsync("Or pin what is on IPFS already", string.Join('\n', tables));
+        await Tab.PressAsync("Pin");
+
+        await Expect(Tab.Page.Locator("h1")).ToHaveTextAsync("Pins");
+        Assert.Equal(names.Order(StringComparer.Ordinal), (await Peer.ListAsync()).Order(StringComparer.Ordinal));
+    }
+
+    [BrowserFact]
     public async Task A_pasted_list_keeps_its_names_and_a_doubtful_one_pins_nothing()
     {
         const string field = "Or pin what is on IPFS already";
@@ -123,7 +144,7 @@ public sealed partial class TaskTests
             """");
         await Tab.PressAsync("Pin");
 
-        await Tab.SeeAsync("Added 4 pins.");
+        await Expect(Tab.Page.Locator("h1")).ToHaveTextAsync("Pins");
         Assert.Equal(["#1", "a, b", "c", "d; \"e\""], (await Peer.ListAsync()).Order(StringComparer.Ordinal));
     }
 

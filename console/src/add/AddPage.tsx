@@ -50,6 +50,7 @@ export function AddPage() {
   }
 
   async function pinCids() {
+    if (upload.value?.cid) upload.value = undefined;
     const pins = parsePinList(cids);
     const [items, options] = [[...pins.keys()], toOptions(draft)];
     const toRequest = (cid: string) => ({
