@@ -1,4 +1,3 @@
-using Cluster.Testing;
 using Cluster.Testing.FakeIpfs;
 using Ipld;
 

@@ -10,7 +10,8 @@ internal static class TextIdentifierMiddleware
     {
         if (http.Request.Headers[TextIdentifiers.Header] == TextIdentifiers.HeaderValue
             && http.Request.Path.Value?.Split('/') is ["", var service, var name]
-            && http.RequestServices.GetRequiredService<DescriptorCatalog>().FileBySymbol(service) is { Package: TextIdentifiers.Package } file
+            && http.RequestServices.GetRequiredService<DescriptorCatalog>().FileBySymbol(service)
+                is { Package: TextIdentifiers.Package } file
             && file.Services.FirstOrDefault(each => each.FullName == service)?.FindMethodByName(name) is { } method)
         {
             http.Request.Body = new MessageRewritingStream(http.Request.Body, bytes => TextIdentifiers.ToBinary(method.InputType, bytes));

@@ -155,7 +155,8 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         // A pin replaces all below it, so only the holds above the highest one are compared.
         var byUsers = additions.Where(IsByUser);
         var pin = byUsers.Where(each => !HoldCodec.IsHold(each.Value)).Max(Addition.Rank);
-        return byUsers.Where(each => pin is null || Addition.Rank.Compare(each, pin) > 0).Order(Addition.Rank).Aggregate(pin, static (best, next) =>
+        var holds = byUsers.Where(each => pin is null || Addition.Rank.Compare(each, pin) > 0).Order(Addition.Rank);
+        return holds.Aggregate(pin, static (best, next) =>
             best is not null && PinProtobuf.TryParse(next.Value, out var hold, out _)
             && PinProtobuf.TryParse(best.Value, out var other, out _) && !HoldRule.MayReplace(hold!, other!) ? best : next);
     }

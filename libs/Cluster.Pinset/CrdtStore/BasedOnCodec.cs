@@ -36,7 +36,8 @@ public static class BasedOnCodec
     public static byte[] Write(ReadOnlySpan<byte> value, NodeRef basedOn)
     {
         var node = basedOn.ToBytes();
-        return [.. Read(value) is { } old ? value[..^(HeaderLength + old.ToBytes().Length)] : value, 0xA2, 0x06, (byte)node.Length, .. node];
+        var bare = Read(value) is { } old ? value[..^(HeaderLength + old.ToBytes().Length)] : value;
+        return [.. bare, 0xA2, 0x06, (byte)node.Length, .. node];
     }
 
     private static bool EndsWithField(ReadOnlySpan<byte> value, int length) =>

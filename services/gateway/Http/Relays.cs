@@ -14,7 +14,9 @@ internal static class Relays
 
     // ipfs-cluster-ctl sends the last one together with "TE", which a proxy removes unless it passes trailers on.
     private static readonly string[] Signs =
-        ["X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Forwarded", "Via", "Sec-Fetch-Site", "X-Expects-Trailers"];
+    [
+        "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Forwarded", "Via", "Sec-Fetch-Site", "X-Expects-Trailers",
+    ];
 
     // These clients close their connections too, and read trailers without announcing it.
     private static readonly string[] TrailerReaders = ["go-", "ipfs-cluster-ctl/"];

@@ -37,9 +37,11 @@ internal sealed class TrackedPinsetFixture : IDisposable
 
     public string GetPath(string name) => Path.Combine(_folder, name);
 
-    public Pin CreatePin(int number) =>
-        TestPeer.Request(number, Remote.Contains(number) ? TestPeer.Factors(1, 1) : TestPeer.Factors(-1, -1))
-            with { Timestamp = GoTime.FromUnix(++_seconds) };
+    public Pin CreatePin(int number)
+    {
+        var factors = Remote.Contains(number) ? TestPeer.Factors(1, 1) : TestPeer.Factors(-1, -1);
+        return TestPeer.Request(number, factors) with { Timestamp = GoTime.FromUnix(++_seconds) };
+    }
 
     public void Put(params IEnumerable<int> numbers)
     {

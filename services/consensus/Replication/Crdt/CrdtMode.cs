@@ -23,7 +23,8 @@ internal sealed class CrdtMode : IConsensusMode
         var folder = DatabaseFolder.Get(service.Context.Folder, configuration, PinStore.FolderName);
         var state = PinStore.Open(
             OpenDatabase(folder, configuration, service.Context.Options, service.Logger("cluster")),
-            new PinStoreOptions { HistoryTtl = service.Configuration.Replicas.HistoryTtl }.WithHistoryLimit(configuration.Crdt.MaxHistoryBytes));
+            new PinStoreOptions { HistoryTtl = service.Configuration.Replicas.HistoryTtl }
+                .WithHistoryLimit(configuration.Crdt.MaxHistoryBytes));
         var logger = service.Logger("crdt");
         CrdtLog.Started(logger, configuration.Crdt);
         var options = CrdtOptions.From(configuration.Crdt) with { IsFollower = configuration.Cluster.FollowerMode };

@@ -40,7 +40,9 @@ internal sealed partial class CrdtWriter
             write.Pins.Requests.Touch(operation.Cid);
 
             // A state that is merged in part may have brought a pin without its requests. The content stays unsettled.
-            if (_core.IsMergingState || _core.IsExpectingState || !write.Pins.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
+            if (_core.IsMergingState || _core.IsExpectingState)
+                continue;
+            if (!write.Pins.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
                 continue;
             var key = CrdtPinEntry.FromCid(operation.Cid);
             if (pin is null)
