@@ -37,12 +37,18 @@ public sealed partial class PinTracker
             _core.Found(entry, now);
     });
 
-    /// <inheritdoc cref="OperationTracker.CompleteSearch"/>
-    internal void CompleteSearch() => ApplyInput(_ =>
+    /// <summary>Ends a search. Returns false if a snapshot has voided it.</summary>
+    internal bool TryCompleteSearch()
     {
-        if (IsSearchValid)
-            _core.CompleteSearch();
-    });
+        var isValid = false;
+        ApplyInput(_ =>
+        {
+            isValid = IsSearchValid;
+            if (isValid)
+                _core.CompleteSearch();
+        });
+        return isValid;
+    }
 
     /// <summary>The change log drops the write of a pin that was removed since. That CID was never checked.</summary>
     private void NoteGap(StateWatchResponse response)

@@ -50,13 +50,18 @@ public sealed class CopyCounter
         var isOnAll = pin.Replication.IsAllPeers;
         var isInOneRegion = !isOnAll && MarkAllocations(pin);
         int good = 0, elsewhere = 0, allocated = 0, others = 0, leaving = 0;
+        var mayBeRetained = false;
         foreach (var holder in _holders)
         {
             var (report, daemon) = (holder.Report, holder.Daemon);
             var isAllocated = isOnAll ? report.IsMember : holder.AllocatedIn == _round;
             var state = holder.State = report.GetState(isAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
             if (state == CopyState.None)
+            {
+                mayBeRetained |= report is { IsLeaving: true, MayRetainMore: true };
                 continue;
+            }
+
             holder.Copies[(int)state]++;
             (isAllocated ? ref allocated : ref others) |= Bit(state);
             if (report.IsLeaving)
@@ -77,7 +82,7 @@ public sealed class CopyCounter
         var hasFault = (allocated & (Bit(CopyState.Failed) | Bit(CopyState.Damaged) | Bit(CopyState.Absent))) != 0;
 
         // A waiting copy may be an acknowledged add that the tracker has not seen yet.
-        var losesLastCopy = elsewhere == 0 && (leaving & ~Bit(CopyState.Failed)) != 0;
+        var losesLastCopy = elsewhere == 0 && (mayBeRetained || (leaving & ~Bit(CopyState.Failed)) != 0);
         _pins[(int)health]++;
         _lastCopies += losesLastCopy ? 1 : 0;
         return new CopyCount(health, good, needed, elsewhere, leaving != 0, hasFault) { LosesLastCopy = losesLastCopy };

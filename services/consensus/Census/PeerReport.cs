@@ -10,6 +10,7 @@ public sealed class PeerReport(PeerId peer)
     private ReadOnlyMemory<byte> _lastCid;
     private int _next;
     private bool _isComplete;
+    private bool _mayRetainMore;
 
     public PeerId Peer { get; } = peer;
 
@@ -33,6 +34,9 @@ public sealed class PeerReport(PeerId peer)
 
     public string IpfsId { get; private set; } = string.Empty;
 
+    /// <summary>Whether the peer responds, but may retain copies that it does not report.</summary>
+    public bool MayRetainMore => _mayRetainMore || Presence == PeerPresence.Lagging;
+
     /// <summary>The entry for the CID of the last <see cref="TrySeek"/>, if the report has one.</summary>
     public V1.ReportedCopy? Current { get; private set; }
 
@@ -40,7 +44,11 @@ public sealed class PeerReport(PeerId peer)
     public void Add(V1.ReportCopiesResponse page)
     {
         if (page.Header is { } header)
+        {
             (Presence, Error, IpfsId) = ((PeerPresence)header.Presence, header.Error, header.IpfsPeerId);
+            _mayRetainMore = header.MayRetainMore;
+        }
+
         (_page, _next, _isComplete) = ([.. page.Copies], 0, page.Complete);
         var isValid = Enum.IsDefined(Presence);
         foreach (var copy in _page)

@@ -25,6 +25,7 @@ public sealed class CopyFinder(
     private const int MinDelayFactor = 3;
 
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckPollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxCountedDuration = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
@@ -36,15 +37,29 @@ public sealed class CopyFinder(
 
     private bool IsDue => tracker.Omissions is { HasAny: true, UncheckedFrom: not null };
 
-    /// <summary>Brings a search that is due forward, and waits briefly for it.</summary>
-    public async Task RefreshAsync(CancellationToken cancellationToken)
+    /// <summary>Brings a search that is due forward, and waits briefly for it and for the checks of single pins.</summary>
+    /// <returns>Whether the index now has all copies of pins of other peers.</returns>
+    public async Task<bool> TryRefreshAsync(CancellationToken cancellationToken)
     {
-        if (!IsDue)
-            return;
-        var round = Volatile.Read(ref _next);
-        round.Requested.TrySetResult();
-        _due.Writer.TryWrite(true);
-        await WaitAsync(round.Completed.Task, RefreshTimeout, cancellationToken);
+        var started = timeProvider.GetTimestamp();
+        if (IsDue)
+        {
+            var round = Volatile.Read(ref _next);
+            round.Requested.TrySetResult();
+            _due.Writer.TryWrite(true);
+            await WaitAsync(round.Completed.Task, RefreshTimeout, cancellationToken);
+            if (IsDue && !(round.Completed.Task.IsCompleted && await round.Completed.Task))
+                return false;
+        }
+
+        while (FindUnchecked() is { } row)
+        {
+            if (row.Error.Length > 0 || timeProvider.GetElapsedTime(started) >= RefreshTimeout)
+                return false;
+            await Task.Delay(CheckPollInterval, timeProvider, cancellationToken);
+        }
+
+        return true;
     }
 
     /// <summary>Starts a search if one is due.</summary>
@@ -61,9 +76,8 @@ public sealed class CopyFinder(
         {
             var (round, started) = (Interlocked.Exchange(ref _next, new()), timeProvider.GetTimestamp());
             var from = tracker.BeginSearch();
-            if (from is not null && connector.Health is not { Up: false })
-                await SearchAsync(from.Value, cancellationToken);
-            round.Completed.SetResult();
+            round.Completed.SetResult(
+                from is not null && connector.Health is not { Up: false } && await TrySearchAsync(from.Value, cancellationToken));
             if (from is null)
                 continue;
             var duration = TimeSpan.FromTicks(Math.Min(timeProvider.GetElapsedTime(started).Ticks, MaxCountedDuration.Ticks));
@@ -79,7 +93,19 @@ public sealed class CopyFinder(
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    private async Task SearchAsync(ulong from, CancellationToken cancellationToken)
+    private TrackedPin? FindUnchecked()
+    {
+        using var reader = tracker.OpenListing([TrackedPinState.Remote]).Reader;
+        while (reader.MoveNext())
+        {
+            if (reader.Current.MayBePinned)
+                return reader.Current;
+        }
+
+        return null;
+    }
+
+    private async Task<bool> TrySearchAsync(ulong from, CancellationToken cancellationToken)
     {
         try
         {
@@ -94,12 +120,13 @@ public sealed class CopyFinder(
             var pinset = await state.InfoAsync(new Empty(), null, DateTime.UtcNow + CallTimeout, cancellationToken);
             var handled = tracker.Sequence.WaitAsync(pinset.Sequence, cancellationToken).AsTask();
             await handled.WaitAsync(CallTimeout, timeProvider, cancellationToken);
-            tracker.CompleteSearch();
+            return tracker.TryCompleteSearch();
         }
         catch (Exception error) when (error is RpcException or TimeoutException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             TrackerLog.SearchFailed(logger, (error as RpcException)?.Status.Detail ?? "the tracker is behind the pinset");
+            return false;
         }
     }
 
@@ -144,6 +171,7 @@ public sealed class CopyFinder(
     {
         public TaskCompletionSource Requested { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource Completed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>Has the result whether the search succeeded.</summary>
+        public TaskCompletionSource<bool> Completed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

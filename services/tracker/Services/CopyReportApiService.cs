@@ -31,6 +31,8 @@ public sealed class CopyReportApiService(
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
         var (presence, error) = await PrepareAsync(request, cids, cancellationToken);
         var page = new ReportCopiesResponse { Header = new() { Presence = presence, Error = error, IpfsPeerId = connector.DaemonId } };
+        if (presence == PeerPresence.Present && cids.Length == 0)
+            page.Header.MayRetainMore = !await finder.TryRefreshAsync(cancellationToken);
         var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : ListExceptions(request.After.ToOptionalCid());
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
         var running = tracker.GetRunningPins();
@@ -71,8 +73,6 @@ public sealed class CopyReportApiService(
             return (PeerPresence.Lagging, $"its tracker is loading the pinset: {load.Read} of {load.Total} pins");
         if (!await TryReachAsync(request.AtLeastSequence, cancellationToken) || tracker.InSnapshot)
             return (PeerPresence.Lagging, "its tracker is behind its pinset");
-        if (cids.Length == 0)
-            await finder.RefreshAsync(cancellationToken);
         if (((request.Refresh && cids.Length == 0) || IsIndexOutdated) && await verifier.RefreshAsync(cancellationToken) is { } error)
             return (PeerPresence.IpfsDown, error);
         foreach (var row in Find(request.Refresh ? cids : []).Where(row => row.State is TrackedPinState.Pinned or TrackedPinState.Retained))

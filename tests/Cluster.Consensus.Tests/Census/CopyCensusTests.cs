@@ -141,6 +141,31 @@ public sealed class CopyCensusTests : IAsyncLifetime
             (await Census.TakeAsync(new() { Leaving = [.. peers.Select(TestPeer.Id)] }, null, default)).LastCopies;
     }
 
+    [Theory]
+    [InlineData(V1.PeerPresence.Present, false, 0)]
+    [InlineData(V1.PeerPresence.Present, true, 1)]
+    [InlineData(V1.PeerPresence.Lagging, false, 1)]
+    public async Task A_stop_counts_the_copies_that_a_peer_may_retain_unreported(V1.PeerPresence presence, bool mayRetainMore, int last)
+    {
+        await _peer.ForceAsync(CreatePin(1, 1, 0), CreatePin(2, 1, 0));
+        _reports.Set(0, (2, Waiting));
+        _reports.Set(1)[0].Header = new() { Presence = presence, MayRetainMore = mayRetainMore };
+        Assert.Equal(last, (await Census.TakeAsync(new() { Leaving = [TestPeer.Id(1)] }, null, default)).LastCopies);
+        Assert.Equal(0, (await Census.TakeAsync(new() { Leaving = [TestPeer.Id(2)] }, null, default)).LastCopies);
+    }
+
+    [Fact]
+    public async Task A_drain_does_not_end_while_the_peer_may_retain_a_last_copy()
+    {
+        await _peer.ForceAsync(CreatePin(1, 1, 0));
+        var survey = new Cluster.Consensus.Placement.MoveSurvey(_peer.Placement with { Census = Census });
+        _reports.Set(0, (1, Waiting));
+        _reports.Set(1)[0].Header.MayRetainMore = true;
+        Assert.False((await survey.SurveyDrainAsync(TestPeer.Id(1), default)).Settled);
+        _reports.Set(0);
+        Assert.True((await survey.SurveyDrainAsync(TestPeer.Id(1), default)).Settled);
+    }
+
     [Fact]
     public async Task A_query_selects_pins_and_a_visitor_ends_the_walk()
     {

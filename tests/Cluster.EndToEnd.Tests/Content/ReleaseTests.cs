@@ -60,6 +60,20 @@ public sealed class ReleaseTests : IAsyncLifetime
     }
 
     [KuboFact]
+    public async Task A_copy_whose_record_came_in_a_burst_is_a_last_copy_and_is_moved()
+    {
+        var cid = await AddByHandAsync("burst");
+        var burst = Enumerable.Range(0, 600).Select(number => InlineCids.Create(33, number)).ToArray();
+        await Parallel.ForEachAsync(burst, async (other, _) => await Source.Peer.PinAsync(other, On(Target)));
+        await Source.Peer.PinAsync(cid, On(Target));
+
+        var stop = new Uri(Source.Peer.Rest, $"api/v1/peers:checkStop?peers={Source.Id}");
+        Assert.False((bool?)JsonNode.Parse(await Source.Peer.Http.GetStringAsync(stop))!["ok"]);
+        await AssertKeptAsync();
+        await AssertMovedAsync();
+    }
+
+    [KuboFact]
     public async Task The_old_version_stays_until_the_new_one_is_whole()
     {
         // Kubo collects no garbage while it searches for the new versions.

@@ -34,6 +34,9 @@ internal sealed class FakeConnector : Connector.ConnectorBase
     /// <summary>Awaited before responses.</summary>
     public Task Answering { get; set; } = Task.CompletedTask;
 
+    /// <summary>Awaited before each listing.</summary>
+    public Task Listing { get; set; } = Task.CompletedTask;
+
     public int MostAtATime { get; private set; }
 
     private int _questions;
@@ -71,6 +74,7 @@ internal sealed class FakeConnector : Connector.ConnectorBase
     public override async Task ListPins(ListPinsRequest request, IServerStreamWriter<ListPinsResponse> responseStream, ServerCallContext context)
     {
         Interlocked.Increment(ref _listings);
+        await Listing.WaitAsync(context.CancellationToken);
         if (!Up)
             throw new RpcException(new Status(StatusCode.Unavailable, "Post \"pin/ls?stream=true&type=recursive\": refused"));
         foreach (var chunk in Pins.ToArray().Chunk(500))

@@ -34,6 +34,37 @@ public sealed class LargePinsetTests
         Assert.Equal(TrackerStatus.Unpinned, (await peer.StatusAsync(CidOf(5000))).Status);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public async Task A_report_admits_further_copies_until_the_check_or_the_search_has_ended(int pins)
+    {
+        await using var peer = await TrackerFixture.OpenAsync();
+        await UntilReportAsync(report => report.Header.Presence == PeerPresence.Present);
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (pins > OperationTracker.MaxSingleRequests)
+            peer.Connector.Listing = released.Task;
+        else
+            peer.Connector.Answering = released.Task;
+        peer.Connector.Pins[CidOf(pins - 1)] = DaemonPin.Recursive;
+        peer.State.Put([.. Enumerable.Range(0, pins).Select(number => CreatePin(number, TrackerFixture.Other))]);
+        await peer.UntilAsync(CidOf(0), TrackerStatus.Remote);
+
+        Assert.True(await peer.ReportCopiesAsync() is { Header: { Presence: PeerPresence.Present, MayRetainMore: true }, Copies: [] });
+
+        released.SetResult();
+        await UntilReportAsync(report => report.Header is { Presence: PeerPresence.Present, MayRetainMore: false });
+        var copy = Assert.Single((await peer.ReportCopiesAsync()).Copies);
+        Assert.Equal((CidOf(pins - 1), CopyState.Retained), (copy.Cid.ToCid(), copy.State));
+
+        async Task UntilReportAsync(Func<ReportCopiesResponse, bool> isWanted)
+        {
+            using var timeout = new CancellationTokenSource(TrackerFixture.Patience);
+            while (!isWanted(await peer.ReportCopiesAsync()))
+                timeout.Token.ThrowIfCancellationRequested();
+        }
+    }
+
     [Fact]
     public async Task A_load_queues_no_listed_pin_and_statuses_name_its_progress()
     {

@@ -31,7 +31,11 @@ internal sealed class TrackerFixture : IAsyncDisposable
         Settings = settings ?? new TrackerOptions();
         _state = Server("state", s => s.AddSingleton(State), a => a.MapGrpcService<FakeState>());
         _connector = Server("connector", s => s.AddSingleton(Connector), a => a.MapGrpcService<FakeConnector>());
-        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service), a => a.MapGrpcService<Cluster.Tracker.Services.TrackerService>());
+        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports), a =>
+        {
+            a.MapGrpcService<Cluster.Tracker.Services.TrackerService>();
+            a.MapGrpcService<Cluster.Tracker.Services.CopyReportApiService>();
+        });
     }
 
     public TrackerOptions Settings { get; }
@@ -120,6 +124,13 @@ internal sealed class TrackerFixture : IAsyncDisposable
         new TrackerStatusAllRequest { StatusMask = (int)mask, AtLeastSequence = State.Sequence, RequireIpfs = requireIpfs }, deadline: Soon));
 
     public Task<List<PinInfo>> RecoverAllAsync() => ReadAsync(Client.RecoverAll(new TrackerRecoverAllRequest(), deadline: Soon));
+
+    public async Task<ReportCopiesResponse> ReportCopiesAsync()
+    {
+        var request = new ReportCopiesRequest { AtLeastSequence = State.Sequence };
+        using var call = new CopyReportService.CopyReportServiceClient(_channels[^1]).ReportCopies(request, deadline: Soon);
+        return await call.ResponseStream.ReadAllAsync().SingleAsync();
+    }
 
     /// <summary>Waits for a status; fails after a timeout.</summary>
     public async Task<PinInfo> UntilAsync(Cid cid, TrackerStatus status)

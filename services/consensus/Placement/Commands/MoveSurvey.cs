@@ -17,18 +17,24 @@ public sealed class MoveSurvey(PlacementContext context)
         var view = present with { Draining = [.. present.Draining, peer] };
         var report = new MoveReportBuilder(context, present.Draining.Contains(peer));
         var since = (context.FindMark(MarkType.Drain, peer)?.Since ?? context.Time.GetUtcNow()).ToUnixTimeSeconds();
-        var query = new CensusQuery { Leaving = [peer], Filter = static count => count.IsOnLeaving };
+        var query = new CensusQuery { Leaving = [peer], Filter = static count => count.IsOnLeaving || count.LosesLastCopy };
+        var mayHoldLastCopy = false;
         var summary = await WalkAsync(query, report, GetStatus, cancellationToken);
 
         // A peer that lags may retain copies that it has not reported.
-        return await report.BuildAsync(
-            isOpen: summary.Peers.Any(each => each.Peer == peer && each.Presence == PeerPresence.Lagging), cancellationToken);
+        var isLagging = summary.Peers.Any(each => each.Peer == peer && each.Presence == PeerPresence.Lagging);
+        return await report.BuildAsync(isOpen: isLagging || mayHoldLastCopy, cancellationToken);
 
-        // Under steady ingest some peer is always fetching. A later pin on all peers counts only while this peer alone has it.
-        MoveStatus GetStatus(PinCensus pin) =>
-            pin.Pin.IsOnAllPeers && pin.Pin.Timestamp.UnixSeconds > since && pin.Count is { Good: 0 } or { GoodElsewhere: > 0 }
+        // Under steady ingest some peer is always fetching. A later pin on all peers counts only while this peer alone has it,
+        // and a later pin of other peers only once this peer has found a copy of it.
+        MoveStatus GetStatus(PinCensus pin)
+        {
+            var isLater = pin.Pin.Timestamp.UnixSeconds > since;
+            mayHoldLastCopy |= !pin.Count.IsOnLeaving && !isLater;
+            return pin.Pin.IsOnAllPeers && isLater && pin.Count is { Good: 0 } or { GoodElsewhere: > 0 }
                 ? new(MoveStage.Completed)
                 : MoveStatus.FromDrain(pin, peer, view);
+        }
     }
 
     /// <summary>Reports the moves that a repair would make now, and the copies that are still missing.</summary>
