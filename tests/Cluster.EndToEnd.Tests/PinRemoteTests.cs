@@ -148,6 +148,9 @@ public sealed class PinRemoteTests
             case "pin/rm":
                 _pinned.TryRemove(cid!, out _);
                 return Step.Answer(200, $$"""{"Pins":["{{cid}}"]}""");
+            case "block/get":
+                // It has no blocks to check. A 500 would mean that the copy is damaged.
+                return Step.Answer(404, "404 page not found\n", "text/plain");
             case "repo/stat":
                 return Step.Answer(200, """{"RepoSize":1000,"StorageMax":10000000000}""");
             case "swarm/peers":

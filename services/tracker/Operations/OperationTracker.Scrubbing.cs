@@ -109,8 +109,9 @@ public sealed partial class OperationTracker
     }
 
     /// <summary>Whether a pin may have reused blocks from before a restart: it was interrupted, or the index lost its completion.</summary>
+    /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
     private bool SpansRestart(TrackedPin pin, DateTimeOffset startedAt) =>
-        pin.Created < _restartedAt && startedAt - _restartedAt < settings.RecentPinAge;
+        _restartedAt - pin.Created >= TimeSpan.FromSeconds(1) && startedAt - _restartedAt < settings.RecentPinAge;
 
     private sealed record CheckSelection(DateTimeOffset WrittenSince, DateTimeOffset At, ScrubPosition After);
 }

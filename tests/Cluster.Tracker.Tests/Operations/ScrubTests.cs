@@ -89,6 +89,18 @@ public sealed class ScrubTests
     }
 
     [Fact]
+    public void A_record_of_the_second_of_a_start_is_not_taken_for_an_older_one()
+    {
+        _peer.Pass(TimeSpan.FromSeconds(1.5));
+        _peer.Restart();
+        _peer.Track(1, created: Start);
+        _peer.Track(2, created: Start.AddSeconds(1));
+        _peer.Complete(1);
+        _peer.Complete(2);
+        AssertQueue(ScrubQueue.Urgent, 1);
+    }
+
+    [Fact]
     public void A_size_comes_from_the_fetch_or_a_verification_and_ends_with_the_copy()
     {
         _peer.Track(1);
