@@ -22,6 +22,29 @@ public class ClientTests
         Assert.EndsWith("An error occurred:\n  Code: 500\n  Message: some failure; another\n", run.Output);
     }
 
+    // LOCALHOST is no name that the program knows as this machine's.
+    [Theory]
+    [InlineData("/ip4/127.0.0.1", false, (byte)'G')]
+    [InlineData("/dns4/LOCALHOST", false, 0x16)]
+    [InlineData("/dns4/LOCALHOST", true, (byte)'G')]
+    public async Task A_key_leaves_the_machine_only_over_TLS_unless_that_is_declined(string host, bool forceHttp, byte firstByte)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var port = ((IPEndPoint)listener.LocalEndpoint).Port;
+        var run = CtlResult.OfAsync("--host", $"{host}/tcp/{port}", "--key", "secret", $"--force-http={forceHttp}", "id");
+        var start = new byte[1];
+        using (var client = await listener.AcceptTcpClientAsync(timeout.Token))
+        {
+            await client.GetStream().ReadExactlyAsync(start, timeout.Token);
+            listener.Stop();
+        }
+
+        await run;
+        Assert.Equal(firstByte, start[0]);
+    }
+
     [Theory]
     [InlineData("/https")]
     [InlineData("/tls/http")]

@@ -63,6 +63,7 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
         var file = Path.Combine(First.Folder, "upload");
         await File.WriteAllBytesAsync(file, IpfsContent.CreateFile());
         var cid = await First.RunAsAsync(key, $"add -Q {file}");
+        Assert.StartsWith("200", await SendAsync(key, "GET", $"{First.Rest}api/v1/content/{cid.Trim()}?length=1"));
         Assert.Single(JsonNode.Parse(await First.RunAsAsync(Root, $"--enc json pin ls {cid}"))!["allocations"]!.AsArray());
         await File.WriteAllBytesAsync(file, IpfsContent.CreateFile(3_000_000));
         Assert.Contains("the upload does not fit", await First.RunAsAsync(key, $"add {file}", fails: true));
@@ -93,6 +94,9 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
         await WaitAsync(dave, $"{Second.PinningService}pins?status=failed", "quota exceeded");
         await WaitAsync(erin, $"{Second.Rest}pins?filter=pin_error", "no part of the content was found within 1s");
         await WaitAsync(Root, $"{Second.Rest}allocations/{large}", "^404");
+        await WaitAsync(dave, $"{First.Rest}api/v1/pins/{large}", "quota exceeded");
+        foreach (var read in new[] { "", "?car=true", "/entries" })
+            Assert.Matches("(?s)^400.*quota exceeded", await SendAsync(dave, "GET", $"{First.Rest}api/v1/content/{large}{read}"));
     }
 
     [Fact]
@@ -110,6 +114,23 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
             Assert.StartsWith("401", await SendAsync(key, "GET", url));
             Assert.StartsWith("401", await SendAsync(null, "GET", url));
         }
+    }
+
+    [Fact]
+    public async Task A_user_is_changed_gets_a_labelled_key_and_leaves_its_pins_behind()
+    {
+        var (key, cid) = (await AddUserAsync("--max-pins 1 grace"), InlineCids.Create(30, 2));
+        Assert.StartsWith("200", await SendAsync(key, "POST", $"{First.Rest}pins/{cid}"));
+        await First.RunAsAsync(Root, "users set --max-bytes 5MB grace");
+        Assert.Matches("grace +pin +1 of 1 .* of 5.0 MB", await First.RunAsAsync(Root, "users ls"));
+
+        await First.RunAsAsync(Root, "keys create --label laptop --expire-in 1h grace");
+        Assert.Matches("(?s)laptop.*expire_?[tT]ime|expire_?[tT]ime.*laptop", await First.RunAsAsync(Root, "--enc json keys ls grace"));
+
+        Assert.Contains("--keep-pins", await First.RunAsAsync(Root, "users rm grace", fails: true));
+        await First.RunAsAsync(Root, "users rm --keep-pins grace");
+        await WaitAsync(key, $"{Second.Rest}version", "^401");
+        await WaitAsync(Root, $"{Second.Rest}allocations/{cid}", "^200");
     }
 
     private Task<string> AddBlocksAsync() => Ipfs.AddFileAsync(IpfsContent.CreateFile(), "pin=false");

@@ -16,6 +16,8 @@ namespace Cluster.Gateway.PublicApi.Content;
 /// <summary>The handlers of <see cref="ContentService"/>.</summary>
 internal sealed class ContentApi(ServiceClients peer, ILogger logger) : ContentService.ContentServiceBase
 {
+    private const int FirstCopyTimeoutSeconds = 10;
+
     public ApiService Service => new(ContentService.Descriptor, binder => ContentService.BindService(binder, this), new()
     {
         [nameof(Add)] = Permission.WritePins,
@@ -132,8 +134,19 @@ internal sealed class ContentApi(ServiceClients peer, ILogger logger) : ContentS
     }
 
     /// <summary>Requires a pin that the caller may see. Otherwise the API would be an open IPFS gateway.</summary>
-    private async Task<ByteString> FindPinAsync(string cid, CancellationToken cancellationToken) =>
-        (await peer.CallAsync(new() { Allocation = new() { Cid = ApiFields.ParseCid(cid, "cid") } }, cancellationToken)).Pin.Cid;
+    private async Task<ByteString> FindPinAsync(string cid, CancellationToken cancellationToken)
+    {
+        var result = await peer.CallAsync(new() { Allocation = new() { Cid = ApiFields.ParseCid(cid, "cid") } }, cancellationToken);
+
+        // A read fetches what the cluster lacks, and no quota would count that.
+        if (CurrentCaller.Owner is not null)
+        {
+            var wait = new PinWait { Copies = 1, Timeout = new() { Seconds = FirstCopyTimeoutSeconds } };
+            await new PinStatusReader(peer).ReadAsync(cid, wait, cancellationToken);
+        }
+
+        return result.Pin.Cid;
+    }
 
     private async Task RelayAsync<TSource, T>(
         Func<CallOptions, AsyncServerStreamingCall<TSource>> open,
