@@ -43,7 +43,7 @@ internal static class DoctorCommand
         {
             using var peer = await RunningPeer.FindAsync(invocation, context, "checking the peer", cancellationToken);
             var diagnosis = new PeerDiagnosis(peer.Channels.For(ServiceName.Consensus), peer.Channels.For(ServiceName.Connector));
-            findings = await diagnosis.RunAsync(id => id == kubo?.PeerId ? repository.FreeBytes : null, cancellationToken);
+            findings = await diagnosis.RunAsync(id => id == kubo?.PeerId ? repository : null, cancellationToken);
         }
         catch (StartupException error)
         {

@@ -27,7 +27,7 @@ internal static class StateCrdtCommands
                 Action = Opened(WriteDotAsync),
             },
             new Command("mark-dirty", "have the peer search the history for missing parts") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: true)) },
-            new Command("mark-clean", "withdraw that request") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: false)) },
+            new Command("mark-clean", "cancel the search that mark-dirty has ordered") { Action = Opened((invocation, run, store, _) => MarkAsync(invocation, run, store, dirty: false)) },
         ],
     };
 

@@ -20,10 +20,10 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
     public static string GetReason(RpcException error) => error.Status.Detail is { Length: > 0 } text ? text : "no response in time";
 
     /// <summary>Runs all checks. One that fails is a finding, and the others still run.</summary>
-    /// <param name="findFreeBytes">Returns the free bytes on the disk of the IPFS daemon with an ID; null if they are unknown.</param>
+    /// <param name="findRepository">Returns the repository of the IPFS daemon with an ID; null unless the peer runs it.</param>
     /// <param name="cancellationToken">Cancels the checks.</param>
     /// <exception cref="RpcException">The consensus service does not respond.</exception>
-    public async Task<List<Finding>> RunAsync(Func<string, long?> findFreeBytes, CancellationToken cancellationToken)
+    public async Task<List<Finding>> RunAsync(Func<string, KuboRepository?> findRepository, CancellationToken cancellationToken)
     {
         var response = await new SetupService.SetupServiceClient(consensus).DiagnoseAsync(new(), Limit(cancellationToken));
         List<Finding> findings = [.. response.Findings];
@@ -34,11 +34,12 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
             return [.. findings, Findings.Create("ipfs", "the IPFS daemon does not respond: " + ipfs.Error, Cure)];
         }
 
+        var repository = findRepository(ipfs.Id);
         (string Topic, Task<Finding?[]> Check)[] checks =
         [
             ("swarm", CheckSwarmAsync(ipfs.Id, cancellationToken)),
-            ("storage", CheckStorageAsync(findFreeBytes(ipfs.Id), cancellationToken)),
-            ("sync", CheckSyncAsync(cancellationToken)),
+            ("storage", CheckStorageAsync(repository, cancellationToken)),
+            ("sync", CheckSyncAsync(repository, cancellationToken)),
         ];
         foreach (var (topic, check) in checks)
         {
@@ -69,18 +70,18 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         }
     }
 
-    private async Task<Finding?[]> CheckStorageAsync(long? freeBytes, CancellationToken cancellationToken)
+    private async Task<Finding?[]> CheckStorageAsync(KuboRepository? repository, CancellationToken cancellationToken)
     {
         var stat = await _connector.RepoStatAsync(new(), Limit(cancellationToken));
-        return [StorageDiagnosis.Check(stat.RepoSize, stat.StorageMax, freeBytes)];
+        return [StorageDiagnosis.Check(stat.RepoSize, stat.StorageMax, repository?.FreeBytes, repository?.Root)];
     }
 
-    private async Task<Finding?[]> CheckSyncAsync(CancellationToken cancellationToken)
+    private async Task<Finding?[]> CheckSyncAsync(KuboRepository? repository, CancellationToken cancellationToken)
     {
         var datastore = await _connector.ConfigKeyAsync(new() { Path = "Datastore" }, Limit(cancellationToken));
-        const string Cure = "set \"sync\": true for flatfs in Datastore.Spec (\"ipfs config edit\"), then restart the IPFS daemon";
+        var cure = "to set \"sync\": true for flatfs in Datastore.Spec, " + IpfsCures.Configure("edit", repository?.Root);
         return new KuboConfiguration(new JsonObject { ["Datastore"] = JsonNode.Parse(datastore.Json) }).HasUnsyncedBlocks
-            ? [Findings.Create("sync", "the IPFS daemon does not sync its blocks: a power cut can empty the newest ones", Cure)]
+            ? [Findings.Create("sync", "the IPFS daemon does not sync its blocks: a power cut can empty the newest ones", cure)]
             : [];
     }
 

@@ -9,12 +9,12 @@ internal static class StorageDiagnosis
 {
     private const ulong KuboDefault = 10_000_000_000;
 
-    /// <summary>Returns a finding, or null. The free bytes of the disk are known only for a repository of the peer itself.</summary>
-    public static Finding? Check(ulong used, ulong max, long? freeBytes)
+    /// <summary>Returns a finding, or null. The free bytes and the repository are known only for the peer's own Kubo.</summary>
+    public static Finding? Check(ulong used, ulong max, long? freeBytes, string? repository = null)
     {
         var capacity = used + (ulong?)freeBytes;
         var size = capacity is { } known ? Format(known - ((known - used) / 5)) : "SIZE";
-        var cure = $"run \"ipfs config Datastore.StorageMax {size}\" on its repository, then restart the IPFS daemon";
+        var cure = IpfsCures.Configure($"Datastore.StorageMax {size}", repository);
         if (max > capacity)
             return Findings.Create("storage", $"StorageMax is {Format(max)}, but the disk holds only {Format(capacity.Value)}", cure);
         if (used >= max / 10 * 9)

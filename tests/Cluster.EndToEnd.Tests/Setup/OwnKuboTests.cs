@@ -32,7 +32,10 @@ public sealed partial class OwnKuboTests
         await one.StartAsync(
             $"CLUSTER_SECRET={new string('a', 64)} CLUSTER_DISABLEREPINNING=true "
             + $"CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094 {Daemon}");
-        Assert.Equal(["repair", "access", "storage", "sync"], GetTopics(await one.RunAsync(Doctor, exitCode: 1)));
+        var findings = await one.RunAsync(Doctor, exitCode: 1);
+        Assert.Equal(["repair", "access", "storage", "sync"], GetTopics(findings));
+        await one.RunAsync(StorageCure().Match(findings).Value);
+        Assert.DoesNotContain("9PB", await one.RunAsync("cat .ipfs-cluster/ipfs/config"));
         Assert.Contains("the peer runs with another secret", await one.RunAsync("ipfs-cluster-service invite", exitCode: 1));
 
         await one.SignalAsync("KILL");
@@ -87,7 +90,7 @@ public sealed partial class OwnKuboTests
         await one.RunAsync("ipfs-cluster-service --config peers/2/cluster doctor; grep 'Daemon is ready' peers/2/ipfs.log");
         Assert.Equal(0, await one.SignalAsync("INT"));
 
-        await one.StartAsync(run, "Ctrl-C stops");
+        await one.StartAsync(run, "Web console: http://127.0.0.1:9094/console");
 
         Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
         Assert.Equal(0, await one.SignalAsync("TERM"));
@@ -95,6 +98,9 @@ public sealed partial class OwnKuboTests
     }
 
     private static IEnumerable<string> GetTopics(string findings) => Topic().Matches(findings).Select(static match => match.Value);
+
+    [GeneratedRegex("(?<=run \")[^\"]*StorageMax[^\"]*")]
+    private static partial Regex StorageCure();
 
     [GeneratedRegex(@"(?<=link: )http\S+")]
     private static partial Regex Link();
