@@ -195,6 +195,7 @@ export const text = {
     since: (time: string) => `Figures since ${time}.`,
     steady: (value: string) => `Steady at ${value}.`,
     range: (low: string, high: string, last: string) => `${low} to ${high}, last ${last}.`,
+    inAll: (summary: string) => `In all: ${summary.charAt(0).toLowerCase()}${summary.slice(1)}`,
   },
 
   problems: {

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Cluster.WebConsole.Tests;
 
 [Trait("Category", "Long")]
@@ -13,22 +15,25 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
     {
         var (cluster, members) = (fixture.Cluster, fixture.Cluster.Members);
         await Tab.SeeAsync("No pins yet. Drop a file on this page, or pin a CID.");
-        await VisitAsync("empty", "", "/pins", "/problems", "/activity", "/add");
+        await VisitAsync("empty", "", "/pins", "/problems", "/peers", "/activity", "/users", "/add");
 
         var cid = await cluster.StoreAsync("invoices 2026-10", "finance", members[0], members[2]);
         await cluster.StoreAsync("press photos", "media", members[2]);
         await cluster.StoreAsync(new string('W', 120), new string('x', 80), members[0], members[1]);
         await fixture.Peer.UnpinAsync(await cluster.StoreAsync("old backup"));
         var key = await fixture.Peer.CreateUserAsync("alice", "pin", new { maxPins = 100, maxBytes = 20_000_000_000 });
+        var readerKey = await fixture.Peer.CreateUserAsync("rita", "read");
         await Tab.ShowAsync("");
         await Tab.SeeAsync("Your content is safe");
         await VisitAsync("healthy", "", "/pins", $"/pins/{cid}");
         await OpenDialogAsync("Share", "Close");
-        await VisitAsync("healthy", "/peers");
+        await VisitAsync("healthy", "/problems", "/activity", "/add", "/peers");
         await VisitAsync("healthy", $"/peers/{members[1].Id}", "/users");
         await OpenDialogAsync("Change", "Cancel");
         await Tab.PressAsync("New key");
         await OpenDialogAsync("Create the key", "Close");
+
+        await VisitRunningJobAsync(members[1].Id);
 
         await fixture.Peer.PinAsync(ApiCalls.CreateUnreadableCid(), $"name=sensor+log&replication=1&user-allocations={members[0].Id}");
         await members[1].SetStorageMaxAsync("500kB");
@@ -37,16 +42,38 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         await Tab.ShowAsync("");
         await Tab.SeeAsync("peer3 has not answered");
         await Tab.SeeAsync("2 pins have no good copy");
-        await VisitAsync("trouble", "", "/pins", $"/pins/{cid}", "/problems", "/peers", "/activity", "/add");
+        await VisitAsync("trouble", "", "/pins", $"/pins/{cid}", "/problems", "/peers", $"/peers/{members[2].Id}", "/activity", "/add");
 
         await OpenDialogAsync("anna", "Sign out");
         await Tab.Page.Locator(".entrance form").WaitForAsync();
         _faults.AddRange(await Tab.AuditLooksAsync("sign-in"));
         await Tab.SignInAsync(key);
-        await VisitAsync("customer", "/pins");
+        await VisitAsync("customer", "/pins", "/add");
+        await OpenDialogAsync("alice", "Sign out");
+        await Tab.SignInAsync(readerKey);
+        await VisitAsync("reader", "", "/peers");
 
         Assert.True(_faults.Count == 0, string.Join('\n', _faults));
         Tab.AssertCleanLog();
+    }
+
+    /// <summary>Real moves of a test end before their rate is known, so the overview gets a prepared job.</summary>
+    private async Task VisitRunningJobAsync(string peer)
+    {
+        await Tab.Page.RouteAsync("**/GetOverview", async route =>
+        {
+            var response = await route.FetchAsync();
+            var overview = JsonNode.Parse(await response.TextAsync())!;
+            overview["jobs"] = JsonNode.Parse($$"""
+                [{"type": "JOB_TYPE_DRAIN", "peer": "{{peer}}", "startTime": "2026-01-01T00:00:00Z", "progress": {"remainingPins": "30",
+                  "totalPins": "90", "remainingBytes": "5000000000", "blockedPins": "0", "settled": false, "timeLeft": "720s"} }]
+                """);
+            await route.FulfillAsync(new() { Response = response, Body = overview.ToJsonString() });
+        });
+        await Tab.ShowAsync("");
+        await Tab.SeeAsync("about 12 min left");
+        await VisitAsync("moving", "");
+        await Tab.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
     }
 
     private async Task VisitAsync(string state, params string[] paths)

@@ -60,5 +60,6 @@ export function summarize({ times, lines, format }: ChartModel) {
   if (times.length < 2) return text.charts.collecting;
   if (sums.length === 0) return text.charts.nothing;
   const [low, high] = [format(Math.min(...sums)), format(Math.max(...sums))];
-  return low === high ? text.charts.steady(low) : text.charts.range(low, high, format(sums.at(-1) ?? 0));
+  const summary = low === high ? text.charts.steady(low) : text.charts.range(low, high, format(sums.at(-1) ?? 0));
+  return lines.length > 1 ? text.charts.inAll(summary) : summary;
 }
