@@ -22,11 +22,16 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     /// <summary>Awaited before each commit.</summary>
     public Func<CancellationToken, Task> BeforeCommit { get; set; } = static _ => Task.CompletedTask;
 
+    /// <summary>Completes when no merge of states is due.</summary>
+    public Task StateMerged { get; set; } = Task.CompletedTask;
+
     public string Kind => "crdt";
 
     public PinStore State => inner.State;
 
     public Task ReadyAsync(CancellationToken cancellationToken) => inner.ReadyAsync(cancellationToken);
+
+    public Task StateMergedAsync(CancellationToken cancellationToken) => StateMerged.WaitAsync(cancellationToken);
 
     public async ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {

@@ -57,6 +57,21 @@ public sealed class RepinningTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Repinning_writes_no_pin_that_a_due_merge_of_states_removes()
+    {
+        var merged = new TaskCompletionSource();
+        Peerset.StateMerged = merged.Task;
+        await _peer.PinAsync(Request(2, Factors(2, 2)));
+
+        var step = _peer.Repinner.StepAsync(new JobKey(_peer.Repinner.Kinds[0], Id(1)), default, default);
+        await _peer.Consensus.CommitAsync([Cluster.Consensus.Replication.StateOperation.Remove(Cid(2))], default);
+        merged.SetResult();
+
+        Assert.Equal(1, (await step.WaitAsync(Timeout)).Examined);
+        Assert.Null(_peer.State.Find(Cid(2)));
+    }
+
+    [Fact]
     public async Task A_removal_moves_nothing_while_repinning_is_disabled()
     {
         await using var peer = new TestPeer(wrap: static inner =>
