@@ -3,7 +3,7 @@ lint:
   use:
     - STANDARD
   except:
-    # New services are named like the released ones, and share their messages.
+    # Internal services are named like the released ones, and share their messages. The public API returns resources, after Google's guidelines.
     - SERVICE_SUFFIX
     - RPC_REQUEST_RESPONSE_UNIQUE
     - RPC_REQUEST_STANDARD_NAME
