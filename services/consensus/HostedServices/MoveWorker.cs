@@ -11,6 +11,9 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(200);
 
+    // Each step counts copies on all peers and commits. The window of a receiver holds more than it fetches in this time.
+    private static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(120);
+
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -18,14 +21,15 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
         meter.CreateObservableGauge("ipfscluster_moves_pending", Measure, description: "Moves that this peer has queued or in transfer");
         await readiness.WhenReady.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(
-            RunAsync(starter.StepAsync, () => starter.IsTransferring, stoppingToken),
-            RunAsync(finisher.StepAsync, () => finisher.HasMore, stoppingToken));
+            RunAsync(starter.StepAsync, () => starter.IsTransferring, RefillInterval, stoppingToken),
+            RunAsync(finisher.StepAsync, () => finisher.HasMore, MinBackoff, stoppingToken));
     }
 
     private IEnumerable<Measurement<int>> Measure() => Enum.GetValues<MoveReason>().Select(reason => new Measurement<int>(
         starter.GetPending(reason), new KeyValuePair<string, object?>("reason", reason.ToString().ToLowerInvariant())));
 
-    private async Task RunAsync(Func<CancellationToken, Task<bool>> step, Func<bool> isBusy, CancellationToken cancellationToken)
+    private async Task RunAsync(
+        Func<CancellationToken, Task<bool>> step, Func<bool> isBusy, TimeSpan minBusyDelay, CancellationToken cancellationToken)
     {
         var delay = MinBackoff;
         var isCaughtUp = false;
@@ -38,7 +42,7 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
                     await context.Consensus.CaughtUpAsync(cancellationToken);
                 isCaughtUp = true;
                 await context.Consensus.StateMergedAsync(cancellationToken);
-                delay = await step(cancellationToken) ? MinBackoff
+                delay = await step(cancellationToken) ? isBusy() ? minBusyDelay : MinBackoff
                     : !isBusy() ? IdleInterval
                     : delay * 2 < MaxBackoff ? delay * 2 : MaxBackoff;
             }
