@@ -105,9 +105,13 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     {
         var matching = new HashSet<Cid>();
         await VisitAsync(new() { Cids = [.. candidates.Select(pin => pin.Cid)] }, pin => matching.Add(pin.Cid), cancellationToken);
-        _found.AddRange(candidates.Where(pin => matching.Contains(pin.Cid)));
+        _found.AddRange(candidates.Where(pin => matching.Contains(pin.Cid) || IsWantedFailure(pin.Cid)));
         candidates.Clear();
     }
+
+    /// <summary>A request that has failed, or whose content an administrator has unpinned, has no copy that could match.</summary>
+    private bool IsWantedFailure(Cid cid) => HasOwner && request.Peer.IsEmpty && _query.States.Contains(CopyState.Failed)
+        && snapshot.Find(snapshot.Owned.FindNewest(request.Owner, cid)!.HeldCid) is null;
 
     private async Task<IndexRange?> SearchExceptionsAsync(IndexRange range, CancellationToken cancellationToken)
     {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.History;
 using Ipld;
@@ -22,7 +23,10 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         return await CommitAsync(await reader.GetPartsAsync(root, cancellationToken), GoTime.Now(timeProvider), cancellationToken);
     }
 
-    /// <summary>Restores the recent removals page by page. Expired pins stay removed, because their owners wanted that.</summary>
+    /// <summary>
+    /// Restores the recent removals page by page. Expired pins stay removed, because their owners wanted that. So does the content of a
+    /// failed request, which would be fetched outside its quota.
+    /// </summary>
     public async IAsyncEnumerable<(IReadOnlyList<RemovedPin> Restored, IReadOnlyList<RemovedPin> Expired)> RestoreAsync(
         TimeSpan maxAge, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -31,9 +35,18 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         foreach (var page in state.History.List(maxAge))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var byExpiry = page.ToLookup(removed => RestoreRule.HasExpired(removed.Pin, now));
+            var byExpiry = WithoutFailed(page).ToLookup(removed => RestoreRule.HasExpired(removed.Pin, now));
             yield return (await CommitAsync(byExpiry[false], now, cancellationToken), [.. byExpiry[true]]);
         }
+    }
+
+    private List<RemovedPin> WithoutFailed(IEnumerable<RemovedPin> removals)
+    {
+        using var snapshot = state.CreateSnapshot();
+        return [.. removals.Where(removed => !HasFailed(removed.Pin))];
+
+        bool HasFailed(Pin pin) => pin.Author.Length > 0 && RequestedContent.IsOwned(pin)
+            && snapshot.Owned.FindNewest(pin.Author, pin.Cid) is { Failure.Length: > 0 } && snapshot.Requests.CountFor(pin.Cid.Bytes) == 0;
     }
 
     private async Task<IReadOnlyList<RemovedPin>> CommitAsync(

@@ -70,6 +70,20 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public async Task The_content_of_a_failed_request_is_restored_only_by_its_CID()
+    {
+        await using var peer = new TestPeer();
+        await PinAndUnpinAsync(peer, RequestedContent.Mark(Named(1, "too large")) with { Author = "anna" }, Named(2, "mistake"));
+        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Owner = "anna", Failure = "over quota" };
+        await peer.ForceAsync(request.ToPin());
+
+        await CreateRestorer(peer).RestoreAsync(Hour, default).ToListAsync();
+        Assert.Equal(["too large"], List(peer.State));
+        await CreateRestorer(peer).RestoreAsync(TestPeer.Cid(1), default);
+        Assert.Empty(List(peer.State));
+    }
+
+    [Fact]
     public async Task The_content_of_a_removed_request_returns_as_an_ordinary_pin()
     {
         await using var peer = new TestPeer();

@@ -43,6 +43,7 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
             Assert.DoesNotMatch($"\"hers|\"alice|{own}", list);
         }
 
+        Assert.DoesNotContain("pinning-service", await SendAsync(Root, "GET", $"{Second.Rest}api/v1/pins"));
         Assert.StartsWith("404", await SendAsync(bob, "DELETE", $"{Second.Rest}pins/{own}"));
         Assert.StartsWith("404", await SendAsync(bob, "DELETE", $"{Second.PinningService}pins/{own}"));
         Assert.StartsWith("403", await SendAsync(bob, "POST", $"{Second.Proxy}api/v0/refs/local"));
@@ -95,6 +96,8 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
         await WaitAsync(erin, $"{Second.Rest}pins?filter=pin_error", "no part of the content was found within 1s");
         await WaitAsync(Root, $"{Second.Rest}allocations/{large}", "^404");
         await WaitAsync(dave, $"{First.Rest}api/v1/pins/{large}", "quota exceeded");
+        Assert.Contains(large, await First.RunAsAsync(dave, "pin ls --status failed"));
+        Assert.DoesNotContain(large, await Second.RunAsAsync(Root, "pin restore --since 1m"));
         foreach (var read in new[] { "", "?car=true", "/entries" })
             Assert.Matches("(?s)^400.*quota exceeded", await SendAsync(dave, "GET", $"{First.Rest}api/v1/content/{large}{read}"));
     }

@@ -15,7 +15,7 @@ internal static class ApiPinMapper
     {
         Cid = ApiFields.FormatCid(pin.Cid),
         Name = pin.Options.Name,
-        Metadata = { pin.Options.Metadata },
+        Metadata = { pin.Options.Metadata.Where(static entry => entry.Key != Model.PinningService.RequestedContent.Key).ToDictionary() },
         CreateTime = ToStored(pin.Timestamp),
         ExpireTime = ToStored(pin.Options.ExpireAt),
         MinCopies = pin.Options.ReplicationFactorMin,
