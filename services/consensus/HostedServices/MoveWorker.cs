@@ -11,7 +11,7 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(200);
 
-    // Each step counts copies on all peers and commits. The window of a receiver holds more than it fetches in this time.
+    // Each step counts copies on all peers and commits. While moves wait at their receivers, that need not be prompt.
     private static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(120);
 
     /// <inheritdoc/>
@@ -21,15 +21,15 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
         meter.CreateObservableGauge("ipfscluster_moves_pending", Measure, description: "Moves that this peer has queued or in transfer");
         await readiness.WhenReady.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(
-            RunAsync(starter.StepAsync, () => starter.IsTransferring, RefillInterval, stoppingToken),
-            RunAsync(finisher.StepAsync, () => finisher.HasMore, MinBackoff, stoppingToken));
+            RunAsync(starter.StepAsync, () => starter.IsTransferring, () => starter.HasReserve ? RefillInterval : MinBackoff, stoppingToken),
+            RunAsync(finisher.StepAsync, () => finisher.HasMore, static () => MinBackoff, stoppingToken));
     }
 
     private IEnumerable<Measurement<int>> Measure() => Enum.GetValues<MoveReason>().Select(reason => new Measurement<int>(
         starter.GetPending(reason), new KeyValuePair<string, object?>("reason", reason.ToString().ToLowerInvariant())));
 
     private async Task RunAsync(
-        Func<CancellationToken, Task<bool>> step, Func<bool> isBusy, TimeSpan minBusyDelay, CancellationToken cancellationToken)
+        Func<CancellationToken, Task<bool>> step, Func<bool> isBusy, Func<TimeSpan> getMinDelay, CancellationToken cancellationToken)
     {
         var delay = MinBackoff;
         var isCaughtUp = false;
@@ -42,7 +42,7 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
                     await context.Consensus.CaughtUpAsync(cancellationToken);
                 isCaughtUp = true;
                 await context.Consensus.StateMergedAsync(cancellationToken);
-                delay = await step(cancellationToken) ? isBusy() ? minBusyDelay : MinBackoff
+                delay = await step(cancellationToken) ? getMinDelay()
                     : !isBusy() ? IdleInterval
                     : delay * 2 < MaxBackoff ? delay * 2 : MaxBackoff;
             }

@@ -22,6 +22,7 @@ public sealed class MoveTests
         var report = await cluster.Survey.SurveyDrainAsync(Id(1), default);
         Assert.Equal((150 - fetching, fetching, 150L * size), (report.Queued, report.Fetching, report.Bytes));
         Assert.Equal(150, cluster.Starter.GetPending(MoveReason.Drain));
+        Assert.Equal(fetching > 4, cluster.Starter.HasReserve);
         cluster.Peer.Copies.Fetched = 300;
         Assert.Equal(report.Bytes - (300 * fetching), (await cluster.Survey.SurveyDrainAsync(Id(1), default)).Bytes);
 

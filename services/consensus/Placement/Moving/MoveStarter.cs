@@ -16,6 +16,9 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
 
     private const int MaxQueued = 1024;
 
+    /// <summary>Twice the pins that a receiver fetches at a time by default.</summary>
+    private const int MinMovesForReserve = 20;
+
     private static readonly TimeSpan MinScanInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxOrderScanInterval = TimeSpan.FromSeconds(10);
 
@@ -32,6 +35,9 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
 
     /// <summary>Whether transfers are in progress, whose end should be noticed soon.</summary>
     public bool IsTransferring => _scan is not null && _window.Moves.Any();
+
+    /// <summary>Whether so many moves have started that receivers have more than they fetch at a time.</summary>
+    public bool HasReserve => _window.Moves.Count() >= MinMovesForReserve;
 
     private bool IsStarting => context.Time.GetUtcNow() - _startedAt < StartDelay;
 
