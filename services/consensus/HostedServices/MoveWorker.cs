@@ -21,7 +21,8 @@ public sealed class MoveWorker(PlacementContext context, MoveStarter starter, Mo
         meter.CreateObservableGauge("ipfscluster_moves_pending", Measure, description: "Moves that this peer has queued or in transfer");
         await readiness.WhenReady.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(
-            RunAsync(starter.StepAsync, () => starter.IsTransferring, () => starter.HasReserve ? RefillInterval : MinBackoff, stoppingToken),
+            RunAsync(
+                starter.StepAsync, () => starter.IsTransferring, () => starter.HasReserve ? RefillInterval : MinBackoff, stoppingToken),
             RunAsync(finisher.StepAsync, () => finisher.HasMore, static () => MinBackoff, stoppingToken));
     }
 
