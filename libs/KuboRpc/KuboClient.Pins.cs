@@ -13,6 +13,9 @@ public sealed partial class KuboClient
 
     private const int MaxShortAnswer = 1024 * 1024;
 
+    /// <summary>Time that a cancelled <c>pin/add</c> gets to end. Kubo may complete an aborted one after the unpin that follows it.</summary>
+    private static readonly TimeSpan MinPinAddTime = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Whether the configuration forbids unpinning.</summary>
     public bool IsUnpinDisabled => _options.UnpinDisabled;
 
@@ -208,8 +211,10 @@ public sealed partial class KuboClient
             _ => "recursive=true",
         };
         var named = name.Length > 0 ? $"&name={JsonFields.Escape(name)}" : "";
+        cancellationToken.ThrowIfCancellationRequested();
         _observer.PinAddSent();
-        using var limit = _transport.PinLimit(_options.PinTimeout, cancellationToken);
+        using var abort = new DelayedCancellation(MinPinAddTime, cancellationToken);
+        using var limit = _transport.PinLimit(_options.PinTimeout, abort.Token);
         _collection.Add(limit);
         try
         {

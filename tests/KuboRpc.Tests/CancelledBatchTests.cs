@@ -8,6 +8,16 @@ public sealed class CancelledBatchTests
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     [Fact]
+    public void A_young_request_outlasts_its_cancellation_and_an_old_one_does_not()
+    {
+        using var cancellation = new CancellationTokenSource();
+        using var young = new Http.DelayedCancellation(TimeSpan.FromHours(1), cancellation.Token);
+        using var old = new Http.DelayedCancellation(TimeSpan.Zero, cancellation.Token);
+        cancellation.Cancel();
+        Assert.Equal((false, true), (young.Token.IsCancellationRequested, old.Token.IsCancellationRequested));
+    }
+
+    [Fact]
     public async Task A_check_sees_the_pin_that_a_running_batch_makes_despite_its_cancellation()
     {
         var (cid, other) = (Cid.Parse("f015500021000"), Cid.Parse("f015500021001"));
