@@ -14,6 +14,9 @@ public sealed class LargeClusterTests
     private const string Topic = "news";
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500);
 
+    // On a busy machine many steps pass while one thread waits for a core. Long ones would add up to the timeouts of a lookup.
+    private static readonly TimeSpan DialStep = TimeSpan.FromMilliseconds(10);
+
     private sealed class Node(Libp2pHost host, Gossipsub gossip, KademliaDht dht) : IAsyncDisposable
     {
         public Libp2pHost Host => host;
@@ -79,10 +82,10 @@ public sealed class LargeClusterTests
         Assert.NotEqual(old, nodes[2].Host.ListenAddresses[0]);
         seeker.Peerstore.ClearAddresses(moved);
         seeker.Peerstore.AddAddresses(moved, [old], AddressTtl.Permanent);
-        await time.PassUntilAsync(nodes[2].Host.DialAsync(nodes[4].Host.Address()), Step);
+        await time.PassUntilAsync(nodes[2].Host.DialAsync(nodes[4].Host.Address()), DialStep);
         for (int i = 0; i < 20; i++) await time.AdvanceAsync(Step, Step);
         var dial = seeker.DialAsync(moved);
-        await time.PassUntilAsync(dial, Step);
+        await time.PassUntilAsync(dial, DialStep);
         Assert.True((await dial).IsOpen);
         foreach (var node in nodes) await node.DisposeAsync();
     }
