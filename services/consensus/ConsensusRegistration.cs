@@ -75,6 +75,7 @@ internal static class ConsensusRegistration
         parts.AddSingleton(metrics);
         parts.AddSingleton<AlertList>();
         parts.AddSingleton<Readiness>();
+        parts.AddSingleton<KnownMembers>();
         parts.AddSingleton(p => new ClusterLeaver(
             identity.Id, consensus, p.GetRequiredService<DepartureGuard>(), settings, p.GetRequiredService<Readiness>(), logger));
         if (settings.LeaveOnShutdown)
