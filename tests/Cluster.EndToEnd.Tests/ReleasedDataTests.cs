@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.Testing.LocalIpfs;
 
@@ -25,15 +26,20 @@ public sealed class ReleasedDataTests
         await using var ipfs = await IpfsDaemon.StartAsync();
         await using (var peer = await PeerProcess.OpenAsync(Assert.Single(unpacked.GetDirectories()).FullName, ipfs.ApiMultiaddress))
         {
+            var keys = await ReadIfRecordedAsync(folder, "credentials.json");
+            if (keys is not null)
+                peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", (string?)keys["admin"]);
             await peer.StartDaemonAsync();
             Assert.Equal(await ExpectedAsync("allocations.jsonl"), await AnswerAsync(peer, "allocations"));
             await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
+            await AssertAccessAsync(peer, folder, keys);
             Assert.Equal((await ExpectedAsync("pins.jsonl")).Select(WithoutStatus), (await AnswerAsync(peer, "pins")).Select(WithoutStatus));
             Assert.Equal(0, await peer.StopDaemonAsync());
 
             await peer.StartDaemonAsync();
             Assert.Equal(await ExpectedAsync("allocations.jsonl"), await AnswerAsync(peer, "allocations"));
             await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
+            await AssertAccessAsync(peer, folder, keys);
         }
         unpacked.Delete(recursive: true);
 
@@ -52,6 +58,47 @@ public sealed class ReleasedDataTests
         static IEnumerable<string> Requests(string list) => JsonNode.Parse(list)!["results"]!.AsArray()
             .Where(static request => (string?)request!["requestid"] != (string?)request["pin"]!["cid"])
             .Select(static request => $"{request!["requestid"]} {request["created"]} {request["pin"]!.ToJsonString()}");
+    }
+
+    /// <summary>Compares users, keys and webhooks, and tries the keys, if the release recorded them.</summary>
+    private static async Task AssertAccessAsync(PeerProcess peer, string folder, JsonNode? keys)
+    {
+        if (keys is null)
+            return;
+        foreach (var list in new[] { "users", "keys", "webhooks" })
+        {
+            var listed = JsonNode.Parse(await peer.Http.GetStringAsync(new Uri($"api/v1/{list}", UriKind.Relative)));
+            Assert.Empty(FindDifferences(await ReadIfRecordedAsync(folder, $"{list}.json"), listed));
+        }
+
+        Assert.Equal(HttpStatusCode.OK, await GetStatusAsync("api/v1/pins", "alice"));
+        Assert.Equal(HttpStatusCode.Forbidden, await GetStatusAsync("api/v1/webhooks", "alice"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync("api/v1/pins", "revoked"));
+
+        async Task<HttpStatusCode> GetStatusAsync(string route, string key)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, route);
+            request.Headers.Authorization = new("Bearer", (string?)keys[key]);
+            using var response = await peer.Http.SendAsync(request);
+            return response.StatusCode;
+        }
+    }
+
+    /// <summary>Returns the recorded values that have changed. Later versions may add fields, and a webhook's deliveries go on.</summary>
+    private static IEnumerable<string> FindDifferences(JsonNode? recorded, JsonNode? actual) => (recorded, actual) switch
+    {
+        (JsonObject fields, JsonObject other) => fields
+            .Where(static field => field.Key is not ("deliveredCount" or "queuedCount" or "abandonedCount" or "lastError"))
+            .SelectMany(field => FindDifferences(field.Value, other[field.Key])),
+        (JsonArray items, JsonArray other) when items.Count == other.Count =>
+            items.Zip(other, FindDifferences).SelectMany(static found => found),
+        _ => JsonNode.DeepEquals(recorded, actual) ? [] : [$"{recorded?.GetPath()} was {recorded} and is {actual}"],
+    };
+
+    private static async Task<JsonNode?> ReadIfRecordedAsync(string folder, string name)
+    {
+        var file = Path.Combine(folder, name);
+        return File.Exists(file) ? JsonNode.Parse(await File.ReadAllTextAsync(file)) : null;
     }
 
     private static async Task<string[]> AnswerAsync(PeerProcess peer, string route)
