@@ -104,7 +104,10 @@ internal static class ConsensusRegistration
         parts.AddSingleton(new ClosestPeerSelector(identity.Id, consensus));
         parts.AddSingleton<IJobHandler>(p => new PinExpirer(
             consensus, p.GetRequiredService<UnpinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(), settings,
-            p.GetRequiredService<TimeProvider>(), () => p.GetRequiredService<PeeringManager>().Metrics.ClockLead, logger));
+            p.GetRequiredService<TimeProvider>(), p.GetRequiredService<IExpiryClock>(), logger));
+        parts.AddSingleton<IExpiryClock>(p => new MajorityClock(
+            identity.Id, consensus, p.GetRequiredService<KnownMembers>(), metrics,
+            () => p.GetRequiredService<PeeringManager>().Metrics.ClockLead, p.GetRequiredService<TimeProvider>()));
         parts.AddSingleton(p => new JobRunner(
             new JobStore(consensus.State.Database), p.GetServices<IJobHandler>(), p.GetRequiredService<TimeProvider>(), logger));
         parts.AddSingleton(p => new PeerRemover(

@@ -23,7 +23,7 @@ public sealed class StatusTests : IAsyncLifetime
         await _peer.PinAsync(TestPeer.Request(2, new PinOptions()));
         _peer.Tracker.Known[TestPeer.Cid(1)] = FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.Pinning);
 
-        var status = await _peer.Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None);
+        var status = await _peer.Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None);
 
         Assert.Equal((TestPeer.Cid(1), 1UL), Assert.Single(_peer.Tracker.Asked));
         Assert.True(status.InPinset);
@@ -41,12 +41,12 @@ public sealed class StatusTests : IAsyncLifetime
     public async Task A_CID_outside_of_the_pinset_is_unpinned_and_created_now()
     {
         _peer.Tracker.Known[TestPeer.Cid(1)] = FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.Unpinning);
-        var status = await _peer.Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None);
+        var status = await _peer.Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None);
         Assert.False(status.InPinset);
         Assert.Equal(_peer.Clock.GetUtcNow().ToUnixTimeSeconds(), status.Created.Seconds);
         Assert.Equal(V1.TrackerStatus.Unpinned, Assert.Single(status.Peers).Status);
 
-        var local = await _peer.Status.StatusAsync(TestPeer.Cid(1), local: true, CancellationToken.None);
+        var local = await _peer.Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: true, CancellationToken.None);
         Assert.Equal(V1.TrackerStatus.Unpinning, Assert.Single(local.Peers).Status);
         Assert.Null(local.Created);
     }
@@ -55,17 +55,17 @@ public sealed class StatusTests : IAsyncLifetime
     public async Task A_failed_unpin_shows_and_can_be_recovered()
     {
         _peer.Tracker.Known[TestPeer.Cid(1)] = FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.UnpinError, "no");
-        var status = await _peer.Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None);
+        var status = await _peer.Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None);
         Assert.Equal((V1.TrackerStatus.UnpinError, "no"), (status.Peers[0].Status, status.Peers[0].Error));
 
         foreach (var local in new[] { false, true })
         {
-            var recovered = await _peer.Status.RecoverAsync(TestPeer.Cid(1), local, CancellationToken.None);
+            var recovered = await _peer.Status.RecoverAsync(PinScope.All, TestPeer.Cid(1), local, CancellationToken.None);
             Assert.Equal(V1.TrackerStatus.UnpinQueued, Assert.Single(recovered.Peers).Status);
         }
 
         var unknown = await Assert.ThrowsAsync<ClusterException>(
-            async () => await _peer.Status.RecoverAsync(TestPeer.Cid(2), local: true, CancellationToken.None));
+            async () => await _peer.Status.RecoverAsync(PinScope.All, TestPeer.Cid(2), local: true, CancellationToken.None));
         Assert.Equal(ClusterErrorKind.NotFound, unknown.Kind);
     }
 
@@ -84,7 +84,7 @@ public sealed class StatusTests : IAsyncLifetime
         foreach (var local in new[] { false, true })
         {
             _peer.Tracker.Asked.Clear();
-            var status = await _peer.Status.RecoverAsync(root, local, CancellationToken.None);
+            var status = await _peer.Status.RecoverAsync(PinScope.All, root, local, CancellationToken.None);
             Assert.Equal(root.ToBytes(), status.Cid.ToByteArray());
             Assert.Equal([root, dag, .. shards], _peer.Tracker.Asked.Select(a => a.Cid).Order());
         }
@@ -94,7 +94,7 @@ public sealed class StatusTests : IAsyncLifetime
     public async Task Holders_that_cannot_be_reached_are_errors_and_others_remote()
     {
         await _peer.ForceAsync(TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Allocations = [TestPeer.Id(5)] });
-        var status = await _peer.Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None);
+        var status = await _peer.Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None);
         Assert.Equal(
             [(TestPeer.Self, V1.TrackerStatus.Remote), (TestPeer.Id(5), V1.TrackerStatus.ClusterError)],
             status.Peers.Select(p => (PeerId.FromBytes(p.Peer.Span), p.Status)));
@@ -106,7 +106,7 @@ public sealed class StatusTests : IAsyncLifetime
     {
         _peer.HaveFreeSpace(5);
         await _peer.ForceAsync(TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Allocations = [TestPeer.Id(5)] });
-        var status = await _peer.Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None);
+        var status = await _peer.Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None);
         var holder = status.Peers.Single(static p => PeerId.FromBytes(p.Peer.Span) == TestPeer.Id(5));
         Assert.Equal(("ipfs5", "/ip4/192.168.1.5/tcp/4001"), (holder.IpfsPeerId, Assert.Single(holder.IpfsPeerAddresses)));
     }

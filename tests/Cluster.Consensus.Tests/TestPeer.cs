@@ -50,7 +50,8 @@ internal sealed class TestPeer : IAsyncDisposable
         Faults = new FaultClock(Settings, Clock);
         Guard = new DepartureGuard(Placement, new MoveSurvey(Placement));
         Repinner = new PeerRepinner(Placement);
-        var expirer = new PinExpirer(Consensus, Unpins, Responsibility, Settings, Clock, () => ClockLead, logger);
+        ExpiryClock = new MajorityClock(self, Consensus, new KnownMembers(Consensus, Clock), Metrics, () => ClockLead, Clock);
+        var expirer = new PinExpirer(Consensus, Unpins, Responsibility, Settings, Clock, ExpiryClock, logger);
         Jobs = new JobRunner(new JobStore(Database), [Repinner, expirer], Clock, logger);
         Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Guard, Clock, logger);
         Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Remover);
@@ -107,6 +108,8 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public PeerRepinner Repinner { get; }
 
+    public IExpiryClock ExpiryClock { get; }
+
     public JobRunner Jobs { get; }
 
     public PeerRemover Remover { get; }
@@ -126,9 +129,9 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public static PinOptions Factors(int minimum, int maximum) => new() { Replication = new ReplicationFactors(minimum, maximum) };
 
-    public Task<Pin> PinAsync(Pin pin) => Operations.PinAsync(pin, CancellationToken.None).AsTask();
+    public Task<Pin> PinAsync(Pin pin) => Operations.PinAsync(PinScope.All, pin, CancellationToken.None).AsTask();
 
-    public Task<Pin> UnpinAsync(int number) => Operations.UnpinAsync(Cid(number), CancellationToken.None).AsTask();
+    public Task<Pin> UnpinAsync(int number) => Operations.UnpinAsync(PinScope.All, Cid(number), CancellationToken.None).AsTask();
 
     /// <summary>Puts a pin into the state as it is, past all checks.</summary>
     public ValueTask<ulong> ForceAsync(params Pin[] pins) =>

@@ -57,6 +57,16 @@ public static class RequestedContent
         };
     }
 
+    /// <summary>Returns the pin without the key of the mark, whichever CID that names.</summary>
+    public static Pin Unmark(Pin pin)
+    {
+        ArgumentNullException.ThrowIfNull(pin);
+        if (pin.Options.Metadata?.ContainsKey(Key) != true)
+            return pin;
+        var rest = pin.Options.Metadata.Where(static entry => entry.Key != Key).ToArray();
+        return pin with { Options = pin.Options with { Metadata = rest.Length == 0 ? null : Metadata.From(rest) } };
+    }
+
     private static bool TryRead(Pin pin, out long expiry)
     {
         expiry = 0;

@@ -20,7 +20,7 @@ internal sealed class EventApiService(
     public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() =>
         {
-            var filter = CreateFilter(request.Types_, request.Cid);
+            var filter = CreateFilter(context, request.Types_, request.Cid);
             using var interest = filter.NeedsCopies ? demand.Hold() : null;
             return Task.FromResult(EventLister.List(state, request, filter, context.CancellationToken));
         });
@@ -28,14 +28,14 @@ internal sealed class EventApiService(
     public override Task WatchEvents(
         WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responseStream, ServerCallContext context) =>
         watches.RunAsync(context, cancellationToken => request.Summarize
-            ? SummarizeAsync(request.Cursor, CreateFilter(request.Types_, request.Cid), responseStream, cancellationToken)
-            : StreamAsync(request.Cursor, CreateFilter(request.Types_, request.Cid), responseStream, cancellationToken));
+            ? SummarizeAsync(request.Cursor, CreateFilter(context, request.Types_, request.Cid), responseStream, cancellationToken)
+            : StreamAsync(request.Cursor, CreateFilter(context, request.Types_, request.Cid), responseStream, cancellationToken));
 
-    private static EventFilter CreateFilter(IEnumerable<string> types, string text)
+    private static EventFilter CreateFilter(ServerCallContext context, IEnumerable<string> types, string text)
     {
         Cid cid = default;
         return text.Length == 0 || Cid.TryParse(text, out cid, out var error)
-            ? new(EventTypes.Select(types), CallerContext.Owner, cid)
+            ? new(EventTypes.Select(types), context.GetScope().Owner, cid)
             : throw new ClusterException(ClusterErrorKind.InvalidArgument, $"invalid CID: {error}");
     }
 

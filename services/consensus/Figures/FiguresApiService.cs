@@ -29,7 +29,7 @@ public sealed class FiguresApiService(
         placement.Logger.WithErrorHandlingAsync(() =>
         {
             var pin = Pin.WithOptions(default, request.Options.ToModel());
-            var options = planner.CompleteOptions(CallerContext.Owner is { } owner ? pins.Owned.PlanUpload(owner, pin).Pin : pin);
+            var options = planner.CompleteOptions(context.GetScope().Owner is { } owner ? pins.Owned.PlanUpload(owner, pin).Pin : pin);
             var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
             return Task.FromResult(new V1.PreviewAllocationResponse
             {

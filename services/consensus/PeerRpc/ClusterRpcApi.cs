@@ -46,7 +46,7 @@ internal static class ClusterRpcApi
             (_, _, token) => parts.Tracker.RecoverAllAsync(parts.Consensus.State.Totals.Sequence, token)),
         new UnaryMethod<Cid, V1.PinInfo>(
             Id("RecoverLocal"), RpcPolicy.Trusted, PinTrackerRpcApi.ReadCid, PinTrackerRpcApi.WriteRow(parts), PinTrackerRpcApi.ZeroRow,
-            async (_, cid, token) => PinTrackerRpcApi.WithGlobalFields(await parts.Status.RecoverAsync(PinTrackerRpcApi.Defined(cid), local: true, token)), CallDeadline),
+            async (_, cid, token) => PinTrackerRpcApi.WithGlobalFields(await parts.Status.RecoverAsync(PinScope.All, PinTrackerRpcApi.Defined(cid), local: true, token)), CallDeadline),
         new UnaryMethod<bool, RepoGc>(
             Id("RepoGCLocal"), parts.Options.RepoGcClosed ? RpcPolicy.Closed : RpcPolicy.Trusted, RpcMethodTable.ReadEmpty, IpfsCodec.Write, static output => IpfsCodec.Write(output, new RepoGc()),
             async (_, _, token) => new RepoGc

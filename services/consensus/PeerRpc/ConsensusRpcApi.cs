@@ -28,7 +28,7 @@ internal static class ConsensusRpcApi
         Id(method), RpcPolicy.Trusted, ReadPin, static (output, _) => RpcMethodTable.Empty(output), RpcMethodTable.Empty,
         async (_, pin, token) =>
         {
-            await parts.Operations.WriteAsync(pin.Cid, [operation(pin)], token);
+            await parts.Operations.WriteAsync(PinScope.All, pin.Cid, [operation(pin)], token);
             return true;
         },
         CallDeadline);

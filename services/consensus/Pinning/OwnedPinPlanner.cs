@@ -24,8 +24,8 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
     /// <summary>Plans a pin by CID. It changes the user's newest request for the CID, if there is one.</summary>
     /// <param name="owner">The user.</param>
     /// <param name="requested">The pin.</param>
-    /// <param name="size">The uploaded bytes; 0 without an upload.</param>
-    public OwnedWrite PlanPin(string owner, Pin requested, long size)
+    /// <param name="uploadedBytes">The bytes of an upload; null for a pin by CID.</param>
+    public PlannedWrite PlanPin(string owner, Pin requested, long? uploadedBytes)
     {
         var options = requested.Options;
         var existing = state.Find(requested.Cid);
@@ -42,13 +42,22 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
             };
         }
 
+        var user = GetUser(owner);
+        if (uploadedBytes is not null && old is { Failure.Length: 0 } && !options.IsExpired(Now))
+        {
+            var merged = UploadRule.Merge(Confine(user, requested with { Options = options }).Options, old.ToOwnedPin(null).Options);
+            options = user.MaxReplication > 0 && merged.Replication.Maximum is var max && (max < 0 || max > user.MaxReplication)
+                ? merged with { Replication = new(Math.Clamp(merged.Replication.Minimum, 1, user.MaxReplication), user.MaxReplication) }
+                : merged;
+        }
+
         // A fetch that begins again is measured again.
         var id = old is { Failure.Length: 0 } && existing is not null ? old.Id : _ids.Next();
-        return Plan(GetUser(owner), id, requested with { Options = options }, size, old, existing);
+        return Plan(user, id, requested with { Options = options }, uploadedBytes ?? 0, old, existing);
     }
 
     /// <summary>Plans a request of the Pinning Service API, alone or in place of another of the same user.</summary>
-    public OwnedWrite PlanRequest(string owner, PinningRequest request, PinningRequest? replaced)
+    public PlannedWrite PlanRequest(string owner, PinningRequest request, PinningRequest? replaced)
     {
         var options = request.ToOwnedPin(null).Options with
         {
@@ -59,12 +68,12 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
     }
 
     /// <summary>Plans the removal of all requests of a user for a CID.</summary>
-    public UnpinPlan PlanUnpin(string owner, Cid cid)
+    public PlannedWrite PlanUnpin(string owner, Cid cid)
     {
         planner.ThrowIfFollower();
         using var snapshot = state.CreateSnapshot();
         var pin = (cid.IsDefined ? snapshot.Owned.Find(owner, cid) : null) ?? throw NotFound();
-        return new UnpinPlan(pin, PlanRemoval([.. snapshot.Owned.ListRequests(owner, cid)]));
+        return new PlannedWrite(pin, PlanRemoval([.. snapshot.Owned.ListRequests(owner, cid)]));
     }
 
     /// <summary>Plans the removal of requests, and of the contents that nothing else keeps.</summary>
@@ -87,7 +96,7 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
 
     private static ClusterException Forbidden(string text) => new(ClusterErrorKind.Denied, Denials.Forbidden + text);
 
-    private OwnedWrite Plan(User user, PinningRequestId id, Pin requested, long size, PinningRequest? replaced, Pin? existing)
+    private PlannedWrite Plan(User user, PinningRequestId id, Pin requested, long size, PinningRequest? replaced, Pin? existing)
     {
         var pin = Confine(user, requested);
         if (PinValidation.Check(pin, null, Now) is { } wrong)
@@ -115,14 +124,11 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
         var content = planner.PlanHold(ToContent(pin) with { Author = user.Name }, existing);
         StateOperation[] removal = replaced is null || replaced.Id == id ? [] : PlanRemoval([replaced]);
         var growth = new OwnerUsage(replaced is null ? 1 : 0, (isRepeated ? Math.Max(size, freed) : size) - freed);
-        return new OwnedWrite(
-            user,
-            request,
-            request.ToOwnedPin(content),
-            removal.Length > 0 ? replaced!.Id : null,
-            growth,
-            IsNewContent: replaced?.HeldCid != pin.Cid,
-            [StateOperation.Hold(content), StateOperation.Put(request.ToPin()), .. removal]);
+        StateOperation[] operations = [StateOperation.Hold(content), StateOperation.Put(request.ToPin()), .. removal];
+        return new PlannedWrite(request.ToOwnedPin(content), operations)
+        {
+            Charge = new(user, request, removal.Length > 0 ? replaced!.Id : null, growth, IsNewContent: replaced?.HeldCid != pin.Cid),
+        };
     }
 
     private Pin ToContent(Pin pin)

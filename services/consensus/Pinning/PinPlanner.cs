@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -20,10 +21,10 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     /// <summary>Returns the pin to commit for a request.</summary>
     /// <param name="requested">The requested pin; its allocations are kept.</param>
     /// <exception cref="ClusterException">The request is invalid; the message is v1.1.6's.</exception>
-    public Pin PlanPin(Pin requested) => PlanPin(requested, out _);
+    public Pin PlanPin(Pin requested) => PlanPin(requested, isUpload: false, out _);
 
     /// <summary>Plans a pin, and gives the stored one if that has more holders, for <see cref="LoweringPlanner"/>.</summary>
-    internal Pin PlanPin(Pin requested, out Pin? lowered)
+    internal Pin PlanPin(Pin requested, bool isUpload, out Pin? lowered)
     {
         lowered = null;
         ThrowIfNotPinnable(requested.Cid);
@@ -32,6 +33,8 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
             return PlanUpdate(requested);
 
         var existing = state.Find(requested.Cid);
+        if (isUpload && existing is not null)
+            requested = KeepStrength(requested, existing);
         var pin = Plan(requested, existing);
         if (existing is not null && requested.Allocations is not { Count: > 0 } && pin.Allocations is { Count: > 0 } allocations
             && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count))
@@ -56,6 +59,20 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         pin = Plan(pin, existing);
         LogPinning(pin);
         return pin;
+    }
+
+    /// <summary>Returns the pin of an upload, with the life, the factors and the holders that the existing pin has beyond it.</summary>
+    private Pin KeepStrength(Pin uploaded, Pin existing)
+    {
+        var wanted = WithDefaults(uploaded);
+        var own = RequestedContent.IsMarked(existing) ? RequestedContent.Release(existing, GoTime.Zero) : existing;
+        if (own is null || wanted.Options.IsExpired(GoTime.Now(clock)))
+            return uploaded;
+        var options = UploadRule.Merge(wanted.Options, own.Options);
+
+        // The blocks went to fewer peers than the pin now needs, so it stays with its holders.
+        var isRaised = options.Replication != wanted.Options.Replication;
+        return wanted with { Options = options, Allocations = isRaised ? [] : wanted.Allocations };
     }
 
     private void ThrowIfNotPinnable(Cid cid)
@@ -157,6 +174,11 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
                 ExpireAt = options.HasExpiry && options.ExpireAt > now ? options.ExpireAt : source.Options.ExpireAt,
             },
         };
+
+        // The mark of requests is bookkeeping. Copied back to the CID that it names, it would have this pin removed.
+        if (pin.Options.Metadata?.ContainsKey(RequestedContent.Key) == true)
+            pin = RequestedContent.Unmark(pin);
+
         // A recursive pin that became direct would release all blocks but its root.
         if (pin.MaxDepth == 0 && target is { Type: PinType.Data, MaxDepth: not 0 })
             pin = pin with { MaxDepth = target.MaxDepth, Options = pin.Options with { Mode = PinMode.Recursive } };

@@ -26,7 +26,7 @@ internal sealed class QuotaGuard(PinStore state)
 
     /// <summary>Counts a write until <see cref="Release"/>.</summary>
     /// <exception cref="ClusterException">It does not fit.</exception>
-    public void Reserve(OwnedWrite write)
+    public void Reserve(QuotaCharge write)
     {
         var user = write.User;
         lock (_lock)
@@ -50,7 +50,7 @@ internal sealed class QuotaGuard(PinStore state)
         }
     }
 
-    public void Release(List<OwnedWrite> writes)
+    public void Release(List<QuotaCharge> writes)
     {
         lock (_lock)
         {
@@ -85,7 +85,7 @@ internal sealed class QuotaGuard(PinStore state)
 
     private sealed class Pending
     {
-        public HashSet<OwnedWrite> Writes { get; } = new(ReferenceEqualityComparer.Instance);
+        public HashSet<QuotaCharge> Writes { get; } = new(ReferenceEqualityComparer.Instance);
 
         public HashSet<PinningRequestId> Replaced { get; } = [];
 

@@ -7,11 +7,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>A planned unpin.</summary>
-/// <param name="Pin">The pin in the pinset.</param>
-/// <param name="Operations">The operations to commit.</param>
-public readonly record struct UnpinPlan(Pin Pin, StateOperation[] Operations);
-
 /// <summary>Plans unpins.</summary>
 public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlanner pins, ILogger logger)
 {
@@ -19,7 +14,7 @@ public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlan
 
     /// <summary>The operations for one CID.</summary>
     /// <exception cref="ClusterException">Refused, with the text of the specification.</exception>
-    public ValueTask<UnpinPlan> PlanAsync(Cid cid, CancellationToken cancellationToken)
+    public ValueTask<PlannedWrite> PlanAsync(Cid cid, CancellationToken cancellationToken)
     {
         pins.ThrowIfFollower();
         if (logger.IsEnabled(LogLevel.Information))
@@ -28,7 +23,7 @@ public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlan
         switch (pin.Type)
         {
             case PinType.Data:
-                return new(new UnpinPlan(pin, [StateOperation.Remove(cid)]));
+                return new(new PlannedWrite(pin, [StateOperation.Remove(cid)]));
             case PinType.Shard:
                 return PlanPartAsync(pin, "shard", cancellationToken);
             case PinType.ClusterDag:
@@ -41,18 +36,18 @@ public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlan
     }
 
     /// <summary>Plans the unpin of a meta pin with its cluster DAG and the shards that no other one shares.</summary>
-    private async ValueTask<UnpinPlan> PlanMetaAsync(Pin meta, CancellationToken cancellationToken)
+    private async ValueTask<PlannedWrite> PlanMetaAsync(Pin meta, CancellationToken cancellationToken)
     {
         var links = await dags.ReadLinksAsync(meta.Reference, cancellationToken);
         Cid[] parts = [.. links.Where(link => state.Find(link) is { Type: PinType.Shard }), meta.Reference];
         var unused = await _usage.SelectUnusedAsync(parts, meta.Cid, cancellationToken);
-        return new UnpinPlan(meta, [.. unused.Append(meta.Cid).Select(static cid => StateOperation.Remove(cid))]);
+        return new PlannedWrite(meta, [.. unused.Append(meta.Cid).Select(static cid => StateOperation.Remove(cid))]);
     }
 
     /// <summary>Plans the unpin of a part without a root, as a failed add leaves it.</summary>
-    private async ValueTask<UnpinPlan> PlanPartAsync(Pin part, string kind, CancellationToken cancellationToken) =>
+    private async ValueTask<PlannedWrite> PlanPartAsync(Pin part, string kind, CancellationToken cancellationToken) =>
         (await _usage.SelectUnusedAsync([part.Cid], default, cancellationToken)).Count > 0
-            ? new UnpinPlan(part, [StateOperation.Remove(part.Cid)])
+            ? new PlannedWrite(part, [StateOperation.Remove(part.Cid)])
             : throw FailedPrecondition($"cannot unpin a {kind} directly. Unpin content root CID instead");
 
     private static ClusterException FailedPrecondition(string text) => new(ClusterErrorKind.FailedPrecondition, text);

@@ -7,7 +7,7 @@ using Ipld;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>
-/// The only way of users' writes into the pinset, from every API. A rule for all of them belongs in <see cref="Add"/>, where an exception
+/// The only way of users' writes into the pinset, from every API. A rule for all of them belongs in <c>Add</c>, where an exception
 /// rejects one write and leaves the others of the batch alone. Created by <see cref="PinOperations.BeginBatch"/>. Not thread-safe.
 /// </summary>
 public sealed class UserWriteBatch
@@ -15,33 +15,42 @@ public sealed class UserWriteBatch
     private readonly IConsensus _consensus;
     private readonly List<StateOperation> _operations = [];
     private readonly QuotaGuard _quotas;
-    private List<OwnedWrite>? _owned;
+    private List<QuotaCharge>? _charges;
+    private bool _hasHolds;
 
     internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas) => (_consensus, _quotas) = (consensus, quotas);
 
-    /// <summary>Adds the planned operations of one request, with the caller as their author.</summary>
-    /// <param name="content">The CID that the request is about.</param>
+    /// <summary>Adds a planned pin or unpin. If it is charged to a quota, the batch must then be committed.</summary>
+    /// <param name="scope">The caller, who becomes the author.</param>
+    /// <param name="write">The plan.</param>
     /// <param name="traceContext">Context of the request's span; null or empty if it is not traced.</param>
-    /// <param name="operations">The operations, in order.</param>
-    public void Add(Cid content, string? traceContext, params ReadOnlySpan<StateOperation> operations)
+    /// <exception cref="ClusterException">The caller may not write this, or it does not fit the quota.</exception>
+    public void Add(PinScope scope, in PlannedWrite write, string? traceContext)
     {
-        if (CallerContext.Current is { Role: Contracts.V1.Role.Pin or Contracts.V1.Role.Read } && !OnlyRemovesRequests(operations))
-            throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}only administrators write the pinset directly");
-        Stage(content, traceContext, operations, CallerContext.Current?.User);
+        if (write.Charge is not { } charge)
+        {
+            Add(scope, write.Pin.Cid, traceContext, write.Operations);
+            return;
+        }
+
+        _quotas.Reserve(charge);
+        (_charges ??= []).Add(charge);
+        Stage(write.Pin.Cid, traceContext, write.Operations, charge.User.Name);
     }
 
-    /// <summary>Adds a pin of a user with the role <c>pin</c>, if it fits the quota. The batch must then be committed.</summary>
-    public void AddOwned(OwnedWrite write, string? traceContext)
+    /// <summary>Adds the operations of one request about a content, in order, with the caller as their author.</summary>
+    /// <exception cref="ClusterException">The caller may not write this.</exception>
+    public void Add(PinScope scope, Cid content, string? traceContext, params ReadOnlySpan<StateOperation> operations)
     {
-        _quotas.Reserve(write);
-        (_owned ??= []).Add(write);
-        Stage(write.Pin.Cid, traceContext, write.Operations, write.User.Name);
+        if (!scope.MayWritePinset && !OnlyRemovesRequests(operations))
+            throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}only administrators write the pinset directly");
+        Stage(content, traceContext, operations, scope.Author);
     }
 
     /// <summary>Commits all writes as one, and completes when they are durable. The batch must not be used afterwards.</summary>
     /// <returns>The sequence number of the pinset's last change.</returns>
     public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken) =>
-        _owned is null ? _consensus.CommitAsync(_operations, cancellationToken) : CommitToEndAsync(_owned);
+        _hasHolds ? CommitToEndAsync(_charges ?? []) : _consensus.CommitAsync(_operations, cancellationToken);
 
     private static bool OnlyRemovesRequests(ReadOnlySpan<StateOperation> operations)
     {
@@ -59,6 +68,7 @@ public sealed class UserWriteBatch
         ChangeTraces.Set(content, traceContext);
         foreach (var operation in operations)
         {
+            _hasHolds |= operation.Kind == StateOperationKind.Hold;
             var name = author ?? string.Empty;
             _operations.Add(operation.Pin is not { } pin ? operation with { Remover = author }
                 : pin.Author != name ? operation with { Pin = pin with { Author = name } }
@@ -67,7 +77,7 @@ public sealed class UserWriteBatch
     }
 
     // A commit goes on when its caller has left, so its reservations must last too. Each mode has its own timeout.
-    private async ValueTask<ulong> CommitToEndAsync(List<OwnedWrite> owned)
+    private async ValueTask<ulong> CommitToEndAsync(List<QuotaCharge> charges)
     {
         try
         {
@@ -77,7 +87,7 @@ public sealed class UserWriteBatch
         }
         finally
         {
-            _quotas.Release(owned);
+            _quotas.Release(charges);
         }
     }
 

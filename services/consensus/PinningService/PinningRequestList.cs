@@ -80,11 +80,12 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
     private const int MaxPageBytes = 3 << 19;
 
     /// <summary>The newest entries that match, and the number of all that do.</summary>
-    public async Task<(ulong Count, IReadOnlyList<PinningItem> Items)> ListAsync(PinningFilter filter, int limit, CancellationToken cancellationToken)
+    public async Task<(ulong Count, IReadOnlyList<PinningItem> Items)> ListAsync(
+        PinScope scope, PinningFilter filter, int limit, CancellationToken cancellationToken)
     {
         var states = filter.WantsAnyState ? ContentStates.AllPinned : await unfinished.ReadAsync(cancellationToken);
         using var snapshot = await CreateIndexedSnapshotAsync(cancellationToken);
-        var (entries, count) = new PinningEntryReader(snapshot, CallerContext.Owner ?? string.Empty, filter, states, cancellationToken).Read();
+        var (entries, count) = new PinningEntryReader(snapshot, scope.Owner ?? string.Empty, filter, states, cancellationToken).Read();
         var items = new List<PinningItem>();
         var candidates = new List<PinningEntry>();
         var bytes = 0;

@@ -16,30 +16,30 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     /// <summary>Makes a request.</summary>
     /// <returns>The pin of its content.</returns>
     /// <exception cref="ClusterException">Refused, with the text of the specification.</exception>
-    public async ValueTask<Pin> AddAsync(PinningRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Pin> AddAsync(PinScope scope, PinningRequest request, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        if (FindRepeated(request) is { } done)
+        if (FindRepeated(scope, request) is { } done)
             return done;
-        if (CallerContext.Owner is { } owner)
-            return await pins.WriteAsync(pins.Owned.PlanRequest(owner, request, null), cancellationToken);
+        if (scope.Owner is { } owner)
+            return await pins.WriteAsync(scope, pins.Owned.PlanRequest(owner, request, null), cancellationToken);
         var content = await PlanContentAsync(request, cancellationToken);
-        await pins.WriteAsync(request.Cid, [StateOperation.Put(content), StateOperation.Put(request.ToPin())], cancellationToken);
+        await pins.WriteAsync(scope, request.Cid, [StateOperation.Hold(content), StateOperation.Put(request.ToPin())], cancellationToken);
         return content;
     }
 
     /// <summary>Makes a request in place of another.</summary>
     /// <returns>The pin of its content.</returns>
     /// <exception cref="ClusterException">Refused, or the old request does not exist.</exception>
-    public async ValueTask<Pin> ReplaceAsync(string replaced, PinningRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Pin> ReplaceAsync(PinScope scope, string replaced, PinningRequest request, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        if (FindRepeated(request) is { } done)
+        if (FindRepeated(scope, request) is { } done)
             return done;
-        var old = Find(replaced);
+        var old = Find(scope, replaced);
         // A request stays with its owner, also when an administrator replaces it.
         if (old.Request is { Owner.Length: > 0 } owned)
-            return await pins.WriteAsync(pins.Owned.PlanRequest(owned.Owner, request, owned), cancellationToken);
+            return await pins.WriteAsync(scope, pins.Owned.PlanRequest(owned.Owner, request, owned), cancellationToken);
         Pin content;
         if (old.Cid == request.Cid && old.Pin is { } own)
             content = RequestedContent.Mark(own);
@@ -47,41 +47,44 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
             content = await PlanUpdateAsync(request, source, cancellationToken);
         else
             content = await PlanContentAsync(request, cancellationToken);
-        List<StateOperation> operations = [StateOperation.Put(content), StateOperation.Put(request.ToPin())];
+
+        // Only the caller's own pin is rewritten, or one that must name the old version, which a hold cannot add.
+        var isRewritten = old.Cid == request.Cid ? old.Pin is not null : consensus.State.Contains(request.Cid);
+        List<StateOperation> operations = [isRewritten ? StateOperation.Put(content) : StateOperation.Hold(content), StateOperation.Put(request.ToPin())];
         if (old.Request is not null)
             operations.AddRange([StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))]);
         else if (old.Cid != request.Cid)
             operations.Add(StateOperation.Remove(old.Cid));
-        await pins.WriteAsync(request.Cid, [.. operations], cancellationToken);
+        await pins.WriteAsync(scope, request.Cid, [.. operations], cancellationToken);
         return content;
     }
 
     /// <summary>Removes a request, and the pin of its content when that is there for no other reason.</summary>
     /// <exception cref="ClusterException">There is no such request.</exception>
-    public async ValueTask RemoveAsync(string id, CancellationToken cancellationToken)
+    public async ValueTask RemoveAsync(PinScope scope, string id, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        var old = Find(id);
+        var old = Find(scope, id);
         if (old.Request is null)
         {
-            await pins.UnpinAsync(old.Cid, cancellationToken);
+            await pins.UnpinAsync(scope, old.Cid, cancellationToken);
             return;
         }
 
         await pins.WriteAsync(
-            old.Cid, [StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))], cancellationToken);
+            scope, old.Cid, [StateOperation.Remove(old.Request.Id.ToEntryCid()), StateOperation.Settle(old.Cid, GoTime.Now(timeProvider))], cancellationToken);
     }
 
     /// <summary>Returns the item that a request id identifies.</summary>
     /// <exception cref="ClusterException">It is malformed, or there is no such request.</exception>
-    public PinningEntry Find(string id)
+    public PinningEntry Find(PinScope scope, string id)
     {
         using var snapshot = consensus.State.CreateSnapshot();
         if (PinningRequestId.TryParse(id, out var requestId))
-            return snapshot.Requests.FindRequest(requestId) is { } request && IsVisible(request) ? new(request) : throw NotFound();
+            return snapshot.Requests.FindRequest(requestId) is { } request && IsVisible(scope, request) ? new(request) : throw NotFound();
         if (!Cid.TryParse(id, out var cid, out var error))
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"error decoding requestID: {error}");
-        if (CallerContext.Owner is { } owner)
+        if (scope.Owner is { } owner)
             return new(snapshot.Owned.FindNewest(owner, cid) ?? throw NotFound());
         using (var requests = snapshot.Requests.ListFor(cid))
         {
@@ -93,13 +96,13 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
     }
 
     /// <summary>The content's pin when the request has been made already: the caller did not get the answer and asks again.</summary>
-    private Pin? FindRepeated(PinningRequest request)
+    private Pin? FindRepeated(PinScope scope, PinningRequest request)
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        return snapshot.Requests.FindRequest(request.Id) is not { } made ? null : IsVisible(made) ? snapshot.Find(request.Cid) : throw NotFound();
+        return snapshot.Requests.FindRequest(request.Id) is not { } made ? null : IsVisible(scope, made) ? snapshot.Find(request.Cid) : throw NotFound();
     }
 
-    private static bool IsVisible(PinningRequest request) => CallerContext.Owner is not { } owner || request.Owner == owner;
+    private static bool IsVisible(PinScope scope, PinningRequest request) => scope.Owner is not { } owner || request.Owner == owner;
 
     private static ClusterException NotFound() => new(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
 
@@ -117,7 +120,7 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
         // Users with the role pin may rely on more copies than the default.
         if (isOurs && existing is not null && consensus.State.Access.Current.Users.Count > 0)
             options = options with { Replication = HoldRule.Max(existing.Options.Replication, planner.DefaultReplication) };
-        var pin = await pins.PlanPinAsync(Pin.WithOptions(request.Cid, options), cancellationToken);
+        var (pin, _) = await pins.PlanPinAsync(PinScope.All, Pin.WithOptions(request.Cid, options), null, cancellationToken);
         return isOurs || pin.Options.HasExpiry ? RequestedContent.Mark(pin) : pin;
     }
 

@@ -11,11 +11,11 @@ namespace Cluster.Consensus.Placement;
 /// <param name="responsibility">Selects the pins that this peer handles.</param>
 /// <param name="settings">Configuration.</param>
 /// <param name="timeProvider">Clock.</param>
-/// <param name="clockLead">Lead of this machine's clock over most peers' clocks: one wrong clock must not end pins for all.</param>
+/// <param name="clock">The time that a majority has reached.</param>
 /// <param name="logger">Facility <c>cluster</c>.</param>
 public sealed class PinExpirer(
     IConsensus consensus, UnpinPlanner unpins, ClosestPeerSelector responsibility, ClusterOptions settings, TimeProvider timeProvider,
-    Func<TimeSpan> clockLead, ILogger logger) : IJobHandler
+    IExpiryClock clock, ILogger logger) : IJobHandler
 {
     /// <summary>Operations from which on a commit is made within a step: a sharded pin has one for each shard.</summary>
     private const int MaxOperations = 1000;
@@ -23,15 +23,13 @@ public sealed class PinExpirer(
     /// <inheritdoc/>
     public IReadOnlyList<JobKind> Kinds => [JobKind.Expiry];
 
-    private GoTime Now => GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-clockLead()));
-
     /// <inheritdoc/>
     public bool ShouldStart(JobKey job)
     {
         if (settings.FollowerMode)
             return false;
         using var snapshot = consensus.State.CreateSnapshot();
-        using var expired = snapshot.ExpiringBefore(Now.UnixSeconds);
+        using var expired = snapshot.ExpiringBefore(GoTime.Now(timeProvider).UnixSeconds);
         return expired.MoveNext();
     }
 
@@ -41,8 +39,8 @@ public sealed class PinExpirer(
     /// <inheritdoc/>
     public async Task<JobProgress> StepAsync(JobKey job, JobProgress progress, CancellationToken cancellationToken)
     {
-        await consensus.StateMergedAsync(cancellationToken);
-        var now = Now;
+        if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } now)
+            return progress with { Cursor = default };
         var acts = await responsibility.DetermineClosestAsync(cancellationToken);
         IndexPage page;
         using (var snapshot = consensus.State.CreateSnapshot())
@@ -50,7 +48,7 @@ public sealed class PinExpirer(
             page = IndexPage.Read(expired, acts);
 
         var (unpinned, failed, operations) = (0, 0, 0);
-        var batch = new List<UnpinPlan>();
+        var batch = new List<PlannedWrite>();
         foreach (var cid in page.Cids.Where(cid => IsExpired(cid, now)))
         {
             try
@@ -74,7 +72,7 @@ public sealed class PinExpirer(
         return page.Advance(progress, unpinned + await UnpinAsync(batch, now, cancellationToken), failed);
     }
 
-    private async Task<int> UnpinAsync(List<UnpinPlan> batch, GoTime now, CancellationToken cancellationToken)
+    private async Task<int> UnpinAsync(List<PlannedWrite> batch, GoTime now, CancellationToken cancellationToken)
     {
         // Planning may have waited minutes for an IPFS daemon: a pin whose expiry was extended meanwhile is kept.
         batch.RemoveAll(plan => !IsExpired(plan.Pin.Cid, now));

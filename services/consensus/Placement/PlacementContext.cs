@@ -25,14 +25,14 @@ public sealed record PlacementContext(
     {
         var now = Time.GetUtcNow();
         var pin = new Mark(type, peer) { Since = now, Until = now + duration }.ToPin();
-        return Operations.WriteAsync(pin.Cid, [StateOperation.Put(pin)], cancellationToken);
+        return Operations.WriteAsync(PinScope.All, pin.Cid, [StateOperation.Put(pin)], cancellationToken);
     }
 
     /// <summary>Removes a mark if it exists.</summary>
     public async Task RemoveMarkAsync(MarkType type, PeerId peer, CancellationToken cancellationToken)
     {
         if (Marks.All.FirstOrDefault(mark => mark.Type == type && mark.Peer == peer) is { Cid: var cid })
-            await Operations.WriteAsync(cid, [StateOperation.Remove(cid)], cancellationToken);
+            await Operations.WriteAsync(PinScope.All, cid, [StateOperation.Remove(cid)], cancellationToken);
     }
 
     /// <summary>Returns whether a drain keeps a local metric from peers that know no marks. Tags stay: they tell the region.</summary>

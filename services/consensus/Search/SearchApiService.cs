@@ -34,7 +34,7 @@ public sealed class SearchApiService(
     public override Task<V1.SearchPinsResponse> SearchPins(V1.SearchPinsRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
-            if (CallerContext.Owner is { } owner)
+            if (context.GetScope().Owner is { } owner)
             {
                 if (request.Owner.Length > 0 && request.Owner != owner)
                     return new V1.SearchPinsResponse();
@@ -51,7 +51,7 @@ public sealed class SearchApiService(
         _logger.WithErrorHandlingAsync(async () =>
         {
             CopyLimits.ThrowIfTooMany(request.Cids.Count);
-            var cancellationToken = context.CancellationToken;
+            var (scope, cancellationToken) = (context.GetScope(), context.CancellationToken);
             Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
             await consensus.SynchronizeAsync(cancellationToken);
             var counts = await CountAsync(cids, cancellationToken);
@@ -61,7 +61,7 @@ public sealed class SearchApiService(
             async Task<V1.PinCount> GetAsync(Cid cid)
             {
                 var count = counts.GetValueOrDefault(cid);
-                if (CallerContext.Owner is not { } owner)
+                if (scope.Owner is not { } owner)
                     return count ?? await CountShardedAsync(snapshot.Find(cid), cancellationToken);
                 if (snapshot.Owned.FindNewest(owner, cid) is not { } own)
                     return new();
@@ -82,7 +82,8 @@ public sealed class SearchApiService(
             CopyLimits.ThrowIfTooMany(request.Pins.Count);
             await consensus.SynchronizeAsync(context.CancellationToken);
             var checker = new UnpinChecker(consensus, dags, GetStatusAsync, GetName, timeProvider);
-            return new V1.CheckUnpinsResponse { Checks = { await checker.CheckAsync(request.Pins, context.CancellationToken) } };
+            var checks = await checker.CheckAsync(context.GetScope(), request.Pins, context.CancellationToken);
+            return new V1.CheckUnpinsResponse { Checks = { checks } };
         });
 
     private static V1.PinCount CreateEmpty(string error) => new() { Pin = new() { Needed = 1 }, Error = error };

@@ -22,8 +22,11 @@ internal sealed class UnpinChecker(
     private readonly ConcurrentDictionary<PeerId, string> _unreachable = new();
 
     /// <summary>Returns a check for each pin. For one use.</summary>
-    public async Task<V1.UnpinCheck[]> CheckAsync(IReadOnlyList<V1.Pin> pins, CancellationToken cancellationToken)
+    public async Task<V1.UnpinCheck[]> CheckAsync(PinScope scope, IReadOnlyList<V1.Pin> pins, CancellationToken cancellationToken)
     {
+        // The result would tell an owner whether others have the same content.
+        if (scope.Owner is not null)
+            return [.. pins.Select(_ => new V1.UnpinCheck())];
         var members = await consensus.PeersAsync(cancellationToken);
         var checks = new V1.UnpinCheck[pins.Count];
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentPins, CancellationToken = cancellationToken };
@@ -33,9 +36,6 @@ internal sealed class UnpinChecker(
 
     private async Task<V1.UnpinCheck> CheckAsync(V1.Pin pin, IReadOnlyList<PeerId> members, CancellationToken cancellationToken)
     {
-        // The result would tell an owner whether others have the same content.
-        if (CallerContext.Owner is not null)
-            return new();
         List<Cid> parts = [pin.Cid.ToCid()];
         if (consensus.State.Find(parts[0]) is not null)
             return new() { Error = "it was pinned again" };

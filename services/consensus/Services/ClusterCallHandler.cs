@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Cluster.Consensus.Pinning;
-using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Telemetry;
@@ -14,13 +13,18 @@ namespace Cluster.Consensus.Services;
 /// <summary>
 /// Handles batches of calls. The writes of a batch are one commit, and commits of all streams that are waiting share an fsync.
 /// </summary>
-internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogger logger)
+internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Caller? streamCaller, ILogger logger)
 {
     /// <summary>
     /// Number of calls of a stream without a result from which on no further batch is read. Results count until they are sent, so that
     /// a client that does not read them cannot fill the memory.
     /// </summary>
     public const int MaxPendingCalls = 16_384;
+
+    /// <summary>Plans a pin of the contract. Only the adder sets a preset, so that marks the root of an upload.</summary>
+    public static ValueTask<PlannedWrite> PlanPinAsync(
+        PinOperations operations, PinScope scope, V1.PinRequest request, CancellationToken cancellationToken) =>
+        operations.PlanPinAsync(scope, request.ToModel(), request.Preset is null && request.Size == 0 ? null : request.Size, cancellationToken);
 
     /// <summary>Handles the calls of a batch. Each gets one result, which may be an error.</summary>
     public async Task HandleAsync(RepeatedField<V1.Call> calls, BatchResultQueue<V1.CallResult> results, CancellationToken cancellationToken)
@@ -29,57 +33,37 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
         var written = new List<V1.CallResult>();
         List<Activity>? spans = null;
         List<Task>? others = null;
-        var streamCaller = CallerContext.Current;
+        var (caller, scope) = (streamCaller, PinScope.FromCaller(streamCaller));
         foreach (var call in calls)
         {
-            // The asynchronous parts of a call keep the caller that they began with.
-            if (!Equals(CallerContext.Current, call.Caller ?? streamCaller))
-                CallerContext.Current = call.Caller ?? streamCaller;
+            if (!Equals(caller, call.Caller ?? streamCaller))
+                (caller, scope) = (call.Caller ?? streamCaller, PinScope.FromCaller(call.Caller ?? streamCaller));
             try
             {
                 switch (call.CallCase)
                 {
-                    case V1.Call.CallOneofCase.Pin when CallerContext.Owner is { } owner:
-                        var owned = parts.Operations.Owned.PlanPin(owner, call.Pin.ToModel(), call.Pin.Size);
-                        writes.AddOwned(owned, StartWrite(call, ref spans));
-                        written.Add(new V1.CallResult { Id = call.Id, Pin = owned.Pin.ToMessage() });
-                        break;
-                    case V1.Call.CallOneofCase.Pin:
-                        var pinSpan = StartWrite(call, ref spans);
-                        var allocating = parts.Operations.PlanPinAsync(call.Pin.ToModel(), cancellationToken);
-                        if (allocating.IsCompletedSuccessfully)
-                            written.Add(AddPin(writes, call.Id, allocating.Result, pinSpan));
-                        else
-                            (others ??= []).Add(SendResultAsync(results, call.Id, PinAsync(allocating, pinSpan, cancellationToken)));
-                        break;
-                    case V1.Call.CallOneofCase.Unpin:
-                        var unpinSpan = StartWrite(call, ref spans);
-                        var unpinned = call.Unpin.Cid.ToCid();
-                        var planning = parts.Operations.PlanUnpinAsync(unpinned, cancellationToken);
+                    case V1.Call.CallOneofCase.Pin or V1.Call.CallOneofCase.Unpin:
+                        var span = StartWrite(call, ref spans);
+                        var planning = call.CallCase == V1.Call.CallOneofCase.Pin
+                            ? PlanPinAsync(parts.Operations, scope, call.Pin, cancellationToken)
+                            : parts.Operations.PlanUnpinAsync(scope, call.Unpin.Cid.ToCid(), cancellationToken);
                         if (planning.IsCompletedSuccessfully)
-                        {
-                            var plan = planning.Result;
-                            writes.Add(unpinned, unpinSpan, plan.Operations);
-                            written.Add(new V1.CallResult { Id = call.Id, Pin = plan.Pin.ToMessage() });
-                        }
+                            written.Add(AddWrite(writes, scope, call.Id, planning.Result, span));
                         else
-                        {
-                            (others ??= []).Add(SendResultAsync(results, call.Id, UnpinAsync(planning, unpinSpan, cancellationToken)));
-                        }
-
+                            (others ??= []).Add(SendResultAsync(results, call.Id, WriteAsync(scope, planning, span, cancellationToken)));
                         break;
                     case V1.Call.CallOneofCase.Allocation:
-                        var finding = parts.Operations.FindAsync(call.Allocation.Cid.ToCid(), cancellationToken);
+                        var finding = parts.Operations.FindAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken);
                         if (finding.IsCompletedSuccessfully)
                             results.Add(CreateAllocation(call.Id, finding.Result));
                         else
                             (others ??= []).Add(SendResultAsync(results, call.Id, AllocationAsync(finding)));
                         break;
                     case V1.Call.CallOneofCase.Status:
-                        (others ??= []).Add(SendResultAsync(results, call.Id, StatusAsync(call, cancellationToken)));
+                        (others ??= []).Add(SendResultAsync(results, call.Id, StatusAsync(scope, call, cancellationToken)));
                         break;
                     case V1.Call.CallOneofCase.Recover:
-                        (others ??= []).Add(SendResultAsync(results, call.Id, RecoverAsync(call, cancellationToken)));
+                        (others ??= []).Add(SendResultAsync(results, call.Id, RecoverAsync(scope, call, cancellationToken)));
                         break;
                     default:
                         throw new ClusterException(ClusterErrorKind.InvalidArgument, "the call is empty");
@@ -128,27 +112,20 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
         results.Add(result);
     }
 
-    private static V1.CallResult AddPin(UserWriteBatch batch, ulong id, Pin pin, string? span)
+    private static V1.CallResult AddWrite(UserWriteBatch batch, PinScope scope, ulong id, in PlannedWrite write, string? span)
     {
-        batch.Add(pin.Cid, span, StateOperation.Put(pin));
-        return new V1.CallResult { Id = id, Pin = pin.ToMessage() };
+        batch.Add(scope, write, span);
+        return new V1.CallResult { Id = id, Pin = write.Pin.ToMessage() };
     }
 
-    private async Task<V1.CallResult> PinAsync(ValueTask<Pin> planning, string? span, CancellationToken cancellationToken)
+    /// <summary>Commits a write on its own, because its plan was not ready in time for the batch.</summary>
+    private async Task<V1.CallResult> WriteAsync(
+        PinScope scope, ValueTask<PlannedWrite> planning, string? span, CancellationToken cancellationToken)
     {
         var batch = parts.Operations.BeginBatch();
-        var result = AddPin(batch, 0, await planning, span);
+        var result = AddWrite(batch, scope, 0, await planning, span);
         await batch.CommitAsync(cancellationToken);
         return result;
-    }
-
-    private async Task<V1.CallResult> UnpinAsync(ValueTask<Pinning.UnpinPlan> planning, string? span, CancellationToken cancellationToken)
-    {
-        var plan = await planning;
-        var batch = parts.Operations.BeginBatch();
-        batch.Add(plan.Pin.Cid, span, plan.Operations);
-        await batch.CommitAsync(cancellationToken);
-        return new V1.CallResult { Pin = plan.Pin.ToMessage() };
     }
 
     private static async Task<V1.CallResult> AllocationAsync(ValueTask<Pin?> finding) => CreateAllocation(0, await finding);
@@ -159,16 +136,16 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, ILogg
         Pin = (found ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset)).ToMessage(),
     };
 
-    private async Task<V1.CallResult> StatusAsync(V1.Call call, CancellationToken cancellationToken)
+    private async Task<V1.CallResult> StatusAsync(PinScope scope, V1.Call call, CancellationToken cancellationToken)
     {
         using var span = Tracing.Continue("cluster/Status", call.TraceParent);
-        return new() { Status = await parts.Status.StatusAsync(call.Status.Cid.ToCid(), call.Status.Local, cancellationToken) };
+        return new() { Status = await parts.Status.StatusAsync(scope, call.Status.Cid.ToCid(), call.Status.Local, cancellationToken) };
     }
 
-    private async Task<V1.CallResult> RecoverAsync(V1.Call call, CancellationToken cancellationToken)
+    private async Task<V1.CallResult> RecoverAsync(PinScope scope, V1.Call call, CancellationToken cancellationToken)
     {
         using var span = Tracing.Continue("cluster/Recover", call.TraceParent);
-        return new() { Status = await parts.Status.RecoverAsync(call.Recover.Cid.ToCid(), call.Recover.Local, cancellationToken) };
+        return new() { Status = await parts.Status.RecoverAsync(scope, call.Recover.Cid.ToCid(), call.Recover.Local, cancellationToken) };
     }
 
     /// <summary>Starts the span of a write, which ends when the writes of the batch are committed. Returns its context.</summary>

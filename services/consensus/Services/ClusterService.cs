@@ -93,37 +93,41 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
 
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Pin(V1.PinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
-        (await parts.Operations.PinAsync(request.ToModel(), context.CancellationToken)).ToMessage());
+    {
+        var scope = context.GetScope();
+        var write = await ClusterCallHandler.PlanPinAsync(parts.Operations, scope, request, context.CancellationToken);
+        return (await parts.Operations.WriteAsync(scope, write, context.CancellationToken)).ToMessage();
+    });
 
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
-        (await parts.Operations.UnpinAsync(request.Cid.ToCid(), context.CancellationToken)).ToMessage());
+        (await parts.Operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage());
 
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
-        return (await parts.Operations.PinAsync(Model.Pin.WithOptions(cid, request.Options.ToModel()), context.CancellationToken)).ToMessage();
+        return (await parts.Operations.PinAsync(context.GetScope(), Model.Pin.WithOptions(cid, request.Options.ToModel()), context.CancellationToken)).ToMessage();
     });
 
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
-        return (await parts.Operations.UnpinAsync(cid, context.CancellationToken)).ToMessage();
+        return (await parts.Operations.UnpinAsync(context.GetScope(), cid, context.CancellationToken)).ToMessage();
     });
 
     /// <summary>See the contract.</summary>
     public override Task Calls(
         IAsyncStreamReader<V1.CallBatch> requestStream, IServerStreamWriter<V1.CallResultBatch> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => BatchServer.ServeBatchesAsync(
-            BatchAdapters.Cluster, requestStream, responseStream, new ClusterCallHandler(parts, _logger).HandleAsync,
+            BatchAdapters.Cluster, requestStream, responseStream, new ClusterCallHandler(parts, context.GetCaller(), _logger).HandleAsync,
             ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken));
 
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
-        var pin = await parts.Operations.FindAsync(request.Cid.ToCid(), context.CancellationToken)
+        var pin = await parts.Operations.FindAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
             ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
         return pin.ToMessage();
     });
@@ -132,9 +136,9 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     public Task Allocations(V1.AllocationsRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
-            if (CallerContext.Owner is { } owner)
+            if (context.GetScope() is { Owner: not null } scope)
             {
-                await new OwnedPinStreamer(parts.Consensus.State, owner, responseStream).WritePinsAsync(StateService.TypesOf(request.Types_), context.CancellationToken);
+                await new OwnedPinStreamer(parts.Consensus.State, scope, responseStream).WritePinsAsync(StateService.TypesOf(request.Types_), context.CancellationToken);
                 return;
             }
 
@@ -145,20 +149,20 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
 
     /// <summary>See the contract.</summary>
     public override Task<V1.GlobalPinInfo> Status(V1.StatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
-        parts.Status.StatusAsync(request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
+        parts.Status.StatusAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
     public Task StatusAll(V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => request.Cids.Count > 0
-            ? StatusOfAsync(request, responseStream, context.CancellationToken)
-            : CallerContext.Owner is { } owner
-            ? new OwnedPinStreamer(parts.Consensus.State, owner, responseStream).WriteStatusesAsync(parts.Status, request, context.CancellationToken)
+            ? StatusOfAsync(context.GetScope(), request, responseStream, context.CancellationToken)
+            : context.GetScope() is { Owner: not null } scope
+            ? new OwnedPinStreamer(parts.Consensus.State, scope, responseStream).WriteStatusesAsync(parts.Status, request, context.CancellationToken)
             : parts.Listing.StatusAllAsync(
                 request.StatusMask, request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken));
 
     /// <summary>See the contract.</summary>
     public override Task<V1.GlobalPinInfo> Recover(V1.RecoverRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
-        parts.Status.RecoverAsync(request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
+        parts.Status.RecoverAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
     public Task RecoverAll(V1.RecoverAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
@@ -216,7 +220,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         {
             var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
             long? remainingBytes = null;
-            if (CallerContext.Owner is { } owner)
+            if (context.GetScope().Owner is { } owner)
                 (pin, remainingBytes) = parts.Operations.Owned.PlanUpload(owner, pin);
             var response = new V1.BlockAllocateResponse { ReplicationFactorMin = parts.Planner.GetMinCopies(pin) };
             if (remainingBytes is { } bytes)
@@ -228,12 +232,12 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         });
 
     private async Task StatusOfAsync(
-        V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, CancellationToken cancellationToken)
+        PinScope scope, V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, CancellationToken cancellationToken)
     {
         using var message = new RawMessage(64 << 10);
         foreach (var chunk in request.Cids.Chunk(256))
         {
-            var asked = chunk.Select(cid => parts.Status.StatusAsync(cid.ToCid(), request.Local, cancellationToken).AsTask()).ToList();
+            var asked = chunk.Select(cid => parts.Status.StatusAsync(scope, cid.ToCid(), request.Local, cancellationToken).AsTask()).ToList();
             var batch = new V1.GlobalPinInfoBatch();
             for (var i = 0; i < asked.Count; i++)
             {

@@ -9,7 +9,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Services;
 
 /// <summary>Streams the lists of a user with the role <c>pin</c>, at a cost that depends on its own pins only.</summary>
-internal sealed class OwnedPinStreamer(PinStore state, string owner, IServerStreamWriter<RawMessage> responses)
+internal sealed class OwnedPinStreamer(PinStore state, PinScope scope, IServerStreamWriter<RawMessage> responses)
 {
     // With the largest options of the role, a page stays below the 4 MB that clients accept.
     private const int PageSize = 32;
@@ -24,7 +24,8 @@ internal sealed class OwnedPinStreamer(PinStore state, string owner, IServerStre
 
         async Task<V1.GlobalPinInfoBatch> CreateBatchAsync(Pin[] page)
         {
-            var all = await Task.WhenAll(page.Select(pin => statuses.StatusAsync(pin.Cid, request.Local, cancellationToken).AsTask()));
+            var all = await Task.WhenAll(
+                page.Select(pin => statuses.StatusAsync(scope, pin.Cid, request.Local, cancellationToken).AsTask()));
             foreach (var status in all)
             {
                 var peers = status.Peers.Where(peer => ((TrackerStatus)peer.Status).Matches((TrackerStatus)request.StatusMask)).ToArray();
@@ -41,7 +42,7 @@ internal sealed class OwnedPinStreamer(PinStore state, string owner, IServerStre
     {
         using var snapshot = state.CreateSnapshot();
         using var message = new RawMessage(PinRecordStreamer.MessageBytes);
-        foreach (var page in snapshot.Owned.List(owner).Chunk(PageSize))
+        foreach (var page in snapshot.Owned.List(scope.Owner!).Chunk(PageSize))
         {
             message.Clear();
             message.Message(await createBatch(page));

@@ -27,24 +27,24 @@ public class PinningApiService(
     public override Task<V1.PinningStatus> Add(V1.AddPinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var wanted = ToRequest(request.Pin, request.RequestId);
-        return await QueuedAsync(wanted, await operations.AddAsync(wanted, context.CancellationToken), context.CancellationToken);
+        return await QueuedAsync(wanted, await operations.AddAsync(context.GetScope(), wanted, context.CancellationToken), context.CancellationToken);
     });
 
     /// <inheritdoc/>
     public override Task<V1.PinningStatus> Replace(V1.ReplacePinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
         var wanted = ToRequest(request.Pin, request.NewRequestId);
-        return await QueuedAsync(wanted, await operations.ReplaceAsync(request.RequestId, wanted, context.CancellationToken), context.CancellationToken);
+        return await QueuedAsync(wanted, await operations.ReplaceAsync(context.GetScope(), request.RequestId, wanted, context.CancellationToken), context.CancellationToken);
     });
 
     /// <inheritdoc/>
     public override Task<V1.PinningStatus> Get(V1.GetPinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
-        await ToMessageAsync(await list.DescribeAsync(operations.Find(request.RequestId), context.CancellationToken), context.CancellationToken));
+        await ToMessageAsync(await list.DescribeAsync(operations.Find(context.GetScope(), request.RequestId), context.CancellationToken), context.CancellationToken));
 
     /// <inheritdoc/>
     public override Task<V1.Empty> Remove(V1.RemovePinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
-        await operations.RemoveAsync(request.RequestId, context.CancellationToken);
+        await operations.RemoveAsync(context.GetScope(), request.RequestId, context.CancellationToken);
         return new V1.Empty();
     });
 
@@ -65,7 +65,7 @@ public class PinningApiService(
             filter = filter with { From = (after.Seconds * MaxMicroseconds) + (after.Nanos / 1000) + 1 };
         if (request.Before is { } before)
             filter = filter with { To = (before.Seconds * MaxMicroseconds) + ((before.Nanos + 999) / 1000) };
-        var (count, items) = await list.ListAsync(filter, (int)Math.Min(request.Limit, 1000), context.CancellationToken);
+        var (count, items) = await list.ListAsync(context.GetScope(), filter, (int)Math.Min(request.Limit, 1000), context.CancellationToken);
         var response = new V1.PinningStatusList { Count = count };
         foreach (var item in items)
             response.Results.Add(await ToMessageAsync(item, context.CancellationToken));

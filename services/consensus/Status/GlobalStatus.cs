@@ -24,9 +24,9 @@ public sealed class GlobalStatus(
 
     private const int ConcurrentShards = 16;
 
-    /// <summary>Status of a CID. For a <see cref="CallerContext.Owner"/> only its own pins exist.</summary>
-    public ValueTask<V1.GlobalPinInfo> StatusAsync(Cid cid, bool local, CancellationToken cancellationToken) =>
-        CallerContext.Owner is { } owner ? GetOwnedAsync(owner, cid, local, recover: false, cancellationToken) : GetSharedAsync(cid, local, cancellationToken);
+    /// <summary>Status of a CID. For a <see cref="PinScope.Owner"/> only its own pins exist.</summary>
+    public ValueTask<V1.GlobalPinInfo> StatusAsync(PinScope scope, Cid cid, bool local, CancellationToken cancellationToken) =>
+        scope.Owner is { } owner ? GetOwnedAsync(owner, cid, local, recover: false, cancellationToken) : GetSharedAsync(cid, local, cancellationToken);
 
     /// <summary>Status of the pin that all users of a content share.</summary>
     internal ValueTask<V1.GlobalPinInfo> GetSharedAsync(Cid cid, bool local, CancellationToken cancellationToken) =>
@@ -35,9 +35,9 @@ public sealed class GlobalStatus(
     /// <summary>
     /// Queues the CID again where it failed or is missing, and returns the new status. Of sharded content no peer holds more than shards: those are queued.
     /// </summary>
-    public async ValueTask<V1.GlobalPinInfo> RecoverAsync(Cid cid, bool local, CancellationToken cancellationToken)
+    public async ValueTask<V1.GlobalPinInfo> RecoverAsync(PinScope scope, Cid cid, bool local, CancellationToken cancellationToken)
     {
-        if (CallerContext.Owner is { } owner)
+        if (scope.Owner is { } owner)
             return await GetOwnedAsync(owner, cid, local, recover: true, cancellationToken);
         if (consensus.State.Find(cid) is { Type: PinType.Meta } sharded)
             await RecoverShardsAsync(sharded.Reference, local, cancellationToken);

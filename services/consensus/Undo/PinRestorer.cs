@@ -14,13 +14,13 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
 {
     /// <summary>Restores one pin, a sharded one with its parts, and returns the written records.</summary>
     /// <exception cref="ClusterException">The history lacks the pin, or it is only a part.</exception>
-    public async Task<IReadOnlyList<RemovedPin>> RestoreAsync(Cid cid, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<RemovedPin>> RestoreAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
         var root = reader.Get(cid);
         if (root.Pin.Type is PinType.Shard or PinType.ClusterDag)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"{cid} is a part of sharded content; restore its root CID");
-        return await CommitAsync(await reader.GetPartsAsync(root, cancellationToken), GoTime.Now(timeProvider), cancellationToken);
+        return await CommitAsync(scope, await reader.GetPartsAsync(root, cancellationToken), GoTime.Now(timeProvider), cancellationToken);
     }
 
     /// <summary>
@@ -28,7 +28,7 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
     /// failed request, which would be fetched outside its quota.
     /// </summary>
     public async IAsyncEnumerable<(IReadOnlyList<RemovedPin> Restored, IReadOnlyList<RemovedPin> Expired)> RestoreAsync(
-        TimeSpan maxAge, [EnumeratorCancellation] CancellationToken cancellationToken)
+        PinScope scope, TimeSpan maxAge, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
         var now = GoTime.Now(timeProvider);
@@ -36,7 +36,7 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         {
             cancellationToken.ThrowIfCancellationRequested();
             var byExpiry = WithoutFailed(page).ToLookup(removed => RestoreRule.HasExpired(removed.Pin, now));
-            yield return (await CommitAsync(byExpiry[false], now, cancellationToken), [.. byExpiry[true]]);
+            yield return (await CommitAsync(scope, byExpiry[false], now, cancellationToken), [.. byExpiry[true]]);
         }
     }
 
@@ -50,14 +50,14 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
     }
 
     private async Task<IReadOnlyList<RemovedPin>> CommitAsync(
-        IEnumerable<RemovedPin> removals, GoTime now, CancellationToken cancellationToken)
+        PinScope scope, IEnumerable<RemovedPin> removals, GoTime now, CancellationToken cancellationToken)
     {
         var restored = Plan(removals, now);
         if (restored.Count == 0)
             return restored;
         var batch = pins.BeginBatch();
         foreach (var (pin, _) in restored)
-            batch.Add(pin.Cid, null, StateOperation.Put(pin));
+            batch.Add(scope, pin.Cid, null, StateOperation.Put(pin));
         await batch.CommitAsync(cancellationToken);
         return restored;
     }

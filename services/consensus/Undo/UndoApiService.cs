@@ -38,11 +38,11 @@ public sealed class UndoApiService(
             await consensus.SynchronizeAsync(cancellationToken);
             if (request.HasCid)
             {
-                await ReportAsync(await restorer.RestoreAsync(request.Cid.ToCid(), cancellationToken));
+                await ReportAsync(await restorer.RestoreAsync(context.GetScope(), request.Cid.ToCid(), cancellationToken));
                 return;
             }
 
-            await foreach (var (restored, expired) in restorer.RestoreAsync(GetMaxAge(request), cancellationToken))
+            await foreach (var (restored, expired) in restorer.RestoreAsync(context.GetScope(), GetMaxAge(request), cancellationToken))
             {
                 await ReportAsync(restored);
                 await SendAsync(responseStream, expired, "it has expired; restore it by its CID to drop the expiry", cancellationToken);

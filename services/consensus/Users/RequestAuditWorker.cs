@@ -1,11 +1,12 @@
+using Cluster.Consensus.Pinning;
 using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Consensus.Users;
 
 /// <summary>Runs the <see cref="RequestAuditor"/> while it has work. A clock that is ahead of most peers' ends nothing early.</summary>
 internal sealed class RequestAuditWorker(
-    RequestAuditor auditor, OwnerIndex owners, Readiness readiness, Func<TimeSpan> getClockLead, TimeProvider timeProvider, ILogger logger)
-    : BackgroundService
+    RequestAuditor auditor, OwnerIndex owners, Readiness readiness, IExpiryClock clock, Func<TimeSpan> getClockLead,
+    TimeProvider timeProvider, ILogger logger) : BackgroundService
 {
     // A long queue may take about a twentieth of the time.
     private const int DelayFactor = 20;
@@ -21,7 +22,7 @@ internal sealed class RequestAuditWorker(
         {
             await readiness.WhenReady.WaitAsync(stoppingToken);
             await Task.WhenAll(
-                RepeatAsync(() => auditor.ExpireAsync(Now, stoppingToken), MinDelay, MaxDelay, stoppingToken),
+                RepeatAsync(() => auditor.ExpireAsync(Now, clock, stoppingToken), MinDelay, MaxDelay, stoppingToken),
                 RepeatAsync(() => MeasureAsync(SizeQueue.Fetching, stoppingToken), MinDelay, MaxDelay, stoppingToken),
                 RepeatAsync(() => MeasureAsync(SizeQueue.Unmeasured, stoppingToken), MaxDelay, TimeSpan.FromHours(1), stoppingToken));
         }

@@ -17,7 +17,7 @@ public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICo
     private const int PageSize = 256;
 
     /// <summary>Removes the expired requests, and returns whether others will expire.</summary>
-    public async Task<bool> ExpireAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    public async Task<bool> ExpireAsync(DateTimeOffset now, IExpiryClock clock, CancellationToken cancellationToken)
     {
         var end = GoTime.FromDateTimeOffset(now);
         while (true)
@@ -26,11 +26,11 @@ public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICo
             if (next is null || next >= end)
                 return next is not null;
 
-            // Another peer may have extended it while this one was away.
-            await consensus.CaughtUpAsync(cancellationToken);
-            await consensus.SynchronizeAsync(cancellationToken);
+            if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } agreed)
+                return true;
+            end = agreed;
             if (Read(owned => owned.ListExpiring().TakeWhile(each => each.ExpireAt < end).Take(PageSize).ToArray()) is [_, ..] page)
-                await pins.WriteAsync(page[0].Cid, pins.Owned.PlanRemoval(page), cancellationToken);
+                await pins.WriteAsync(PinScope.All, page[0].Cid, pins.Owned.PlanRemoval(page), cancellationToken);
         }
     }
 
@@ -117,7 +117,7 @@ public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICo
             return;
         var (batch, time) = (pins.BeginBatch(), GoTime.FromDateTimeOffset(now));
         foreach (var request in failed)
-            batch.Add(request.Cid, null, StateOperation.Put(request.ToPin()), StateOperation.Settle(request.Cid, time));
+            batch.Add(PinScope.All, request.Cid, null, StateOperation.Put(request.ToPin()), StateOperation.Settle(request.Cid, time));
         await batch.CommitAsync(cancellationToken);
         failed.ForEach(request => UsersLog.RequestFailed(logger, request.Owner, request.Cid, request.Failure));
     }

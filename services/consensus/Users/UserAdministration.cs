@@ -5,6 +5,7 @@ using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using Api = Cluster.Contracts.Api.V1;
+using Caller = Cluster.Contracts.V1.Caller;
 
 namespace Cluster.Consensus.Users;
 
@@ -24,7 +25,8 @@ public sealed class UserAdministration(
 
     private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(timeProvider.GetUtcNow().ToUnixTimeMilliseconds());
 
-    public Task<Api.User> CreateUserAsync(Api.CreateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
+    public Task<Api.User> CreateUserAsync(
+        Caller? caller, Api.CreateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
         () =>
         {
             var user = new User(UserMapper.CheckName(request.Name), UserRole.Pin, Now).Apply(request.Role, request.Limits);
@@ -32,39 +34,45 @@ public sealed class UserAdministration(
                 throw new ClusterException(ClusterErrorKind.AlreadyExists, $"the user {user.Name} exists: change it with 'users set'");
             if (Access.Users.Count >= MaxRecords)
                 throw Rejected($"a cluster has at most {MaxRecords} users: remove some");
-            return PutAsync("added", user, cancellationToken);
+            return PutAsync(caller, "added", user, cancellationToken);
         },
         cancellationToken);
 
-    public Task<Api.User> UpdateUserAsync(Api.UpdateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
+    public Task<Api.User> UpdateUserAsync(
+        Caller? caller, Api.UpdateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
         () =>
         {
             var user = GetUser(request.Name).Apply(request.Role, request.Limits);
             if (user.Role != UserRole.Admin)
-                ThrowIfLockedOut(key => key.User == user.Name);
-            return PutAsync("changed", user, cancellationToken);
+                ThrowIfLockedOut(caller, key => key.User == user.Name);
+            return PutAsync(caller, "changed", user, cancellationToken);
         },
         cancellationToken);
 
-    public async Task<Api.DeleteUserResponse> DeleteUserAsync(Api.DeleteUserRequest request, CancellationToken cancellationToken)
+    public async Task<Api.DeleteUserResponse> DeleteUserAsync(
+        Caller? caller, Api.DeleteUserRequest request, CancellationToken cancellationToken)
     {
-        var owned = await ChangeAsync(() => RemoveUserAsync(request, cancellationToken), cancellationToken);
+        var owned = await ChangeAsync(() => RemoveUserAsync(caller, request, cancellationToken), cancellationToken);
 
         // Outside the lock: a revocation must not wait for a million unpins.
-        return request.Unpin ? new() { RemovedPins = await UnpinAsync(request.Name, cancellationToken) } : new() { KeptPins = owned };
+        return request.Unpin
+            ? new() { RemovedPins = await UnpinAsync(caller, request.Name, cancellationToken) }
+            : new() { KeptPins = owned };
     }
 
-    public Task<Api.CreateKeyResponse> CreateKeyAsync(Api.CreateKeyRequest request, CancellationToken cancellationToken) =>
-        ChangeAsync(() => AddKeyAsync(request, cancellationToken), cancellationToken);
+    public Task<Api.CreateKeyResponse> CreateKeyAsync(
+        Caller? caller, Api.CreateKeyRequest request, CancellationToken cancellationToken) =>
+        ChangeAsync(() => AddKeyAsync(caller, request, cancellationToken), cancellationToken);
 
-    public Task<Api.Key> RevokeKeyAsync(string id, CancellationToken cancellationToken) => ChangeAsync(
+    public Task<Api.Key> RevokeKeyAsync(Caller? caller, string id, CancellationToken cancellationToken) => ChangeAsync(
         async () =>
         {
             // The text may be a secret, so it is not repeated.
             var key = Access.Keys.FirstOrDefault(each => each.Id == id)
                 ?? throw new ClusterException(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
-            ThrowIfLockedOut(each => each == key);
-            await WriteAsync($"revoked the key {key.Id} of {key.User}", [StateOperation.Remove(key.ToPin().Cid)], cancellationToken);
+            ThrowIfLockedOut(caller, each => each == key);
+            StateOperation[] removal = [StateOperation.Remove(key.ToPin().Cid)];
+            await WriteAsync(caller, $"revoked the key {key.Id} of {key.User}", removal, cancellationToken);
             return key.ToMessage();
         },
         cancellationToken);
@@ -75,7 +83,7 @@ public sealed class UserAdministration(
 
     public void Dispose() => _lock.Dispose();
 
-    private static bool CallerHasPassword() => CallerContext.Current is { Role: Contracts.V1.Role.Unspecified };
+    private static bool HasPassword(Caller? caller) => caller is { Role: Contracts.V1.Role.Unspecified };
 
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
@@ -96,13 +104,14 @@ public sealed class UserAdministration(
         }
     }
 
-    private async Task<Api.User> PutAsync(string verb, User user, CancellationToken cancellationToken)
+    private async Task<Api.User> PutAsync(Caller? caller, string verb, User user, CancellationToken cancellationToken)
     {
-        await WriteAsync($"{verb} the user {user.Name} ({user.Role})", [StateOperation.Put(user.ToPin())], cancellationToken);
+        await WriteAsync(caller, $"{verb} the user {user.Name} ({user.Role})", [StateOperation.Put(user.ToPin())], cancellationToken);
         return user.ToMessage(consensus.State.Owners.GetUsage(user.Name));
     }
 
-    private async Task<Api.CreateKeyResponse> AddKeyAsync(Api.CreateKeyRequest request, CancellationToken cancellationToken)
+    private async Task<Api.CreateKeyResponse> AddKeyAsync(
+        Caller? caller, Api.CreateKeyRequest request, CancellationToken cancellationToken)
     {
         var (user, secret, isFirst) = (GetUser(request.User), KeySecret.Create(), !Access.IsClosed);
         if (Encoding.UTF8.GetByteCount(request.Label) > MaxLabelBytes || request.Label.Any(char.IsControl))
@@ -116,7 +125,7 @@ public sealed class UserAdministration(
             Label = request.Label,
             Expires = request.Ttl is { } ttl ? Now + UserMapper.ToWholeSeconds(ttl, "the lifetime of a key") : null,
         };
-        if (isFirst && !CallerHasPassword() && !IsLastingAdminKey(key, user))
+        if (isFirst && !HasPassword(caller) && !IsLastingAdminKey(key, user))
         {
             throw Rejected("the first key closes all APIs, so it must be an administrator's and must not expire: "
                 + "run 'users add --role admin NAME' and 'keys create NAME' first");
@@ -131,12 +140,13 @@ public sealed class UserAdministration(
         }
 
         StateOperation[] closing = isFirst ? [StateOperation.Put(AccessRecordCodec.CreateClosingPin())] : [];
-        await WriteAsync($"created the key {key.Id} of {user.Name}", [StateOperation.Put(key.ToPin()), .. closing], cancellationToken);
+        StateOperation[] operations = [StateOperation.Put(key.ToPin()), .. closing];
+        await WriteAsync(caller, $"created the key {key.Id} of {user.Name}", operations, cancellationToken);
         return new() { Key = key.ToMessage(), Secret = secret, First = isFirst, UnprotectedPeers = { others } };
     }
 
     /// <returns>The number of the user's pins.</returns>
-    private async Task<long> RemoveUserAsync(Api.DeleteUserRequest request, CancellationToken cancellationToken)
+    private async Task<long> RemoveUserAsync(Caller? caller, Api.DeleteUserRequest request, CancellationToken cancellationToken)
     {
         if (request is { Unpin: true, KeepPins: true })
             throw UserMapper.Invalid("give --unpin or --keep-pins, not both");
@@ -149,40 +159,41 @@ public sealed class UserAdministration(
         if (owned > 0 && request is { Unpin: false, KeepPins: false })
             throw Rejected($"{user.Name} has {owned} pins: give --unpin to remove them (content that others pinned stays), or --keep-pins");
         if (!request.OpenApis)
-            ThrowIfLockedOut(key => key.User == user.Name);
+            ThrowIfLockedOut(caller, key => key.User == user.Name);
         else if (Access.Users.Count > 1)
             throw Rejected("the APIs can be opened only with the last user: remove the others first");
         var records = Access.Keys.Where(key => key.User == user.Name).Select(key => key.ToPin()).Append(user.ToPin())
             .Concat(request.OpenApis ? [AccessRecordCodec.CreateClosingPin()] : []);
-        await WriteAsync($"removed the user {user.Name}", [.. records.Select(pin => StateOperation.Remove(pin.Cid))], cancellationToken);
+        StateOperation[] removals = [.. records.Select(pin => StateOperation.Remove(pin.Cid))];
+        await WriteAsync(caller, $"removed the user {user.Name}", removals, cancellationToken);
         return owned;
     }
 
-    private async Task<long> UnpinAsync(string owner, CancellationToken cancellationToken)
+    private async Task<long> UnpinAsync(Caller? caller, string owner, CancellationToken cancellationToken)
     {
         var removed = 0L;
         using var snapshot = consensus.State.CreateSnapshot();
         foreach (var page in snapshot.Owned.ListRequests(owner).Chunk(MaxRemovalsPerCommit))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            await pins.WriteAsync(page[0].Cid, pins.Owned.PlanRemoval(page), cancellationToken);
+            await pins.WriteAsync(PinScope.FromCaller(caller), page[0].Cid, pins.Owned.PlanRemoval(page), cancellationToken);
             removed += page.Length;
         }
 
         return removed;
     }
 
-    private void ThrowIfLockedOut(Func<ApiKey, bool> isLost)
+    private void ThrowIfLockedOut(Caller? caller, Func<ApiKey, bool> isLost)
     {
         var access = Access;
         var lasting = access.Keys.Where(key => IsLastingAdminKey(key, access.Users[key.User])).ToArray();
-        if (lasting.Length > 0 && lasting.All(isLost) && !CallerHasPassword())
+        if (lasting.Length > 0 && lasting.All(isLost) && !HasPassword(caller))
             throw Rejected("no administrator would have a key that does not expire: create another one first");
     }
 
-    private async Task WriteAsync(string change, StateOperation[] operations, CancellationToken cancellationToken)
+    private async Task WriteAsync(Caller? caller, string change, StateOperation[] operations, CancellationToken cancellationToken)
     {
-        await pins.WriteAsync(operations[0].Cid, operations, cancellationToken);
-        UsersLog.AccessChanged(logger, CallerContext.Current?.User ?? "a client without credentials", change);
+        await pins.WriteAsync(PinScope.FromCaller(caller), operations[0].Cid, operations, cancellationToken);
+        UsersLog.AccessChanged(logger, caller?.User ?? "a client without credentials", change);
     }
 }

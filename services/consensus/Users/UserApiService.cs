@@ -10,7 +10,7 @@ public sealed class UserApiService(UserAdministration users, PinStore state, ILo
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
     public override Task<GetCallerResponse> GetCaller(GetCallerRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => Task.FromResult(new GetCallerResponse { User = DescribeCaller() }));
+        _logger.WithErrorHandlingAsync(() => Task.FromResult(new GetCallerResponse { User = Describe(context.GetCaller()) }));
 
     public override Task<ListUsersResponse> ListUsers(ListUsersRequest request, ServerCallContext context)
     {
@@ -21,26 +21,26 @@ public sealed class UserApiService(UserAdministration users, PinStore state, ILo
     }
 
     public override Task<User> CreateUser(CreateUserRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.CreateUserAsync(request, context.CancellationToken));
+        _logger.WithErrorHandlingAsync(() => users.CreateUserAsync(context.GetCaller(), request, context.CancellationToken));
 
     public override Task<User> UpdateUser(UpdateUserRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.UpdateUserAsync(request, context.CancellationToken));
+        _logger.WithErrorHandlingAsync(() => users.UpdateUserAsync(context.GetCaller(), request, context.CancellationToken));
 
     public override Task<DeleteUserResponse> DeleteUser(DeleteUserRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.DeleteUserAsync(request, context.CancellationToken));
+        _logger.WithErrorHandlingAsync(() => users.DeleteUserAsync(context.GetCaller(), request, context.CancellationToken));
 
     public override Task<ListKeysResponse> ListKeys(ListKeysRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => Task.FromResult(new ListKeysResponse { Keys = { GetKeys(request.User) } }));
 
     public override Task<CreateKeyResponse> CreateKey(CreateKeyRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.CreateKeyAsync(request, context.CancellationToken));
+        _logger.WithErrorHandlingAsync(() => users.CreateKeyAsync(context.GetCaller(), request, context.CancellationToken));
 
     public override Task<Key> RevokeKey(RevokeKeyRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.RevokeKeyAsync(request.Id, context.CancellationToken));
+        _logger.WithErrorHandlingAsync(() => users.RevokeKeyAsync(context.GetCaller(), request.Id, context.CancellationToken));
 
-    private User DescribeCaller() => CallerContext.Current is { Role: not Contracts.V1.Role.Unspecified } caller
+    private User Describe(Contracts.V1.Caller? caller) => caller is { Role: not Contracts.V1.Role.Unspecified }
         ? users.GetUser(caller.User).ToMessage(state.Owners.GetUsage(caller.User))
-        : new User { Name = CallerContext.Current?.User ?? string.Empty, Role = UserRole.Admin, Limits = new() };
+        : new User { Name = caller?.User ?? string.Empty, Role = UserRole.Admin, Limits = new() };
 
     private IEnumerable<Key> GetKeys(string name)
     {

@@ -3,7 +3,6 @@ using Cluster.Consensus.Peering;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting;
-using Grpc.AspNetCore.Server;
 using Libp2p;
 
 namespace Cluster.Consensus.Users;
@@ -14,8 +13,6 @@ internal static class UsersRegistration
     public static void AddUsers(this ServiceBuilder service, IConsensus consensus, Libp2pHost host, PeeringOptions peering)
     {
         var (services, logger) = (service.Services, service.Logger("cluster"));
-        services.AddSingleton<CallerInterceptor>();
-        services.Configure<GrpcServiceOptions>(static grpc => grpc.Interceptors.Add<CallerInterceptor>());
 
         // Keys and holds came with the same version.
         services.AddSingleton(provider => new UserAdministration(
@@ -35,6 +32,7 @@ internal static class UsersRegistration
             new RequestAuditor(consensus, provider.GetRequiredService<PinOperations>(), provider.GetRequiredService<ICopyCensus>(), logger),
             consensus.State.Owners,
             provider.GetRequiredService<Readiness>(),
+            provider.GetRequiredService<IExpiryClock>(),
             () => provider.GetRequiredService<PeeringManager>().Metrics.ClockLead,
             provider.GetRequiredService<TimeProvider>(),
             logger));

@@ -69,7 +69,7 @@ public sealed class CallLifeTests
         await using var cluster = new TestCluster(await RpcTestPeer.ClusterAsync(2, clock: clock));
         await cluster[0].Core.ForceAsync(TestPeer.Request(1, TestPeer.Factors(-1, -1)));
         var (asked, ended) = Hold(cluster[1]);
-        var asking = cluster[0].Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None).AsTask();
+        var asking = cluster[0].Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None).AsTask();
         await asked.Task.WaitAsync(Limit);
         clock.Advance(RpcTestPeer.Patient.Call);
         var status = await asking.WaitAsync(Limit);

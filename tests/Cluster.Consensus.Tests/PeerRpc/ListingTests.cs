@@ -188,7 +188,7 @@ public sealed class ListingTests
 
         var expected = cluster.Take(2).Select(p => p.Id).Order();
         Assert.Equal(expected, Assert.Single(await cluster[0].StatusesAsync()).Peers.Select(p => PeerId.FromBytes(p.Peer.Span)).Order());
-        var one = await cluster[0].Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None);
+        var one = await cluster[0].Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None);
         Assert.Equal(expected, one.Peers.Select(p => PeerId.FromBytes(p.Peer.Span)).Order());
         Assert.All(one.Peers, p => Assert.Equal(V1.TrackerStatus.Pinned, p.Status));
     }
@@ -216,7 +216,7 @@ public sealed class ListingTests
         await cluster[0].Core.ForceAsync(TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Allocations = [cluster[1].Id] });
         foreach (var peer in cluster)
             peer.Core.Tracker.Known[TestPeer.Cid(1)] = FakePinTracker.Report(TestPeer.Cid(1), V1.TrackerStatus.Pinned);
-        var status = await cluster[0].Status.StatusAsync(TestPeer.Cid(1), local: false, CancellationToken.None);
+        var status = await cluster[0].Status.StatusAsync(PinScope.All, TestPeer.Cid(1), local: false, CancellationToken.None);
         Assert.Equal(
             cluster.Select(p => (p.Id, p == cluster[1] ? V1.TrackerStatus.Pinned : V1.TrackerStatus.Remote)).OrderBy(p => p.Id),
             status.Peers.Select(p => (PeerId.FromBytes(p.Peer.Span), p.Status)).OrderBy(p => p.Item1));

@@ -42,7 +42,7 @@ public sealed class LoweringTests : IAsyncLifetime
         var lowering = new LoweringPlanner(allocator, peer => trackers[peer], _peer.Clock, logger);
         var operations = new PinOperations(_peer.Consensus, _peer.Planner, _peer.Unpins, _peer.Daemon, lowering);
 
-        await operations.PinAsync(Request(1, Factors(to, to) with { UserAllocations = Parse(preferred) }), default);
+        await operations.PinAsync(PinScope.All, Request(1, Factors(to, to) with { UserAllocations = Parse(preferred) }), default);
         AssertStored(allocated, leaving);
     }
 

@@ -41,12 +41,12 @@ public sealed class UpdateRecordTests : IAsyncLifetime
     {
         var old = CreateRequest(1);
         if (by is "request ID" or "CID of a request")
-            await Requests.AddAsync(old, default);
+            await Requests.AddAsync(PinScope.All, old, default);
         else
             await _peer.PinAsync(Request(1, new PinOptions { Mode = by == "CID of a pin" ? PinMode.Recursive : PinMode.Direct }));
         _peer.HaveFreeSpace(1, 2, 3);
 
-        await Requests.ReplaceAsync(by == "request ID" ? old.Id.ToString() : old.Cid.ToString(), CreateRequest(2), default);
+        await Requests.ReplaceAsync(PinScope.All, by == "request ID" ? old.Id.ToString() : old.Cid.ToString(), CreateRequest(2), default);
 
         Assert.Equal((Cid(1), PinDepth.Recursive), (NewVersion.Options.PinUpdate, NewVersion.MaxDepth));
         Assert.Equal([Id(3)], NewVersion.Allocations!);
@@ -59,14 +59,14 @@ public sealed class UpdateRecordTests : IAsyncLifetime
     [InlineData(false, 3, new[] { 3 })]
     public async Task A_replace_by_a_pinned_CID_names_the_old_version_and_shares_a_holder(bool requested, int holder, int[] expected)
     {
-        await Requests.AddAsync(CreateRequest(1), default);
+        await Requests.AddAsync(PinScope.All, CreateRequest(1), default);
         _peer.HaveFreeSpace(holder);
         if (requested)
-            await Requests.AddAsync(CreateRequest(2), default);
+            await Requests.AddAsync(PinScope.All, CreateRequest(2), default);
         else
             await _peer.PinAsync(Request(2));
 
-        await Requests.ReplaceAsync(Cid(1).ToString(), CreateRequest(2), default);
+        await Requests.ReplaceAsync(PinScope.All, Cid(1).ToString(), CreateRequest(2), default);
 
         Assert.Equal(Cid(1), NewVersion.Options.PinUpdate);
         Assert.Equal(expected.Select(Id), NewVersion.Allocations!);
@@ -76,13 +76,13 @@ public sealed class UpdateRecordTests : IAsyncLifetime
     [Fact]
     public async Task Later_writes_succeed_and_name_the_old_version_after_it_left_the_pinset()
     {
-        await Requests.AddAsync(CreateRequest(1), default);
-        await Requests.ReplaceAsync(Cid(1).ToString(), CreateRequest(2), default);
+        await Requests.AddAsync(PinScope.All, CreateRequest(1), default);
+        await Requests.ReplaceAsync(PinScope.All, Cid(1).ToString(), CreateRequest(2), default);
         _peer.HaveFreeSpace(1, 2, 3);
         Func<Task>[] writes =
         [
-            async () => await Requests.AddAsync(CreateRequest(2), default),
-            async () => await Requests.ReplaceAsync(Cid(2).ToString(), CreateRequest(2), default),
+            async () => await Requests.AddAsync(PinScope.All, CreateRequest(2), default),
+            async () => await Requests.ReplaceAsync(PinScope.All, Cid(2).ToString(), CreateRequest(2), default),
             async () => await _peer.Placement.Reallocator.CommitAsync([new(NewVersion, [Id(1), Id(2)])], default),
             () => _peer.PinAsync(Request(2, Factors(2, 2) with { Name = "renamed" })),
             () => _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(2) })),
@@ -98,6 +98,19 @@ public sealed class UpdateRecordTests : IAsyncLifetime
 
         Assert.Equal("renamed", NewVersion.Options.Name);
         Assert.Equal([Id(1), Id(2)], NewVersion.Allocations!);
+    }
+
+    [Fact]
+    public async Task An_update_back_to_content_that_was_once_requested_is_an_ordinary_pin()
+    {
+        var request = CreateRequest(1);
+        await Requests.AddAsync(PinScope.All, request, default);
+        await _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(1) }));
+        await Requests.RemoveAsync(PinScope.All, request.Id.ToString(), default);
+
+        await _peer.PinAsync(Request(1, new PinOptions { PinUpdate = Cid(2) }));
+
+        Assert.Null(_peer.State.Find(Cid(1))!.Options.Metadata);
     }
 
     private PinningRequest CreateRequest(int number) => new() { Id = _ids.Next(), Cid = Cid(number) };

@@ -39,16 +39,16 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     {
         Part();
         var (one, two) = (Request("one"), Request("two"));
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
-        await OperationsOf(_b).AddAsync(two, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
+        await OperationsOf(_b).AddAsync(PinScope.All, two, CancellationToken.None);
         await MeetAsync();
 
         foreach (var peer in new[] { _a, _b })
         {
             Assert.Equal(new RequestTotals(2, 1, 0), peer.State.Requests.Totals);
-            Assert.Equal("one", OperationsOf(peer).Find(one.Id.ToString()).Name);
-            Assert.Equal("two", OperationsOf(peer).Find(two.Id.ToString()).Name);
-            Assert.Equal("two", OperationsOf(peer).Find(two.Cid.ToString()).Name);
+            Assert.Equal("one", OperationsOf(peer).Find(PinScope.All, one.Id.ToString()).Name);
+            Assert.Equal("two", OperationsOf(peer).Find(PinScope.All, two.Id.ToString()).Name);
+            Assert.Equal("two", OperationsOf(peer).Find(PinScope.All, two.Cid.ToString()).Name);
         }
     }
 
@@ -56,11 +56,11 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     public async Task Content_goes_with_the_last_of_its_requests()
     {
         var (one, two) = (Request("one"), Request("two"));
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
-        await OperationsOf(_a).AddAsync(two, CancellationToken.None);
-        await OperationsOf(_a).RemoveAsync(one.Id.ToString(), CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, two, CancellationToken.None);
+        await OperationsOf(_a).RemoveAsync(PinScope.All, one.Id.ToString(), CancellationToken.None);
         Assert.True(_a.State.Contains(one.Cid));
-        await OperationsOf(_a).RemoveAsync(two.Id.ToString(), CancellationToken.None);
+        await OperationsOf(_a).RemoveAsync(PinScope.All, two.Id.ToString(), CancellationToken.None);
         Assert.False(_a.State.Contains(one.Cid));
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Assert.Equal("", _b.Export());
@@ -71,12 +71,12 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     public async Task Content_goes_when_two_peers_remove_the_last_two_requests_at_once()
     {
         var (one, two) = (Request("one"), Request("two"));
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
-        await OperationsOf(_a).AddAsync(two, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, two, CancellationToken.None);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Part();
-        await OperationsOf(_a).RemoveAsync(one.Id.ToString(), CancellationToken.None);
-        await OperationsOf(_b).RemoveAsync(two.Id.ToString(), CancellationToken.None);
+        await OperationsOf(_a).RemoveAsync(PinScope.All, one.Id.ToString(), CancellationToken.None);
+        await OperationsOf(_b).RemoveAsync(PinScope.All, two.Id.ToString(), CancellationToken.None);
         await MeetAsync();
         Assert.True(_a.State.Contains(one.Cid));
 
@@ -91,11 +91,11 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     public async Task Content_stays_when_one_peer_removes_the_last_request_and_another_accepts_one()
     {
         var (one, two) = (Request("one"), Request("two"));
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Part();
-        await OperationsOf(_a).RemoveAsync(one.Id.ToString(), CancellationToken.None);
-        await OperationsOf(_b).AddAsync(two, CancellationToken.None);
+        await OperationsOf(_a).RemoveAsync(PinScope.All, one.Id.ToString(), CancellationToken.None);
+        await OperationsOf(_b).AddAsync(PinScope.All, two, CancellationToken.None);
         Assert.False(_a.State.Contains(one.Cid));
         await MeetAsync();
 
@@ -109,11 +109,11 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     public async Task A_request_survives_the_unpin_of_its_content_that_another_peer_does_at_once()
     {
         var (one, two) = (Request("one"), Request("two"));
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Part();
         await _a.Consensus.CommitAsync([StateOperation.Remove(one.Cid)], CancellationToken.None);
-        await OperationsOf(_b).AddAsync(two, CancellationToken.None);
+        await OperationsOf(_b).AddAsync(PinScope.All, two, CancellationToken.None);
         await MeetAsync();
         Assert.True(_a.State.Contains(two.Cid));
     }
@@ -122,18 +122,18 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     public async Task An_administrator_who_pins_the_content_keeps_it_and_who_unpins_it_removes_no_request()
     {
         var one = Request("one");
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         await _b.Consensus.CommitAsync([StateOperation.Put(Pin.WithOptions(one.Cid, new PinOptions { Name = "admin", Replication = ReplicationFactors.AllPeers }))], CancellationToken.None);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
-        Assert.Equal("one", OperationsOf(_a).Find(one.Id.ToString()).Name);
-        await OperationsOf(_a).AddAsync(Request("two"), CancellationToken.None);
+        Assert.Equal("one", OperationsOf(_a).Find(PinScope.All, one.Id.ToString()).Name);
+        await OperationsOf(_a).AddAsync(PinScope.All, Request("two"), CancellationToken.None);
         Assert.Equal("admin", _a.State.Find(one.Cid)!.Options.Name);
 
         await _a.Consensus.CommitAsync([StateOperation.Remove(one.Cid)], CancellationToken.None);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
         Assert.Equal(new RequestTotals(2, 0, 2), _b.State.Requests.Totals);
-        await OperationsOf(_b).AddAsync(Request("three"), CancellationToken.None);
+        await OperationsOf(_b).AddAsync(PinScope.All, Request("three"), CancellationToken.None);
         Assert.Equal(new RequestTotals(3, 1, 0), _b.State.Requests.Totals);
     }
 
@@ -141,13 +141,13 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     public async Task An_expiry_that_somebody_gives_the_content_does_not_end_its_requests()
     {
         var one = Request("one");
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
         var expiry = GoTime.FromUnix(4_000_000_000);
         await _a.Consensus.CommitAsync([StateOperation.Put(Pin.WithOptions(one.Cid, new PinOptions { ExpireAt = expiry, Replication = ReplicationFactors.AllPeers }))], CancellationToken.None);
         Assert.Equal(1, await SettlerOf(_a).RunOnceAsync(CancellationToken.None));
         Assert.False(_a.State.Find(one.Cid)!.Options.HasExpiry);
 
-        await OperationsOf(_a).RemoveAsync(one.Id.ToString(), CancellationToken.None);
+        await OperationsOf(_a).RemoveAsync(PinScope.All, one.Id.ToString(), CancellationToken.None);
         Assert.Equal(expiry, _a.State.Find(one.Cid)!.Options.ExpireAt);
         Assert.Null(_a.State.Find(one.Cid)!.Options.Metadata);
         await CrdtTestPeer.ConvergeAsync(_a, _b);
@@ -158,10 +158,10 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     {
         var one = Request("one");
         Part();
-        await OperationsOf(_a).AddAsync(one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
         await _a.RestartAsync();
         await MeetAsync();
-        Assert.Equal("one", OperationsOf(_b).Find(one.Id.ToString()).Name);
+        Assert.Equal("one", OperationsOf(_b).Find(PinScope.All, one.Id.ToString()).Name);
         Assert.True(_b.State.Contains(one.Cid));
     }
 

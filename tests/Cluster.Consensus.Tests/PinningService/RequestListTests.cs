@@ -30,7 +30,7 @@ public sealed class RequestListTests : IAsyncLifetime
         await AddAsync(3, "three");
         await AddAsync(2, "two again");
 
-        var (count, items) = await List.ListAsync(new PinningFilter(), 10, CancellationToken.None);
+        var (count, items) = await List.ListAsync(PinScope.All, new PinningFilter(), 10, CancellationToken.None);
         Assert.Equal(4UL, count);
         Assert.Equal(["two again", "three", "two", "pin"], items.Select(item => item.Entry.Name));
         Assert.Equal(TestPeer.Cid(1).ToString(), items[3].Entry.Id);
@@ -49,7 +49,7 @@ public sealed class RequestListTests : IAsyncLifetime
         var filter = new PinningFilter();
         while (true)
         {
-            var (count, items) = await List.ListAsync(filter, 5, CancellationToken.None);
+            var (count, items) = await List.ListAsync(PinScope.All, filter, 5, CancellationToken.None);
             Assert.Equal(32UL, count + (ulong)seen.Count);
             seen.AddRange(items.Select(item => item.Entry.Name));
             if ((ulong)items.Count == count)
@@ -104,15 +104,15 @@ public sealed class RequestListTests : IAsyncLifetime
     public async Task A_repeated_call_makes_no_second_request()
     {
         var request = Request(1, "one");
-        await Operations.AddAsync(request, CancellationToken.None);
-        await Operations.AddAsync(request, CancellationToken.None);
+        await Operations.AddAsync(PinScope.All, request, CancellationToken.None);
+        await Operations.AddAsync(PinScope.All, request, CancellationToken.None);
         var next = Request(2, "two");
-        await Operations.ReplaceAsync(request.Id.ToString(), next, CancellationToken.None);
-        await Operations.ReplaceAsync(request.Id.ToString(), next, CancellationToken.None);
+        await Operations.ReplaceAsync(PinScope.All, request.Id.ToString(), next, CancellationToken.None);
+        await Operations.ReplaceAsync(PinScope.All, request.Id.ToString(), next, CancellationToken.None);
 
         Assert.Equal(["two"], await NamesAsync(new PinningFilter()));
         Assert.False(_peer.State.Contains(request.Cid));
-        var error = Assert.Throws<ClusterException>(() => Operations.Find(request.Id.ToString()));
+        var error = Assert.Throws<ClusterException>(() => Operations.Find(PinScope.All, request.Id.ToString()));
         Assert.Equal(ClusterErrorKind.NotFound, error.Kind);
     }
 
@@ -120,7 +120,7 @@ public sealed class RequestListTests : IAsyncLifetime
     public async Task A_replaced_request_by_the_same_cid_keeps_the_content()
     {
         var request = await AddAsync(1, "one");
-        await Operations.ReplaceAsync(request.Id.ToString(), Request(1, "two"), CancellationToken.None);
+        await Operations.ReplaceAsync(PinScope.All, request.Id.ToString(), Request(1, "two"), CancellationToken.None);
         Assert.Equal(["two"], await NamesAsync(new PinningFilter()));
         Assert.True(_peer.State.Contains(request.Cid));
     }
@@ -129,11 +129,11 @@ public sealed class RequestListTests : IAsyncLifetime
     public async Task A_pin_without_a_request_is_replaced_and_removed_by_its_cid()
     {
         await PinAsync(1, "one");
-        await Operations.ReplaceAsync(TestPeer.Cid(1).ToString(), Request(2, "two"), CancellationToken.None);
+        await Operations.ReplaceAsync(PinScope.All, TestPeer.Cid(1).ToString(), Request(2, "two"), CancellationToken.None);
         Assert.False(_peer.State.Contains(TestPeer.Cid(1)));
         Assert.Equal(TestPeer.Cid(1), _peer.State.Find(TestPeer.Cid(2))!.Options.PinUpdate);
         await PinAsync(3, "three");
-        await Operations.RemoveAsync(TestPeer.Cid(3).ToString(), CancellationToken.None);
+        await Operations.RemoveAsync(PinScope.All, TestPeer.Cid(3).ToString(), CancellationToken.None);
         Assert.Equal(["two"], await NamesAsync(new PinningFilter()));
     }
 
@@ -160,7 +160,7 @@ public sealed class RequestListTests : IAsyncLifetime
     private async Task<PinningRequest> AddAsync(int number, string name, params (string Key, string Value)[] meta)
     {
         var request = Request(number, name) with { Meta = Metadata.From(meta.Select(entry => KeyValuePair.Create(entry.Key, entry.Value))) };
-        await Operations.AddAsync(request, CancellationToken.None);
+        await Operations.AddAsync(PinScope.All, request, CancellationToken.None);
         Report(number, V1.TrackerStatus.Pinned);
         _peer.Clock.Advance(TimeSpan.FromSeconds(2));
         return request;
@@ -172,14 +172,14 @@ public sealed class RequestListTests : IAsyncLifetime
 
     private async Task<IEnumerable<string>> NamesAsync(PinningFilter filter)
     {
-        var (count, items) = await List.ListAsync(filter, 100, CancellationToken.None);
+        var (count, items) = await List.ListAsync(PinScope.All, filter, 100, CancellationToken.None);
         Assert.Equal(count, (ulong)items.Count);
         return items.Select(item => item.Entry.Name);
     }
 
     private async Task<string> StatesAsync(int limit, params V1.PinningState[] states)
     {
-        var (count, items) = await List.ListAsync(new PinningFilter { States = states.ToHashSet() }, limit, CancellationToken.None);
+        var (count, items) = await List.ListAsync(PinScope.All, new PinningFilter { States = states.ToHashSet() }, limit, CancellationToken.None);
         return $"{count}: {string.Join(' ', items.Select(item => item.Entry.Name))}";
     }
 }

@@ -18,6 +18,7 @@ public sealed class UnpinCheckerTests
             peer.Consensus, null!, (id, _, _) => new(GetStatus(id)), id => $"p{holders.IndexOf(id)}", peer.Clock);
 
         var checks = await checker.CheckAsync(
+            PinScope.All,
             [.. Enumerable.Range(0, 100).Select(i => (Request(i) with { Allocations = holders }).ToMessage())], default);
 
         Assert.Equal("it was pinned again", checks[0].Error);

@@ -22,7 +22,7 @@ public sealed class RestoreTests
         await peer.ForceAsync(Named(2, "newer"));
         Assert.Equal(2500, List(peer.State).Length);
 
-        var pages = await CreateRestorer(peer).RestoreAsync(Hour, default).ToListAsync();
+        var pages = await CreateRestorer(peer).RestoreAsync(PinScope.All, Hour, default).ToListAsync();
 
         Assert.Equal(2499, pages.Sum(page => page.Restored.Count));
         Assert.Equal(["old"], List(peer.State));
@@ -63,9 +63,9 @@ public sealed class RestoreTests
     {
         await using var peer = new TestPeer();
         await PinAndUnpinAsync(peer, TestPeer.Request(1, new PinOptions { ExpireAt = GoTime.Now(peer.Clock) }));
-        var (restored, expired) = await CreateRestorer(peer).RestoreAsync(Hour, default).SingleAsync();
+        var (restored, expired) = await CreateRestorer(peer).RestoreAsync(PinScope.All, Hour, default).SingleAsync();
         Assert.Equal((0, 1), (restored.Count, expired.Count));
-        await CreateRestorer(peer).RestoreAsync(TestPeer.Cid(1), default);
+        await CreateRestorer(peer).RestoreAsync(PinScope.All, TestPeer.Cid(1), default);
         Assert.False(Find(peer, 1).Options.HasExpiry);
     }
 
@@ -77,9 +77,9 @@ public sealed class RestoreTests
         var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Owner = "anna", Failure = "over quota" };
         await peer.ForceAsync(request.ToPin());
 
-        await CreateRestorer(peer).RestoreAsync(Hour, default).ToListAsync();
+        await CreateRestorer(peer).RestoreAsync(PinScope.All, Hour, default).ToListAsync();
         Assert.Equal(["too large"], List(peer.State));
-        await CreateRestorer(peer).RestoreAsync(TestPeer.Cid(1), default);
+        await CreateRestorer(peer).RestoreAsync(PinScope.All, TestPeer.Cid(1), default);
         Assert.Empty(List(peer.State));
     }
 
@@ -88,7 +88,7 @@ public sealed class RestoreTests
     {
         await using var peer = new TestPeer();
         await PinAndUnpinAsync(peer, RequestedContent.Mark(Named(1, "requested")));
-        await CreateRestorer(peer).RestoreAsync(TestPeer.Cid(1), default);
+        await CreateRestorer(peer).RestoreAsync(PinScope.All, TestPeer.Cid(1), default);
         await peer.Consensus.CommitAsync([StateOperation.Settle(TestPeer.Cid(1), GoTime.Now(peer.Clock))], default);
         Assert.False(RequestedContent.IsMarked(Find(peer, 1)));
     }
@@ -103,8 +103,8 @@ public sealed class RestoreTests
             Named(2, "dag") with { Type = PinType.ClusterDag },
             Named(3, "shard") with { Type = PinType.Shard },
             Named(4, "other") with { Type = PinType.Shard });
-        await Assert.ThrowsAsync<ClusterException>(() => CreateRestorer(peer).RestoreAsync(TestPeer.Cid(3), default));
-        await CreateRestorer(peer).RestoreAsync(TestPeer.Cid(1), default);
+        await Assert.ThrowsAsync<ClusterException>(() => CreateRestorer(peer).RestoreAsync(PinScope.All, TestPeer.Cid(3), default));
+        await CreateRestorer(peer).RestoreAsync(PinScope.All, TestPeer.Cid(1), default);
         Assert.Equal(["other"], List(peer.State));
     }
 
@@ -113,8 +113,9 @@ public sealed class RestoreTests
     {
         await using var peer = new TestPeer(new ClusterOptions { PeerName = "follower", FollowerMode = true });
         await PinAndUnpinAsync(peer, Named(1, "removed"));
-        await Assert.ThrowsAsync<ClusterException>(() => CreateRestorer(peer).RestoreAsync(TestPeer.Cid(1), default));
-        await Assert.ThrowsAsync<ClusterException>(() => CreateRestorer(peer).RestoreAsync(Hour, default).ToListAsync().AsTask());
+        await Assert.ThrowsAsync<ClusterException>(() => CreateRestorer(peer).RestoreAsync(PinScope.All, TestPeer.Cid(1), default));
+        await Assert.ThrowsAsync<ClusterException>(
+            () => CreateRestorer(peer).RestoreAsync(PinScope.All, Hour, default).ToListAsync().AsTask());
     }
 
     private static Pin Named(int number, string name) =>

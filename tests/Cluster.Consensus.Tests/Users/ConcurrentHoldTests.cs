@@ -57,7 +57,7 @@ public sealed class ConcurrentHoldTests
         await using var replica = new CrdtTestPeer(1, new InMemoryCrdtNetwork());
         await using var peer = new TestPeer(other: replica.Consensus);
         await peer.ForceAsync(Alice.ToPin());
-        var planned = peer.Operations.Owned.PlanPin("alice", TestPeer.Request(1), 0);
+        var planned = peer.Operations.Owned.PlanPin("alice", TestPeer.Request(1), null);
         await peer.Consensus.CommitAsync([StateOperation.Put(CrdtTestPeer.Pin(1, "ours")), .. planned.Operations], default);
         await Alice.UnpinAsync(peer, 1);
         Assert.Equal("ours", peer.State.Find(TestPeer.Cid(1))!.Options.Name);

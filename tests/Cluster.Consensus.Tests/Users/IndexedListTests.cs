@@ -49,7 +49,7 @@ public sealed class IndexedListTests : IAsyncLifetime
     {
         var options = new PinOptions { Metadata = Metadata.From([new("a", new('x', 900_000))]) };
         await _peer.ForceAsync([.. Enumerable.Range(0, 5).Select(i => TestPeer.Request(i, options))]);
-        var (count, items) = await CreateList().ListAsync(new PinningFilter(), 10, default);
+        var (count, items) = await CreateList().ListAsync(PinScope.All, new PinningFilter(), 10, default);
         Assert.Equal((5UL, 1), (count, items.Count));
     }
 
@@ -118,8 +118,8 @@ public sealed class IndexedListTests : IAsyncLifetime
         var expected = (await Task.WhenAll(matching.Select(entry => list.DescribeAsync(entry, default))))
             .Where(item => filter.Wants(item.State)).Select(item => item.Entry.Microseconds).OrderDescending().ToArray();
 
-        CallerContext.Current = owner == "" ? null : new V1.Caller { User = owner, Role = V1.Role.Pin };
-        Assert.Equal(expected, (await list.ListAsync(filter, 1000, default)).Items.Select(item => item.Entry.Microseconds));
-        Assert.Equal((ulong)expected.Length, (await list.ListAsync(filter, 0, default)).Count);
+        var scope = PinScope.FromCaller(owner == "" ? null : new V1.Caller { User = owner, Role = V1.Role.Pin });
+        Assert.Equal(expected, (await list.ListAsync(scope, filter, 1000, default)).Items.Select(item => item.Entry.Microseconds));
+        Assert.Equal((ulong)expected.Length, (await list.ListAsync(scope, filter, 0, default)).Count);
     }
 }

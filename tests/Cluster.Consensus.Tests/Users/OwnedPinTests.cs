@@ -63,16 +63,16 @@ public sealed class OwnedPinTests : IAsyncLifetime
         var request = Alice.FindRequest(_peer, 1)!;
         var replacement = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(3) };
         foreach (var id in new[] { $"{request.Id}", $"{TestPeer.Cid(1)}", $"{TestPeer.Cid(2)}" })
-            await AssertNotFoundAsync(Bob.RunAsync(() => _peer.GetRequests().ReplaceAsync(id, replacement, default).AsTask()));
+            await AssertNotFoundAsync(_peer.GetRequests().ReplaceAsync(Bob.GetScope(), id, replacement, default).AsTask());
         foreach (var number in new[] { 1, 2 })
         {
             var cid = TestPeer.Cid(number);
             await AssertNotFoundAsync(Bob.UnpinAsync(_peer, number));
             await AssertNotFoundAsync(Bob.PinAsync(_peer, 3, new PinOptions { PinUpdate = cid }));
-            Assert.Null(await Bob.RunAsync(() => _peer.Operations.FindAsync(cid, default).AsTask()));
-            var status = await Bob.RunAsync(() => _peer.Status.StatusAsync(cid, local: false, default).AsTask());
+            Assert.Null(await _peer.Operations.FindAsync(Bob.GetScope(), cid, default).AsTask());
+            var status = await _peer.Status.StatusAsync(Bob.GetScope(), cid, local: false, default).AsTask();
             Assert.True(status is { InPinset: false, Peers: [{ Status: V1.TrackerStatus.Unpinned }] });
-            Assert.Equal(status, await Bob.RunAsync(() => _peer.Status.RecoverAsync(cid, local: false, default).AsTask()));
+            Assert.Equal(status, await _peer.Status.RecoverAsync(Bob.GetScope(), cid, local: false, default).AsTask());
         }
 
         static Task AssertNotFoundAsync(Task call) => AssertFailsAsync(ClusterErrorKind.NotFound, PinValidation.NotInPinset, call);
@@ -85,13 +85,15 @@ public sealed class OwnedPinTests : IAsyncLifetime
         foreach (var cid in new[] { Alice.ToPin().Cid, Alice.FindRequest(_peer, 1)!.Id.ToEntryCid() })
         {
             var pin = Pin.WithOptions(cid, PinOptions.Default);
-            await AssertFailsAsync(ClusterErrorKind.InvalidArgument, "reserved", Bob.RunAsync(() => _peer.PinAsync(pin)));
+            await AssertFailsAsync(ClusterErrorKind.InvalidArgument, "reserved", WriteAsync(pin));
         }
 
         await AssertFailsAsync(ClusterErrorKind.Denied, "direct", Bob.PinAsync(_peer, 1, new PinOptions { Mode = PinMode.Direct }));
         await AssertFailsAsync(ClusterErrorKind.Denied, "65536", Bob.PinAsync(_peer, 1, new PinOptions { Name = new('x', 70_000) }));
-        CallerContext.Current = new V1.Caller { User = "bob", Role = V1.Role.Pin };
-        Assert.Throws<ClusterException>(() => _peer.Operations.BeginBatch().Add(Content!.Cid, null, StateOperation.Remove(Content.Cid)));
+        var removal = StateOperation.Remove(Content!.Cid);
+        Assert.Throws<ClusterException>(() => _peer.Operations.BeginBatch().Add(Bob.GetScope(), removal.Cid, null, removal));
+
+        Task WriteAsync(Pin pin) => _peer.Operations.PinAsync(Bob.GetScope(), pin, default).AsTask();
     }
 
     [Fact]
@@ -100,7 +102,7 @@ public sealed class OwnedPinTests : IAsyncLifetime
         await _peer.ForceAsync((Alice with { MaxPins = 1 }).ToPin());
         var old = await Alice.PinAsync(_peer, 2, TestPeer.Factors(2, 2));
         var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1) };
-        await Alice.RunAsync(() => _peer.GetRequests().ReplaceAsync($"{old.Cid}", request, default).AsTask());
+        await _peer.GetRequests().ReplaceAsync(Alice.GetScope(), $"{old.Cid}", request, default).AsTask();
         Assert.Equal(old.Allocations, Content!.Allocations);
         Assert.Equal(old.Cid, Content.Options.PinUpdate);
         Assert.False(_peer.State.Contains(old.Cid));

@@ -84,7 +84,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     public async Task A_replaced_version_counts_until_the_new_one_has_a_copy(bool isUpdate)
     {
         await Alice.UnpinAsync(_peer, 1);
-        await _peer.Operations.WriteAsync(_peer.Operations.Owned.PlanPin("alice", TestPeer.Request(2), 900), default);
+        await Alice.UploadAsync(_peer, 2, 900);
         await (isUpdate ? Alice.PinAsync(_peer, 1, new PinOptions { PinUpdate = TestPeer.Cid(2) }) : ReplaceAsync(2, 1));
         Assert.Empty(await ReportAsync(Waiting with { FetchedBytes = 10 }));
         if (isUpdate)
@@ -98,10 +98,9 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     [Fact]
     public async Task An_upload_counts_at_once_and_is_not_given_up()
     {
-        await _peer.Operations.WriteAsync(_peer.Operations.Owned.PlanPin("alice", TestPeer.Request(1), 700), default);
+        await Alice.UploadAsync(_peer, 1, 700);
         Assert.Empty(await ReportAsync(Waiting, hours: 2));
-        var second = _peer.Operations.Owned.PlanPin("alice", TestPeer.Request(2), 301);
-        await AssertFailsAsync(ClusterErrorKind.Denied, "700 of 1000", _peer.Operations.WriteAsync(second, default).AsTask());
+        await AssertFailsAsync(ClusterErrorKind.Denied, "700 of 1000", Alice.UploadAsync(_peer, 2, 301));
     }
 
     [Fact]
@@ -119,8 +118,9 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     {
         var end = _peer.Clock.GetUtcNow().AddHours(1);
         await Bob.PinAsync(_peer, 1, new PinOptions { ExpireAt = GoTime.FromDateTimeOffset(end) });
-        Assert.True(await Auditor.ExpireAsync(end, default));
-        Assert.False(await Auditor.ExpireAsync(end.AddSeconds(1), default));
+        Assert.True(await Auditor.ExpireAsync(end, _peer.ExpiryClock, default));
+        _peer.Clock.Advance(TimeSpan.FromSeconds(3601));
+        Assert.False(await Auditor.ExpireAsync(end.AddSeconds(1), _peer.ExpiryClock, default));
         Assert.Null(Bob.FindRequest(_peer, 1));
         Assert.True(_peer.State.Contains(TestPeer.Cid(1)));
     }
@@ -137,8 +137,9 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken) => _peer.Copies.TakeAsync(
             query, counted => visit!(counted with { Copies = [_copies.GetValueOrDefault(counted.Pin.Cid, Waiting)] }), cancellationToken);
 
-    private Task<Pin> ReplaceAsync(int old, int next) => Alice.RunAsync(() => _peer.GetRequests().ReplaceAsync(
-        $"{TestPeer.Cid(old)}", new() { Id = new PinningRequestIds(_peer.Clock).Next(), Cid = TestPeer.Cid(next) }, default).AsTask());
+    private Task<Pin> ReplaceAsync(int old, int next) => _peer.GetRequests().ReplaceAsync(
+        Alice.GetScope(),
+        $"{TestPeer.Cid(old)}", new() { Id = new PinningRequestIds(_peer.Clock).Next(), Cid = TestPeer.Cid(next) }, default).AsTask();
 
     /// <summary>Reports the copy of the first content, and returns the failure of Alice's request for it.</summary>
     private async Task<string> ReportAsync(PeerCopy copy, int hours = 0)

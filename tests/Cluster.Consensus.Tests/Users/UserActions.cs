@@ -13,16 +13,19 @@ internal static class UserActions
 
     public static User Bob { get; } = Alice with { Name = "bob" };
 
-    public static async Task<T> RunAsync<T>(this User user, Func<Task<T>> call)
-    {
-        CallerContext.Current = new V1.Caller { User = user.Name, Role = (V1.Role)user.Role };
-        return await call();
-    }
+    public static PinScope GetScope(this User user) => PinScope.FromCaller(new V1.Caller { User = user.Name, Role = (V1.Role)user.Role });
 
     public static Task<Pin> PinAsync(this User user, TestPeer peer, int number, PinOptions? options = null) =>
-        user.RunAsync(() => peer.PinAsync(TestPeer.Request(number, options)));
+        peer.Operations.PinAsync(user.GetScope(), TestPeer.Request(number, options), default).AsTask();
 
-    public static Task<Pin> UnpinAsync(this User user, TestPeer peer, int number) => user.RunAsync(() => peer.UnpinAsync(number));
+    public static async Task<Pin> UploadAsync(this User user, TestPeer peer, int number, long bytes, PinOptions? options = null)
+    {
+        var write = await peer.Operations.PlanPinAsync(user.GetScope(), TestPeer.Request(number, options), bytes, default);
+        return await peer.Operations.WriteAsync(user.GetScope(), write, default);
+    }
+
+    public static Task<Pin> UnpinAsync(this User user, TestPeer peer, int number) =>
+        peer.Operations.UnpinAsync(user.GetScope(), TestPeer.Cid(number), default).AsTask();
 
     public static PinningRequest? FindRequest(this User user, TestPeer peer, int number)
     {

@@ -12,6 +12,7 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
 {
     private readonly TestPeer _peer = new();
     private readonly UserAdministration _users;
+    private V1.Caller? _caller;
     private bool _checksKeys = true;
 
     public UserAdministrationTests() =>
@@ -21,8 +22,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        await _users.CreateUserAsync(new() { Name = "root", Role = Api.UserRole.Admin }, default);
-        await _users.CreateUserAsync(new() { Name = "alice", Limits = new() { MaxPins = 5 } }, default);
+        await _users.CreateUserAsync(_caller, new() { Name = "root", Role = Api.UserRole.Admin }, default);
+        await _users.CreateUserAsync(_caller, new() { Name = "alice", Limits = new() { MaxPins = 5 } }, default);
     }
 
     public async Task DisposeAsync() => await _peer.DisposeAsync();
@@ -32,13 +33,13 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task The_first_key_is_a_lasting_one_of_an_administrator_and_names_open_peers()
     {
-        await RejectAsync("first key", _users.CreateKeyAsync(new() { User = "alice" }, default));
-        await RejectAsync("first key", _users.CreateKeyAsync(new() { User = "root", Ttl = new() { Seconds = 60 } }, default));
+        await RejectAsync("first key", _users.CreateKeyAsync(_caller, new() { User = "alice" }, default));
+        await RejectAsync("first key", _users.CreateKeyAsync(_caller, new() { User = "root", Ttl = new() { Seconds = 60 } }, default));
         _checksKeys = false;
-        await RejectAsync($"{TestPeer.Self}", _users.CreateKeyAsync(new() { User = "root" }, default));
+        await RejectAsync($"{TestPeer.Self}", _users.CreateKeyAsync(_caller, new() { User = "root" }, default));
         Assert.False(Access.IsClosed);
 
-        var created = await _users.CreateKeyAsync(new() { User = "root", Force = true }, default);
+        var created = await _users.CreateKeyAsync(_caller, new() { User = "root", Force = true }, default);
         Assert.True(Access.IsClosed && created is { First: true, UnprotectedPeers.Count: 1 });
         Assert.Contains(created.Key.Id, CrdtTestPeer.Export(_peer.State));
         Assert.DoesNotContain(created.Secret[4..], CrdtTestPeer.Export(_peer.State));
@@ -48,17 +49,17 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task The_last_key_goes_only_with_a_password_and_leaves_the_apis_closed()
     {
-        var id = (await _users.CreateKeyAsync(new() { User = "root" }, default)).Key.Id;
-        await RejectAsync("no administrator", _users.RevokeKeyAsync(id, default));
-        await RejectAsync("no administrator", _users.UpdateUserAsync(new() { Name = "root", Role = Api.UserRole.Read }, default));
-        await RejectAsync("no administrator", _users.DeleteUserAsync(new() { Name = "root" }, default));
-        await RejectAsync("last user", _users.DeleteUserAsync(new() { Name = "root", OpenApis = true }, default));
+        var id = (await _users.CreateKeyAsync(_caller, new() { User = "root" }, default)).Key.Id;
+        await RejectAsync("no administrator", _users.RevokeKeyAsync(_caller, id, default));
+        await RejectAsync("no administrator", _users.UpdateUserAsync(_caller, new() { Name = "root", Role = Api.UserRole.Read }, default));
+        await RejectAsync("no administrator", _users.DeleteUserAsync(_caller, new() { Name = "root" }, default));
+        await RejectAsync("last user", _users.DeleteUserAsync(_caller, new() { Name = "root", OpenApis = true }, default));
 
-        CallerContext.Current = new V1.Caller { User = "operator" };
-        await _users.RevokeKeyAsync(id, default);
-        await _users.DeleteUserAsync(new() { Name = "alice" }, default);
+        _caller = new V1.Caller { User = "operator" };
+        await _users.RevokeKeyAsync(_caller, id, default);
+        await _users.DeleteUserAsync(_caller, new() { Name = "alice" }, default);
         Assert.True(Access is { IsClosed: true, Keys: [] });
-        await _users.DeleteUserAsync(new() { Name = "root", OpenApis = true }, default);
+        await _users.DeleteUserAsync(_caller, new() { Name = "root", OpenApis = true }, default);
         Assert.False(Access.IsClosed);
     }
 
@@ -68,10 +69,10 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
         await _peer.PinAsync(TestPeer.Request(1));
         await Alice.PinAsync(_peer, 1);
         await Alice.PinAsync(_peer, 2);
-        await RejectAsync("has 2 pins", _users.DeleteUserAsync(new() { Name = "alice" }, default));
-        Assert.Equal(2, (await _users.DeleteUserAsync(new() { Name = "alice", KeepPins = true }, default)).KeptPins);
+        await RejectAsync("has 2 pins", _users.DeleteUserAsync(_caller, new() { Name = "alice" }, default));
+        Assert.Equal(2, (await _users.DeleteUserAsync(_caller, new() { Name = "alice", KeepPins = true }, default)).KeptPins);
         Assert.True(_peer.State.Contains(TestPeer.Cid(2)));
-        Assert.Equal(2, (await _users.DeleteUserAsync(new() { Name = "alice", Unpin = true }, default)).RemovedPins);
+        Assert.Equal(2, (await _users.DeleteUserAsync(_caller, new() { Name = "alice", Unpin = true }, default)).RemovedPins);
         Assert.Equal((true, false), (_peer.State.Contains(TestPeer.Cid(1)), _peer.State.Contains(TestPeer.Cid(2))));
     }
 
@@ -85,9 +86,10 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_change_keeps_the_limits_that_are_not_given_and_rejects_wrong_ones()
     {
-        var user = await _users.UpdateUserAsync(new() { Name = "alice", Limits = new() { MaxBytes = 9 } }, default);
+        var user = await _users.UpdateUserAsync(_caller, new() { Name = "alice", Limits = new() { MaxBytes = 9 } }, default);
         Assert.True(user is { Role: Api.UserRole.Pin, Limits: { MaxPins: 5, MaxBytes: 9 } });
-        await AssertFailsAsync(ClusterErrorKind.AlreadyExists, "exists", _users.CreateUserAsync(new() { Name = "alice" }, default));
+        var repeated = _users.CreateUserAsync(_caller, new() { Name = "alice" }, default);
+        await AssertFailsAsync(ClusterErrorKind.AlreadyExists, "exists", repeated);
         (Api.CreateUserRequest Request, string Text)[] cases =
         [
             (new() { Name = "a\nb" }, "ASCII"),
@@ -97,7 +99,7 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
             (new() { Name = "a", Role = Api.UserRole.Admin, Limits = new() { MaxPins = 1 } }, "only the role pin"),
         ];
         foreach (var (request, text) in cases)
-            await AssertFailsAsync(ClusterErrorKind.InvalidArgument, text, _users.CreateUserAsync(request, default));
+            await AssertFailsAsync(ClusterErrorKind.InvalidArgument, text, _users.CreateUserAsync(_caller, request, default));
     }
 
     private static Task RejectAsync(string text, Task call) => AssertFailsAsync(ClusterErrorKind.FailedPrecondition, text, call);

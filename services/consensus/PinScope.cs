@@ -1,0 +1,34 @@
+using Cluster.Contracts.V1;
+
+namespace Cluster.Consensus;
+
+/// <summary>
+/// The pins that a caller reaches: all of them, or those of one owner. Features take it as a parameter, so code that forgets the caller
+/// does not compile.
+/// </summary>
+public sealed record PinScope
+{
+    private PinScope()
+    {
+    }
+
+    /// <summary>The scope of background work, of other peers and of an API without credentials.</summary>
+    public static PinScope All { get; } = new() { MayWritePinset = true };
+
+    /// <summary>The name of the caller if it reaches only its own pins; otherwise null.</summary>
+    public string? Owner { get; private init; }
+
+    /// <summary>The user who is recorded as the author of the caller's writes; null if there is none.</summary>
+    public string? Author { get; private init; }
+
+    /// <summary>Whether the caller may write pins and system records directly, as an administrator does.</summary>
+    public bool MayWritePinset { get; private init; }
+
+    /// <summary>Returns the scope of the caller that the gateway has authenticated; null stands for an API without credentials.</summary>
+    public static PinScope FromCaller(Caller? caller) => caller is null ? All : new()
+    {
+        Owner = caller.Role == Role.Pin ? caller.User : null,
+        Author = caller.User,
+        MayWritePinset = caller.Role is not (Role.Pin or Role.Read),
+    };
+}

@@ -1,0 +1,13 @@
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>A planned pin or unpin, ready for a <see cref="UserWriteBatch"/>.</summary>
+/// <param name="Pin">The pin that the caller is shown: as it will be after a pin, and as it was before an unpin.</param>
+/// <param name="Operations">The operations to commit.</param>
+public readonly record struct PlannedWrite(Pin Pin, StateOperation[] Operations)
+{
+    /// <summary>The part of a quota that the write takes; null unless it is a pin of a user with the role <c>pin</c>.</summary>
+    public QuotaCharge? Charge { get; init; }
+}

@@ -1,0 +1,45 @@
+using Cluster.Consensus.Tests.Users;
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using static Cluster.Consensus.Tests.Users.UserActions;
+
+namespace Cluster.Consensus.Tests.Pinning;
+
+/// <summary>An upload of content that its sender has pinned before, for administrators and for the role <c>pin</c>.</summary>
+public sealed class UploadTests : IAsyncLifetime
+{
+    private readonly TestPeer _peer = new();
+
+    public async Task InitializeAsync()
+    {
+        _peer.HaveFreeSpace(0, 1, 2);
+        await _peer.ForceAsync(Alice.ToPin());
+    }
+
+    public async Task DisposeAsync() => await _peer.DisposeAsync();
+
+    [Theory]
+    [InlineData(UserRole.Admin)]
+    [InlineData(UserRole.Pin)]
+    public async Task A_preview_changes_neither_life_nor_factors_nor_name_of_a_lasting_pin(UserRole role)
+    {
+        var user = Alice with { Role = role };
+        await user.UploadAsync(_peer, 1, 10, TestPeer.Factors(2, 3) with { Name = "live" });
+        var pin = await user.UploadAsync(_peer, 1, 10, TestPeer.Factors(1, 1) with { Name = "preview", ExpireAt = InHours(1) });
+        Assert.True(pin is { Options: { Name: "live", HasExpiry: false, Replication: (2, 3) }, Allocations.Count: 3 });
+    }
+
+    [Theory]
+    [InlineData(UserRole.Admin)]
+    [InlineData(UserRole.Pin)]
+    public async Task An_upload_extends_a_pin_and_only_a_pin_by_CID_shortens_it(UserRole role)
+    {
+        var user = Alice with { Role = role };
+        await user.UploadAsync(_peer, 1, 10, TestPeer.Factors(1, 1) with { ExpireAt = InHours(2) });
+        Assert.Equal(InHours(2), (await user.UploadAsync(_peer, 1, 10, new() { ExpireAt = InHours(1) })).Options.ExpireAt);
+        Assert.Equal(InHours(3), (await user.UploadAsync(_peer, 1, 10, new() { ExpireAt = InHours(3) })).Options.ExpireAt);
+        Assert.Equal(InHours(1), (await user.PinAsync(_peer, 1, new() { ExpireAt = InHours(1) })).Options.ExpireAt);
+    }
+
+    private GoTime InHours(int hours) => GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddHours(hours)).ToStoredPrecision();
+}
