@@ -1,7 +1,9 @@
 using Cluster.CommandLine;
+using Cluster.Ctl.Commands;
 using Cluster.Ctl.Output;
 using Cluster.Model;
 using Cluster.RestClient;
+using Google.Protobuf;
 
 namespace Cluster.Ctl;
 
@@ -23,8 +25,31 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
 
     public static CtlContext Get(Invocation invocation) => (CtlContext)invocation.State!;
 
-    /// <summary>Runs a command and prints errors as v1.1.6 does: those of the peer to standard output, local ones to standard error.</summary>
-    public static Func<Invocation, CancellationToken, Task<int>> Command(Func<Invocation, CtlContext, CancellationToken, Task> work) =>
+    /// <summary>Returns the width for tables; null if the output is JSON or goes to a script, whose format must stay.</summary>
+    public int? GetTableWidth(Invocation invocation) => json ? null : invocation.Channels.OutputWidth;
+
+    /// <summary>Calls a method of the public API for output that can do without it; null if the peer is too old to have it.</summary>
+    public async Task<TResponse?> CallIfSupportedAsync<TResponse>(IMessage request, CancellationToken cancellationToken)
+        where TResponse : class, IMessage, new()
+    {
+        try
+        {
+            return await client.CallAsync<TResponse>(request, cancellationToken);
+        }
+        catch (ClusterApiException error) when (error.Error.Code == 404)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Runs a command and reports its errors. Scripts find those of the peer on standard output, as with v1.1.6; the explanation for
+    /// people is on standard error.
+    /// </summary>
+    /// <param name="work">The command.</param>
+    /// <param name="writesContent">Whether standard output carries a file, which no error may be mixed into.</param>
+    public static Func<Invocation, CancellationToken, Task<int>> Command(
+        Func<Invocation, CtlContext, CancellationToken, Task> work, bool writesContent = false) =>
         async (invocation, cancel) =>
         {
             var session = Get(invocation);
@@ -35,12 +60,11 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
             }
             catch (ClusterApiException e)
             {
-                await session.PrintErrorAsync(invocation.Output, e.Error);
+                await session.PrintErrorAsync(invocation, e.Error, writesContent);
                 return e.Error.Code == 0 ? ExitCodes.Failure : ExitCodes.PeerError;
             }
             catch (InvalidRequestException e)
             {
-                await CtlLogger.ErrorAsync(invocation.Error, "could not cast error into api.Error");
                 return await FailAsync(invocation, string.Empty, e.Message, ExitCodes.Failure);
             }
             catch (CommandException e)
@@ -53,20 +77,47 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
             }
         };
 
+    /// <summary>Runs a command that follows work of the cluster, for at most the time of <c>--timeout</c>.</summary>
+    public static Func<Invocation, CancellationToken, Task<int>> WaitingCommand(
+        Func<Invocation, CtlContext, CancellationToken, Task> work) =>
+        Command(async (invocation, session, cancel) =>
+        {
+            using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            if (WaitTimeout.GetGlobal(invocation) is { } timeout)
+                limited.CancelAfter(timeout);
+            try
+            {
+                await work(invocation, session, limited.Token);
+            }
+            catch (OperationCanceledException) when (limited.IsCancellationRequested && !cancel.IsCancellationRequested)
+            {
+                const string Text = "--timeout has passed. Work that has begun goes on in the cluster; \"health summary\" shows it.";
+                throw new CommandException("waiting", Text, ExitCodes.WaitTimeout);
+            }
+        });
+
     /// <summary>Prints <c>error doing: text</c>.</summary>
     public static async Task<int> FailAsync(Invocation invocation, string doing, string text, int exitCode)
     {
         await invocation.Output.FlushAsync(CancellationToken.None);
-        await invocation.Error.WriteAsync($"error {doing}: {text}\n");
+        await invocation.Error.WriteAsync(TerminalText.Escape($"{$"error {doing}".TrimEnd()}: {text}") + "\n");
         return exitCode;
     }
 
-    private async Task PrintErrorAsync(TextWriter output, ApiError error)
+    private async Task PrintErrorAsync(Invocation invocation, ApiError error, bool writesContent)
     {
-        if (json)
+        var output = invocation.Output;
+        if (writesContent || GetTableWidth(invocation) is not null)
+            await FailAsync(invocation, string.Empty, PeerErrors.Describe(error), ExitCodes.Failure);
+        else if (json)
             await JsonOutput.WriteAsync(output, error, ApiJsonWriter.Write);
         else
-            await output.WriteAsync($"An error occurred:\n  Code: {error.Code}\n  Message: {error.Message}\n");
+            await output.WriteAsync($"An error occurred:\n  Code: {error.Code}\n  Message: {TerminalText.EscapeLines(error.Message)}\n");
+
+        // A script may read both outputs as one JSON document, which worked for the errors that a peer sends.
+        await output.FlushAsync(CancellationToken.None);
+        if ((!json || error.Code == 0) && PeerErrors.Advise(error) is { } advice)
+            await invocation.Error.WriteAsync(advice + "\n");
     }
 }
 

@@ -6,9 +6,6 @@ namespace Cluster.Ctl;
 /// <summary>Writes log lines to standard error in v1.1.6's format.</summary>
 internal static class CtlLogger
 {
-    public static Task ErrorAsync(TextWriter error, string text, [CallerFilePath] string file = "", [CallerLineNumber] int line = 0) =>
-        error.WriteAsync(Line("ERROR", "apiclient", text, file, line));
-
     public static void Write(TextWriter error, string level, string facility, string text, [CallerFilePath] string file = "", [CallerLineNumber] int line = 0) =>
         error.Write(Line(level, facility, text, file, line));
 

@@ -14,13 +14,17 @@ public static class CtlProgram
 
     private const string DefaultHost = "/ip4/127.0.0.1/tcp/9094";
 
+    private const string HostAdvice = ". --host takes the address of a peer's API, such as " + DefaultHost;
+
+    private const string SecretAdvice = ". --secret takes the 64 hex digits of cluster.secret in service.json";
+
     private const string About = """
 
         Sends commands to one peer, which acts for its whole cluster. Global options go
         before the command. "COMMAND --help" explains each.
 
         Exit codes: 0 success, 1 wrong usage, no response or a failed check, 2 an error
-        from the peer, 3 unknown command, 62 --wait timed out, 125 interrupted.
+        from the peer, 3 unknown command, 62 a wait timed out, 125 interrupted.
 
         Examples:
           ipfs-cluster-ctl add photo.jpg
@@ -34,7 +38,8 @@ public static class CtlProgram
         CommandLine.CommandLineApplication? program = null;
         Command[] commands =
         [
-            PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
+            PeerCommands.Id, PeerCommands.Group, AddCommand.Create(), ContentCommands.Get, ContentCommands.Cat,
+            PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
             PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
             ScrubCommand.Command,
             EventsCommand.Command,
@@ -62,7 +67,7 @@ public static class CtlProgram
                 Option.Boolean("Connect with TLS, as a --host that ends in /https does", "https", "s"),
                 Option.Boolean("Accept any TLS certificate", "no-check-certificate"),
                 Option.Text("Print results as text or json", "encoding", "enc") with { Default = "text" },
-                Option.Integer("Give a request up after this many seconds; 0: never", "timeout", "t"),
+                Option.Integer("Give up a request or a wait after this many seconds; 0: never", "timeout", "t"),
                 Option.Boolean("Log requests and responses", "debug", "d"),
                 Option.Text(
                     "Log in as USER:PASSWORD; turns TLS on unless --force-http is given",
@@ -86,9 +91,9 @@ public static class CtlProgram
 
         var secret = invocation.Text("secret");
         if (HexComplaint(secret) is { } badSecret)
-            return await CtlContext.FailAsync(invocation, "parsing secret", badSecret, ExitCodes.Failure);
+            return await CtlContext.FailAsync(invocation, "parsing secret", badSecret + SecretAdvice, ExitCodes.Failure);
         if (invocation.Text("encoding") is not ("text" or "json"))
-            return await CtlContext.FailAsync(invocation, string.Empty, "unsupported encoding", ExitCodes.Failure);
+            return await CtlContext.FailAsync(invocation, string.Empty, "unsupported encoding: --enc is text or json", ExitCodes.Failure);
 
         var credentials = Credentials(invocation.Text("basic-auth"));
         // A key that was read from a file may have a byte order mark and a line end.
@@ -119,13 +124,13 @@ public static class CtlProgram
                 }
 
                 if (secret.Length is not (0 or 64))
-                    return await CtlContext.FailAsync(invocation, "creating API client", "length of ProtectorKey should be 32", ExitCodes.Failure);
+                    return await CtlContext.FailAsync(invocation, "creating API client", "the secret has the wrong length" + SecretAdvice, ExitCodes.Failure);
                 libp2p ??= Libp2pTransport.Create(secret);
                 endpoints.AddRange(await libp2p.ResolveAsync(address, cancel));
             }
             catch (InvalidRequestException e)
             {
-                return await CtlContext.FailAsync(invocation, "creating configs", e.Message, ExitCodes.Failure);
+                return await CtlContext.FailAsync(invocation, "creating configs", e.Message + HostAdvice, ExitCodes.Failure);
             }
         }
 
@@ -137,7 +142,7 @@ public static class CtlProgram
             Timeout = timeout > 0 ? TimeSpan.FromSeconds(timeout) : null,
             Log = (isError, text) =>
             {
-                if (isError || debug)
+                if (debug)
                     CtlLogger.Write(invocation.Error, isError ? "ERROR" : "DEBUG", "apiclient", text);
             },
         });
@@ -150,7 +155,7 @@ public static class CtlProgram
     {
         var url = host.Contains("://", StringComparison.Ordinal) ? host : "http://" + host;
         if (host.StartsWith('/') || !Uri.TryCreate(url, UriKind.Absolute, out var parsed) || parsed.IsDefaultPort || parsed.Host.Length == 0)
-            return string.Empty;
+            return HostAdvice;
         var protocol = parsed.HostNameType switch { UriHostNameType.IPv4 => "ip4", UriHostNameType.IPv6 => "ip6", _ => "dns" };
         return $". Use --host /{protocol}/{parsed.DnsSafeHost}/tcp/{parsed.Port}{(parsed.Scheme == Uri.UriSchemeHttps ? " --https" : string.Empty)}";
     }
@@ -171,9 +176,9 @@ public static class CtlProgram
         foreach (var c in text)
         {
             if (!char.IsAsciiHexDigit(c))
-                return $"encoding/hex: invalid byte: U+{(int)c:X4} '{c}'";
+                return $"'{c}' is no hex digit";
         }
 
-        return text.Length % 2 == 0 ? null : "encoding/hex: odd length hex string";
+        return text.Length % 2 == 0 ? null : "the number of digits is odd";
     }
 }

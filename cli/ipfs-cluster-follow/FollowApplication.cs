@@ -14,9 +14,10 @@ internal static class FollowApplication
     public static CommandLineApplication Create()
     {
         var folder = DefaultFolder();
-        return new CommandLineApplication(Name, "help keep the content of another cluster", Version)
+        var program = new CommandLineApplication(Name, "help keep the content of another cluster", Version) { Release = Release.Description };
+        return program with
         {
-            Help = new WrittenHelp(Text("program").Replace("{version}", Version, StringComparison.Ordinal).Replace("{folder}", folder, StringComparison.Ordinal)),
+            Help = new WrittenHelp(Text("program").Replace("{version}", program.VersionText, StringComparison.Ordinal).Replace("{folder}", folder, StringComparison.Ordinal)),
             Options =
             [
                 Option.Text("`FOLDER` of all followers", "config", "c") with { Default = folder, Environment = ServiceOptions.FolderVariable },

@@ -14,6 +14,9 @@ public sealed record Command(string Name, string Usage)
     /// <summary>Text after the name in the help; <c>[arguments...]</c> if empty.</summary>
     public string Arguments { get; init; } = string.Empty;
 
+    /// <summary>The arguments that the command reads. v1.1.6 ignores further ones, so they cause a note and no error.</summary>
+    public int MaxArguments { get; init; } = int.MaxValue;
+
     public IReadOnlyList<Option> Options { get; init; } = [];
 
     public IReadOnlyList<Command> Subcommands { get; init; } = [];
@@ -30,6 +33,9 @@ public sealed record Command(string Name, string Usage)
     /// <summary>Does the work; the result is the exit code. A group without one prints its help.</summary>
     public Func<Invocation, CancellationToken, Task<int>>? Action { get; init; }
 
+    /// <summary>Whether a group runs its <see cref="Action"/> only on a terminal. Scripts then get its help, as from v1.1.6.</summary>
+    public bool ActsOnTerminalOnly { get; init; }
+
     internal IEnumerable<string> Names => Aliases.Prepend(Name);
 
     internal bool Is(string name) => Name == name || Aliases.Contains(name);
@@ -39,6 +45,12 @@ public sealed record Command(string Name, string Usage)
 public sealed record CommandLineApplication(string Name, string Usage, string Version)
 {
     public string Description { get; init; } = string.Empty;
+
+    /// <summary>The product with its release. <see cref="Version"/> is that of IPFS Cluster, which scripts compare.</summary>
+    public string Release { get; init; } = "Cluster.Micro " + typeof(Command).Assembly.GetName().Version!.ToString(3);
+
+    /// <summary>Both numbers, for people.</summary>
+    public string VersionText => $"{Release}, compatible with IPFS Cluster {Version}";
 
     /// <summary>The whole help instead of a generated one; null for that.</summary>
     public WrittenHelp? Help { get; init; }

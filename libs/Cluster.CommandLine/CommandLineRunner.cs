@@ -2,7 +2,7 @@ using Cluster.Model;
 
 namespace Cluster.CommandLine;
 
-/// <summary>Runs a command line: finds the command, parses its options, and prints help and errors as v1.1.6 does.</summary>
+/// <summary>Runs a command line: finds the command, parses its options, and prints help and errors.</summary>
 public static class CommandLineRunner
 {
     /// <summary>Exit code for an unknown command.</summary>
@@ -69,28 +69,29 @@ public static class CommandLineRunner
 
     private static async Task<int> RunProgramAsync(CommandLineApplication program, IReadOnlyList<string> arguments, StandardStreams channels, CancellationToken cancel)
     {
-        var output = channels.Output;
         var parsed = ParsedOptions.Parse(Help.GetOptions(program), arguments, mixed: false, channels.Environment);
         if (parsed.Unknown is { } former && program.AdviseOnFormer?.Invoke([former.Name]) is { } replacement)
             return await RejectAsync($"--{former.Name}", replacement, channels);
         if (parsed.Error is { } wrong)
         {
             // Programs of which we have the help as a text are built with a later version of urfave/cli than the others.
-            await output.WriteAsync(program.Help is { } help
+            await WriteHelpForScriptsAsync(channels, program.Help is { } help
                 ? $"Incorrect Usage: {wrong}\n\n{help.AfterIncorrectUsage ?? help.Text}"
                 : $"Incorrect Usage. {wrong}\n\n{Help.ForApplication(program)}");
+            await FailAsync(channels, parsed.Explanation ?? DescribeUnknown(parsed, program.Name, Help.GetOptions(program)));
             return program.IncorrectUsageCode;
         }
 
         if (IsTrue(parsed, "help"))
         {
-            await output.WriteAsync(Help.ForApplication(program));
+            await WriteHelpAsync(channels, Help.ForApplication(program));
             return 0;
         }
 
         if (IsTrue(parsed, "version"))
         {
-            await output.WriteAsync($"{program.Name} version {program.Version}\n");
+            var forScripts = $"{program.Name} version {program.Version}";
+            await channels.Output.WriteAsync((channels.OutputWidth is null ? forScripts : $"{program.Name}: {program.VersionText}") + "\n");
             return 0;
         }
 
@@ -118,7 +119,7 @@ public static class CommandLineRunner
         {
             case [_, "--help" or "-h"] or ["help" or "h", _]
                 when Help.GetGenerators(program).FirstOrDefault(command => arguments.Contains(command.Name)) is { } generator:
-                await channels.Output.WriteAsync(Help.ForCommand($"{program.Name} {generator.Name}", generator));
+                await WriteHelpAsync(channels, Help.ForCommand($"{program.Name} {generator.Name}", generator));
                 return 0;
             case ["manual"]:
                 await channels.Output.WriteAsync(ManualPage.Create(program));
@@ -130,7 +131,7 @@ public static class CommandLineRunner
                     return 0;
                 }
 
-                await channels.Error.WriteAsync($"error : name a shell: {program.Name} completion bash|zsh|fish\n");
+                await FailAsync(channels, $"name a shell: {program.Name} completion bash|zsh|fish");
                 return Failure;
             default:
                 return null;
@@ -139,7 +140,7 @@ public static class CommandLineRunner
 
     private static async Task<int> RunInvocationAsync(CommandLineApplication program, Invocation root, CancellationToken cancel)
     {
-        var (channels, output) = (root.Channels, root.Output);
+        var channels = root.Channels;
         if (program.Before is not null && await program.Before(root, cancel) is { } code)
             return code;
 
@@ -147,7 +148,7 @@ public static class CommandLineRunner
         {
             if (program.Action is not null)
                 return await program.Action(root, cancel);
-            await output.WriteAsync(Help.ForApplication(program));
+            await WriteHelpAsync(channels, Help.ForApplication(program));
             return 0;
         }
 
@@ -161,12 +162,18 @@ public static class CommandLineRunner
         if (program.Commands.FirstOrDefault(command => command.Is(name)) is { } found)
             return await RunCommandAsync(program, found, program.Name + " " + found.Name, [.. root.Arguments.Skip(1)], root, cancel);
         if (program.TakesArguments)
-            return await program.Action!(root, cancel);
-        if (program.AdviseOnFormer?.Invoke([.. root.Arguments]) is { } replacement)
-            return await NoTopicAsync(name, channels, replacement);
-        if (program.HelpForUnknownCommandCode is not { } helped)
-            return await NoTopicAsync(name, channels);
-        await output.WriteAsync(Help.ForApplication(program));
+        {
+            var result = await program.Action!(root, cancel);
+            if (program.Commands.Count > 0)
+                await root.NoteAsync($"\"{name}\" is not a command. {UsageAdvice.ForCommand(name, program.Name, program.Commands)}");
+            return result;
+        }
+
+        var replacement = program.AdviseOnFormer?.Invoke([.. root.Arguments]);
+        if (replacement is not null || program.HelpForUnknownCommandCode is not { } helped)
+            return await NoTopicAsync(name, program.Name, program.Commands, channels, replacement);
+        await WriteHelpForScriptsAsync(channels, Help.ForApplication(program));
+        await NoTopicAsync(name, program.Name, program.Commands, channels);
         return helped;
     }
 
@@ -181,26 +188,38 @@ public static class CommandLineRunner
         if (parsed.Error is { } wrong)
         {
             var help = group ? Help.ForGroup(path, command) : Help.ForCommand(path, command);
-            await channels.Output.WriteAsync($"Incorrect Usage{(group ? '.' : ':')} {wrong}\n\n{help}");
+            await WriteHelpForScriptsAsync(channels, $"Incorrect Usage{(group ? '.' : ':')} {wrong}\n\n{help}");
+            await FailAsync(channels, parsed.Explanation ?? DescribeUnknown(parsed, path, command.Options));
             return program.IncorrectUsageCode;
         }
 
         if (IsTrue(parsed, "help"))
         {
-            await channels.Output.WriteAsync(group ? Help.ForGroup(path, command) : Help.ForCommand(path, command));
+            await WriteHelpAsync(channels, group ? Help.ForGroup(path, command) : Help.ForCommand(path, command));
             return 0;
         }
 
         var invocation = new Invocation(channels, parsed, parent, parent.State);
         if (!group)
+        {
+            if (parsed.Unknown is not null)
+                await invocation.NoteAsync(DescribeUnknown(parsed, path, command.Options) + " It is taken as an argument.");
+            if (parsed.Arguments.Count > command.MaxArguments)
+            {
+                var ignored = string.Join(' ', parsed.Arguments.Skip(command.MaxArguments).Select(UsageAdvice.Quote));
+                await invocation.NoteAsync($"ignoring {ignored}, because the usage is \"{$"{path} {command.Arguments}".TrimEnd()}\".");
+            }
+
             return await command.Action!(invocation, cancel);
+        }
+
         if (command.Before is not null && await command.Before(invocation, cancel) is { } code)
             return code;
         if (parsed.Arguments.Count == 0)
         {
-            if (command.Action is not null)
+            if (command.Action is not null && (!command.ActsOnTerminalOnly || channels.OutputWidth is not null))
                 return await command.Action(invocation, cancel);
-            await channels.Output.WriteAsync(Help.ForGroup(path, command));
+            await WriteHelpAsync(channels, Help.ForGroup(path, command));
             return 0;
         }
 
@@ -208,12 +227,12 @@ public static class CommandLineRunner
         if (Help.HelpCommand.Is(name))
         {
             var topic = parsed.Arguments.ElementAtOrDefault(1);
-            return await HelpAsync(topic, command.Subcommands, path, () => Help.OfGroupAsProgram(path, command, program.Version), channels);
+            return await HelpAsync(topic, command.Subcommands, path, () => Help.OfGroupAsProgram(path, command, program.VersionText), channels);
         }
 
         if (command.Subcommands.FirstOrDefault(sub => sub.Is(name)) is { } found)
             return await RunCommandAsync(program, found, path + " " + found.Name, parsed.Arguments[1..], invocation, cancel);
-        return await NoTopicAsync(name, channels, program.AdviseOnFormer?.Invoke([.. Words(program, path), name]));
+        return await NoTopicAsync(name, path, command.Subcommands, channels, program.AdviseOnFormer?.Invoke([.. Words(program, path), name]));
     }
 
     /// <summary>Returns the advice on an unknown option: where it belongs now, or what has replaced it.</summary>
@@ -224,49 +243,64 @@ public static class CommandLineRunner
         var length = general.Kind == OptionKind.Boolean || arguments[index].Contains('=', StringComparison.Ordinal) ? 1 : 2;
         IEnumerable<string> words =
             [program.Name, .. arguments.Skip(index).Take(length), .. Words(program, path), .. arguments.Take(index), .. arguments.Skip(index + length)];
-        return $"it goes before the command: {string.Join(' ', words.Select(Quote))}";
+        return $"it goes before the command: {string.Join(' ', words.Select(UsageAdvice.Quote))}";
     }
 
     private static string[] Words(CommandLineApplication program, string path) => path[program.Name.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Quotes a word for a shell if necessary.</summary>
-    private static string Quote(string word) =>
-        word.Length > 0 && word.All(static c => char.IsLetterOrDigit(c) || "-_=/.:,+@%".Contains(c, StringComparison.Ordinal))
-            ? word
-            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    private static string DescribeUnknown(ParsedOptions parsed, string path, IReadOnlyList<Option> options)
+    {
+        var name = parsed.Unknown!.Value.Name;
+        return $"{UsageAdvice.Dash(name)} is not an option of \"{path}\". {UsageAdvice.ForOption(name, path, options)}";
+    }
 
     private static async Task<int> RejectAsync(string option, string advice, StandardStreams channels)
     {
-        await channels.Error.WriteAsync($"Incorrect Usage: {option} is not an option here: {advice}\n");
+        await FailAsync(channels, $"{option} is not an option here: {advice}");
         return Failure;
     }
+
+    private static async Task FailAsync(StandardStreams channels, string text)
+    {
+        await channels.Output.FlushAsync(CancellationToken.None);
+        await channels.Error.WriteAsync($"error: {TerminalText.Escape(text)}\n");
+    }
+
+    private static Task WriteHelpAsync(StandardStreams channels, string text) =>
+        channels.Output.WriteAsync(HelpWrapper.Wrap(text, channels.OutputWidth ?? HelpWrapper.MaxWidth));
+
+    /// <summary>Prints the help with which v1.1.6 answers a mistake. On a terminal it would only bury the explanation.</summary>
+    private static Task WriteHelpForScriptsAsync(StandardStreams channels, string text) =>
+        channels.OutputWidth is null ? WriteHelpAsync(channels, text) : Task.CompletedTask;
 
     private static async Task<int> HelpAsync(
         string? topic, IReadOnlyList<Command> commands, string path, Func<string> overview, StandardStreams channels)
     {
         if (topic is "--help" or "-h")
         {
-            await channels.Output.WriteAsync(Help.ForCommand(string.Empty, Help.HelpCommand));
+            await WriteHelpAsync(channels, Help.ForCommand(string.Empty, Help.HelpCommand));
             return 0;
         }
 
         if (string.IsNullOrEmpty(topic))
         {
-            await channels.Output.WriteAsync(overview());
+            await WriteHelpAsync(channels, overview());
             return 0;
         }
 
         var found = Help.HelpCommand.Is(topic) ? Help.HelpCommand : commands.FirstOrDefault(command => command.Is(topic));
         if (found is null)
-            return await NoTopicAsync(topic, channels);
+            return await NoTopicAsync(topic, path, commands, channels);
         path = $"{path} {found.Name}";
-        await channels.Output.WriteAsync(found.Subcommands.Count > 0 ? Help.ForGroup(path, found) : Help.ForCommand(path, found));
+        await WriteHelpAsync(channels, found.Subcommands.Count > 0 ? Help.ForGroup(path, found) : Help.ForCommand(path, found));
         return 0;
     }
 
-    private static async Task<int> NoTopicAsync(string topic, StandardStreams channels, string? advice = null)
+    private static async Task<int> NoTopicAsync(
+        string word, string path, IReadOnlyList<Command> commands, StandardStreams channels, string? replacement = null)
     {
-        await channels.Error.WriteAsync($"No help topic for '{topic}'{(advice is null ? string.Empty : ": ")}{advice}\n");
+        var advice = replacement is null ? ". " + UsageAdvice.ForCommand(word, path, commands) : ": " + replacement;
+        await FailAsync(channels, $"\"{word}\" is not a command of \"{path}\"{advice}");
         return UnknownCommand;
     }
 

@@ -36,8 +36,6 @@ internal static class CompletionScripts
 
     private static Option[] Visible(IReadOnlyList<Option> options) => [.. options.Where(static option => !option.Hidden)];
 
-    private static string Dashed(string name) => (name.Length == 1 ? "-" : "--") + name;
-
     private static string Function(CommandLineApplication program) => "_" + program.Name.Replace('-', '_');
 
     private static string Bash(CommandLineApplication program)
@@ -49,7 +47,7 @@ internal static class CompletionScripts
         script.Append($"      {string.Join(" | ", levels.Skip(1).Select(static level => $"'{level.Path}'"))}) at=\"$at $word\" ;;\n    esac\n  done\n  case \"$at\" in\n");
         foreach (var level in levels)
         {
-            var words = level.Commands.Select(static command => command.Name).Concat(level.Options.SelectMany(static option => option.Names).Select(Dashed));
+            var words = level.Commands.Select(static command => command.Name).Concat(level.Options.SelectMany(static option => option.Names).Select(UsageAdvice.Dash));
             script.Append($"    '{level.Path}') known='{string.Join(' ', words)}' ;;\n");
         }
 
@@ -70,7 +68,7 @@ internal static class CompletionScripts
         foreach (var level in levels)
         {
             var commands = level.Commands.Select(static command => Described(command.Name, command.Usage));
-            var options = level.Options.SelectMany(static option => option.Names.Select(name => Described(Dashed(name), option.Usage)));
+            var options = level.Options.SelectMany(static option => option.Names.Select(name => Described(UsageAdvice.Dash(name), option.Usage)));
             script.Append($"    ('{level.Path}') known=({string.Join(' ', commands)}) options=({string.Join(' ', options)}) ;;\n");
         }
 

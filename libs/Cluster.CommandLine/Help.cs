@@ -29,7 +29,7 @@ internal static class Help
     public static string ForApplication(CommandLineApplication program) => program.Help is { } help ? help.Text : Format(
         program.Name,
         program.Usage,
-        program.Version,
+        program.VersionText,
         program.Description,
         program.Commands.Where(command => !command.Hidden).Concat(GetGenerators(program)).Append(HelpCommand).Select(Line),
         GetOptions(program));

@@ -15,6 +15,9 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
     /// <summary>Whether both outputs are a terminal.</summary>
     public bool IsTerminal { get; init; }
 
+    /// <summary>The columns of the terminal that shows the output; null if the output goes to a file or a pipe.</summary>
+    public int? OutputWidth { get; init; }
+
     /// <summary>The process's own.</summary>
     public static StandardStreams FromConsole()
     {
@@ -23,15 +26,18 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
             environment[(string)variable.Key] = (string?)variable.Value ?? string.Empty;
         var utf8 = new System.Text.UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
         var (input, output) = (Console.OpenStandardInput(), Console.OpenStandardOutput());
+        TextWriter outputWriter = new StreamWriter(output, utf8, 16 * 1024);
+        TextWriter errorWriter = new StreamWriter(Console.OpenStandardError(), utf8, 4096) { AutoFlush = true };
         return new(
-            new StreamWriter(output, utf8, 16 * 1024),
-            new StreamWriter(Console.OpenStandardError(), utf8, 4096) { AutoFlush = true },
+            Console.IsOutputRedirected ? outputWriter : new EscapingWriter(outputWriter),
+            Console.IsErrorRedirected ? errorWriter : new EscapingWriter(errorWriter),
             new UnbufferedReader(input),
             environment)
         {
             InputBytes = input,
             OutputBytes = output,
             IsTerminal = !Console.IsOutputRedirected && !Console.IsErrorRedirected,
+            OutputWidth = Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : HelpWrapper.MaxWidth,
         };
     }
 }
@@ -65,6 +71,13 @@ public sealed class Invocation
 
     /// <summary>The argument at an index; empty when there is none.</summary>
     public string Argument(int index) => index < Arguments.Count ? Arguments[index] : string.Empty;
+
+    /// <summary>Tells the user on standard error about something that is no error, but may be a surprise.</summary>
+    public async Task NoteAsync(string text)
+    {
+        await Output.FlushAsync(CancellationToken.None);
+        await Error.WriteAsync($"note: {TerminalText.Escape(text)}\n");
+    }
 
     /// <summary>Whether the option was given, on the command line or by its variable.</summary>
     public bool IsGiven(string name) => Find(name).IsGiven(name);

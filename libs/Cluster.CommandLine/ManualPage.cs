@@ -8,7 +8,7 @@ internal static class ManualPage
     public static string Create(CommandLineApplication program)
     {
         var page = new StringBuilder();
-        page.Append($".TH {program.Name.ToUpperInvariant()} 1 \"\" \"{program.Version}\"\n");
+        page.Append($".TH {program.Name.ToUpperInvariant()} 1 \"\" \"{program.Release}\"\n");
         page.Append($".SH NAME\n{Escape(program.Name)} \\- {Escape(program.Usage)}\n");
         page.Append($".SH SYNOPSIS\n.B {Escape(program.Name)}\n[options] command [command options] [arguments]\n");
         page.Append(".SH DESCRIPTION\n");

@@ -15,6 +15,9 @@ internal sealed class ParsedOptions
     /// <summary>The error in the command line, or null.</summary>
     public string? Error { get; private set; }
 
+    /// <summary>The same error in a user's words, with advice; null if the error is the option <see cref="Unknown"/>.</summary>
+    public string? Explanation { get; private set; }
+
     /// <summary>Index and name of the first unknown option; null if all are known. Behind an argument such an option is no error.</summary>
     public (int Index, string Name)? Unknown { get; private set; }
 
@@ -93,6 +96,7 @@ internal sealed class ParsedOptions
             if (name.Length == 0 || name[0] is '-' or '=')
             {
                 Error = "bad flag syntax: " + argument;
+                Explanation = $"\"{argument}\" is no option. An option has one or two dashes and a name, such as --help.";
                 return;
             }
 
@@ -108,6 +112,7 @@ internal sealed class ParsedOptions
                 if (option.Validate(value) is { } wrong)
                 {
                     Error = $"invalid boolean value {GoQuote.Quote(value)} for -{name}: {wrong}";
+                    Explanation = UsageAdvice.ForValue(option, name, value);
                     return;
                 }
             }
@@ -118,6 +123,7 @@ internal sealed class ParsedOptions
                     if (++i >= arguments.Count)
                     {
                         Error = "flag needs an argument: -" + name;
+                        Explanation = $"{UsageAdvice.Dash(name)} needs a value ({option.Usage.Replace("`", "", StringComparison.Ordinal)}).";
                         return;
                     }
 
@@ -128,6 +134,7 @@ internal sealed class ParsedOptions
                 if (option.Validate(value) is { } wrong)
                 {
                     Error = $"invalid value {GoQuote.Quote(value)} for flag -{name}: {wrong}";
+                    Explanation = UsageAdvice.ForValue(option, name, value);
                     return;
                 }
             }

@@ -17,6 +17,32 @@ public sealed partial class ClusterClient
     public IAsyncEnumerable<TResponse> CallStreamAsync<TResponse>(IMessage request, CancellationToken cancellationToken)
         where TResponse : IMessage, new() => StreamAsync(CreateCall(request), ParseLine<TResponse>, cancellationToken);
 
+    /// <summary>Reads a file of a pin, or a file or directory as a tar archive.</summary>
+    /// <param name="cid">The pin.</param>
+    /// <param name="path">The path below it; empty for its root.</param>
+    /// <param name="asTar">Whether to read an archive.</param>
+    /// <param name="read">Reads the bytes. The stream throws an <see cref="IOException"/> if the response breaks off.</param>
+    /// <param name="cancellationToken">Cancels the download.</param>
+    public async Task ReadContentAsync(
+        Ipld.Cid cid, string path, bool asTar, Func<Stream, CancellationToken, Task> read, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        using var limited = WithTimeout(cancellationToken);
+        var target = $"/api/v1/content/{cid}?path={Uri.EscapeDataString(path)}{(asTar ? "&tar=true" : "")}";
+        var response = await OpenAsync(new HttpRequest("GET", target), cancellationToken);
+        await using var content = new ResponseStream(response);
+        if (response.Status != 200)
+            throw new ClusterApiException(new ApiError(response.Status, $"expected the content, but the status is {response.Status}"));
+        try
+        {
+            await read(content, limited.Token);
+        }
+        catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ClusterApiException("context deadline exceeded", error);
+        }
+    }
+
     private static HttpRequest CreateCall(IMessage request)
     {
         var type = request.Descriptor;

@@ -165,14 +165,7 @@ public sealed partial class ClusterClient
         HttpRequest request, Func<JsonElement, T> read, [EnumeratorCancellation] CancellationToken cancel)
     {
         using var limited = WithTimeout(cancel);
-        var response = await TryEndpointsAsync(request, async (endpoint, token) =>
-        {
-            var answer = await SendAsync(endpoint, request, token);
-            if (answer.Status < 400)
-                return answer;
-            await using (answer)
-                throw ErrorOf(request, answer.Status, await BodyAsync(endpoint, request, answer, token));
-        }, cancel);
+        var response = await OpenAsync(request, cancel);
         await using (response)
         {
             if (response.Status is 202 or 204)
@@ -206,6 +199,17 @@ public sealed partial class ClusterClient
                 throw new ClusterApiException(new ApiError(500, error));
         }
     }
+
+    /// <summary>Returns a successful response whose body is still to be read.</summary>
+    private Task<HttpResponse> OpenAsync(HttpRequest request, CancellationToken cancel) =>
+        TryEndpointsAsync(request, async (endpoint, token) =>
+        {
+            var answer = await SendAsync(endpoint, request, token);
+            if (answer.Status < 400)
+                return answer;
+            await using (answer)
+                throw ErrorOf(request, answer.Status, await BodyAsync(endpoint, request, answer, token));
+        }, cancel);
 
     private async Task<T> TryEndpointsAsync<T>(HttpRequest request, Func<RestEndpoint, CancellationToken, Task<T>> attempt, CancellationToken cancel)
     {

@@ -28,6 +28,9 @@ public sealed record PeerStartInfo(ConfigurationFolder Folder, ClusterConfigurat
 
     /// <summary>Called when the peer is ready.</summary>
     public Action? OnReady { get; init; }
+
+    /// <summary>Called after the log has said that the peer is ready.</summary>
+    public Action? OnAnnounced { get; init; }
 }
 
 /// <summary>
@@ -88,6 +91,7 @@ public sealed class SupervisedPeer : IDisposable
         {
             LeavesOnShutdown = start.Configuration.Cluster.LeaveOnShutdown,
             OnReady = start.OnReady,
+            OnAnnounced = start.OnAnnounced,
         };
         using var trimmer = new IdleMemoryTrimmer(TimeProvider.System);
         await trimmer.StartAsync(_signals.Stop);

@@ -60,6 +60,9 @@ internal sealed class Supervisor
     /// <summary>Called when the peer is ready.</summary>
     public Action? OnReady { get; init; }
 
+    /// <summary>Called after the log has said that the peer is ready.</summary>
+    public Action? OnAnnounced { get; init; }
+
     /// <summary>Runs until <paramref name="stop"/>, or until a service ends the peer.</summary>
     /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start, 65 when its data is damaged.</returns>
     public async Task<int> RunAsync(CancellationToken stop)
@@ -106,6 +109,7 @@ internal sealed class Supervisor
             ready = true;
             SupervisorLog.Ready(cluster);
             systemd.Ready();
+            OnAnnounced?.Invoke();
         }
         catch (OperationCanceledException)
         {

@@ -13,6 +13,10 @@ internal static class CliTranscripts
     private const string DirectPin =
         "the pinset has a direct pin, which v1.1.6 takes for unexpectedly unpinned when it lists several (marked as its fault elsewhere)";
 
+    private const string Nonsense = "--allocations rejects what is no peer; v1.1.6 drops it and uses other peers";
+
+    private const string LoneFactor = "--rmin works alone, so the error is that one peer cannot hold two copies";
+
     // Steps that cannot pass, and why. Steps that record a fault of v1.1.6 are marked in the transcripts and not counted.
     private static readonly Dictionary<(string File, string Step), string> Exceptions = new()
     {
@@ -22,6 +26,9 @@ internal static class CliTranscripts
         [("add.json", "add --hash blake2b-256 a.txt (json)")] = OtherDaemon,
         [("add.json", "pin ls after the adds")] = OtherDaemon,
         [("add.json", "pin ls after the adds (json)")] = OtherDaemon,
+        [("add-errors.json", "bad allocations are dropped")] = Nonsense,
+        [("pin-errors.json", "only rmin")] = LoneFactor,
+        [("pin-errors.json", "only rmin (json)")] = LoneFactor,
         [("basic.json", "an IPFS daemon as host")] = OtherDaemon,
         [("basic.json", "an IPFS daemon as host (json)")] = OtherDaemon,
         [("basic.json", "status --local of an unknown cid (json)")] = Allocations,

@@ -88,6 +88,7 @@ public sealed class FollowTranscriptTests(ITestOutputHelper output)
         {
             var step = steps[i]!.AsObject();
             RecordedHelp.Reduce(step);
+            RecordedErrors.Relax(step);
             switch (step["name"]?.GetValue<string>())
             {
                 case "info of an ipns follower":

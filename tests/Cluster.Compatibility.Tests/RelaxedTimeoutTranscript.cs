@@ -25,7 +25,11 @@ internal static class RelaxedTimeoutTranscript
         // A ping holds for two intervals, recorded with two seconds: no pause of a machine may make a living peer seem dead.
         DaemonHas(transcript, ("CLUSTER_MONITORPINGINTERVAL", "30s"));
         foreach (var step in steps.OfType<JsonObject>())
+        {
             LengthenWait(step);
+            RecordedErrors.Relax(step, allErrors: true);
+        }
+
         // The recorded build did not know its commit.
         foreach (var step in steps.Where(static step => ((string?)step!["stdout"])?.Contains("\"commit\"", StringComparison.Ordinal) == true))
             (step!["normalised"] ??= new JsonArray()).AsArray().Insert(0, new JsonObject { ["re"] = "(\"commit\": \")[0-9a-f]+", ["as"] = "$1" });

@@ -76,7 +76,7 @@ public sealed class AddSourcesTests : IDisposable
         var run = await CtlResult.OfAsync("add", "-r", "");
 
         Assert.Equal(1, run.Exit);
-        Assert.EndsWith("error : one of the paths is empty\n", run.Error, StringComparison.Ordinal);
+        Assert.EndsWith("error: one of the paths is empty\n", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class AddSourcesTests : IDisposable
         await File.WriteAllTextAsync(path, "abc");
         await using var web = new StubPeer(StubPeer.Json("from the web"));
         var url = $"http://127.0.0.1:{web.Port}/a%20b?x=1&y=%2F";
-        await using var peer = new StubPeer(StubPeer.Stream([added, added]));
+        await using var peer = new StubPeer(StubPeer.Stream([added, added, added.Replace("\"x\"", "\"\"")]));
 
         var run = await CtlResult.OfAsync("--host", peer.Host, "add", "--nocopy", path, url);
 

@@ -235,7 +235,7 @@ public class ClientTests
         var run = await CtlResult.OfAsync("--host", peer.Host, "pin", "add", "--wait", Cid);
 
         Assert.Equal(1, run.Exit);
-        Assert.Equal("error waiting for pin status: error has occurred while attempting to reach status: pinned\n", run.Error);
+        Assert.StartsWith("error waiting for pin status: the pin failed on node1: pin_error. ", run.Error);
     }
 
     [Fact]

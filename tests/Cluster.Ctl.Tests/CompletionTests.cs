@@ -39,7 +39,7 @@ public sealed class CompletionTests
 
     [Fact]
     public async Task An_unknown_shell_is_answered_with_the_known_ones() =>
-        Assert.Equal(new CtlResult(1, "", "error : name a shell: ipfs-cluster-ctl completion bash|zsh|fish\n"), await CtlResult.OfAsync("completion", "tcsh"));
+        Assert.Equal(new CtlResult(1, "", "error: name a shell: ipfs-cluster-ctl completion bash|zsh|fish\n"), await CtlResult.OfAsync("completion", "tcsh"));
 
     [Fact]
     public async Task The_manual_has_every_command()

@@ -24,6 +24,24 @@ public sealed class PinListParserTests
     [InlineData($$"""{"cid": {"/": "{{A}}"}, "name": "größe 1"} {"cid": "{{B}}", "name": null}""")]
     [InlineData($$"""{"Keys": {"{{A}}": {"Name": "größe 1"}, "bafkqaalb": {"Type": "indirect"}, "{{B}}": {} } }""")]
     [InlineData($$"""{"count": 2, "results": [{"pin": {"cid": "{{A}}", "name": "größe 1"} }, {"pin": {"cid": "{{B}}"} }]}""")]
+    [InlineData($"{A}\tpinned\tgröße 1\n{B}\tqueued\t\n")]
+    [InlineData($"{A}\tfailed\tgröße 1\n{B}\tpinned")]
+    [InlineData($"added bafkqaalb größe 1/sub/a.txt\nadded {A} größe 1\nadded {B} {B}\n")]
+    [InlineData($"größe 1,{A}\npinned {B} recursively\n")]
+    [InlineData($"\"größe 1\";\"{A}\"\n;{B}\n")]
+    [InlineData($"https://ipfs.io/ipfs/{A}?filename=a#b,größe 1\nhttps://{B}.ipfs.dweb.link/\n")]
+    [InlineData($$"""{"Name":"größe 1/a","Hash":"bafkqaalb","Size":"9"} {"Name":"größe 1","Hash":"{{A}}","Size":"9"} "{{B}}" """)]
+    [InlineData($$"""
+        {"count": 3, "rows": [{"ipfs_pin_hash": "{{A}}", "date_unpinned": null, "metadata": {"name": "größe 1", "keyvalues": null} },
+          {"ipfs_pin_hash": "bafkqaalb", "date_unpinned": "2024-01-01T00:00:00Z"}, {"ipfs_pin_hash": "{{B}}", "metadata": {"name": null} }]}
+        """)]
+    [InlineData($$"""{"data": {"files": [{"name": "größe 1", "cid": "{{A}}"}, {"cid": "{{B}}"}], "next_page_token": ""} }""")]
+    [InlineData($$"""
+        {"ok": true, "value": [{"files": [{"name": "a"}], "pin": {"cid": "{{A}}", "name": "größe 1"}, "cid": "{{A}}"},
+          {"pins": [{"status": "Pinned"}], "cid": "{{B}}"}]}
+        """)]
+    [InlineData($$"""{"root": {"/": "{{A}}"}, "name": "größe 1"} {"root": "{{B}}", "shards": ["bafkqaalb"]}""")]
+    [InlineData($$"""{"cid": "{{A}}", "name": "größe 1"} {"cid": "bafkqaalb", "type": "shard-pin"} {"cid": "{{B}}", "type": "pin"}""")]
     public void Each_format_gives_the_same_pins_in_each_encoding(string text)
     {
         foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode })
@@ -45,12 +63,16 @@ public sealed class PinListParserTests
     [InlineData($"cid,name\n{A},größe", "line 2: the encoding")]
     [InlineData("[\n{\"id\": 1}]", "line 2: the object has no")]
     [InlineData($"[\n\"{A}\"\n", "line 3: invalid JSON")]
+    [InlineData($"a,12,{A}", "line 1: more than two columns")]
+    [InlineData("https://example.org/photo.jpg", "line 1: \"https://example.org/photo.jpg\" is neither")]
+    [InlineData($$"""{"cid": "{{A}}", "expire_at": "tomorrow"}""", "line 1: the expiry")]
+    [InlineData($$"""{"cid": "{{A}}", "replication_factor_min": 1.5}""", "line 1: a replication factor")]
     public void A_doubtful_list_is_rejected_with_its_line(string text, string expected) =>
         Assert.StartsWith(expected, Assert.Throws<FormatException>(() => Parse(Encoding.Latin1.GetBytes(text))).Message);
 
     [Fact]
     public void A_pin_is_direct_only_if_all_its_entries_are() => Assert.Equal(
-        [false, true], PinListParser.Parse(Encoding.UTF8.GetBytes($"{A}\n{A} direct\n{B} direct")).Select(item => item.IsDirect));
+        (bool?[])[false, true], PinListParser.Parse(Encoding.UTF8.GetBytes($"{A}\n{A} direct\n{B} direct")).Select(item => item.IsDirect));
 
     [Fact]
     public void Random_names_survive_csv_and_json()
@@ -68,11 +90,48 @@ public sealed class PinListParserTests
         Assert.Equal(pins, Parse(JsonSerializer.SerializeToUtf8Bytes(pins.Select(pin => new { pin.Cid, pin.Name }))));
     }
 
+    [Theory]
+    [InlineData($"https://example.org/ipfs/{A}/my%20dir/", $"/ipfs/{A}/my dir")]
+    [InlineData($"http://{B}.ipfs.localhost:8080/a?x=1", $"/ipfs/{B}/a")]
+    [InlineData($"https://gateway.ipfs.io/ipfs/{A}", A)]
+    [InlineData("https://en-my--wiki-org.ipns.dweb.link/", "/ipns/en.my-wiki.org")]
+    public void A_link_to_a_gateway_stands_for_its_path(string link, string target) => Assert.Equal(target, PinListItem.ParseTarget(link));
+
+    [Fact]
+    public void Random_pins_are_read_back_from_the_JSON_of_pin_ls()
+    {
+        var random = new Random(38);
+        for (var i = 0; i < 200; i++)
+        {
+            var options = new Model.PinOptions
+            {
+                Name = random.GetString("a\"\n<é/", i % 5),
+                Mode = i % 3 == 0 ? Model.PinMode.Direct : Model.PinMode.Recursive,
+                Replication = i % 4 == 0 ? new(-1, -1) : new(random.Next(1, 3), random.Next(3, 6)),
+                ExpireAt = i % 2 == 0 ? default : Model.GoTime.FromUnix(random.Next()),
+                Metadata = Model.Metadata.From([new("name", "x"), new(random.GetString("ké ", 3), random.GetString("v=\\", i % 4))]),
+            };
+            var json = new System.Buffers.ArrayBufferWriter<byte>();
+            Model.ApiJsonWriter.Write(json, new Model.Pin { Cid = Cid.Parse(A), Options = options });
+
+            var item = Assert.Single(PinListParser.Parse(json.WrittenSpan));
+
+            Assert.Equal((options.Name, i % 3 == 0), (item.Name, item.IsDirect!.Value));
+            Assert.Equal((options.Replication, options.ExpireAt), (item.Options.Replication, item.Options.ExpireAt!.Value));
+            Assert.Equal(options.Metadata.ToDictionary(), item.Options.Metadata.ToDictionary());
+        }
+    }
+
     [Fact]
     public void Fuzzed_lists_are_parsed_or_rejected_with_a_line()
     {
-        string[] seeds = [$"t\ncid;name\n{B};\"a\"\"b\"\n", $"{B} direct a\n{B},b", $$"""[{"cid":{"/":"{{B}}"},"name":"a","Keys":{} }]"""];
-        FuzzRunner.Run(Target, [.. seeds.Select(Encoding.UTF8.GetBytes)], 4000, 31);
+        string[] seeds =
+        [
+            $"t\ncid;name\n{B};\"a\"\"b\"\n", $"{B} direct a\n{B},b", $$"""[{"cid":{"/":"{{B}}"},"name":"a","Keys":{} }]""",
+            $"added {B} a/b\n{B}\tpinned\ta\n\"a\",{B}\nhttps://{B}.ipfs.a/b%20c",
+            $$"""{"ipfs_pin_hash":"{{B}}","metadata":{"keyvalues":{"a":1} },"origins":["a"],"expire_at":"2030-01-01T00:00:00Z"}""",
+        ];
+        FuzzRunner.Run(Target, [.. seeds.Select(Encoding.UTF8.GetBytes)], 10_000, 31);
 
         static void Target(ReadOnlySpan<byte> data)
         {

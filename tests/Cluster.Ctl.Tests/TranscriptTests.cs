@@ -16,14 +16,9 @@ public sealed class TranscriptTests : IDisposable
     /// <summary>Steps that differ on purpose, and the reasons.</summary>
     private static readonly Dictionary<string, string> Exceptions = new()
     {
-        ["unknown command with arguments"] = FormerCommand,
-        ["peers add with argument"] = FormerCommand,
-        ["health check"] = FormerCommand,
         ["bad duration"] = "the help says that --wait-timeout is in seconds: a number without a unit is accepted",
         ["global flag after the command"] = "the error shows where the option belongs, instead of the help of the command",
     };
-
-    private const string FormerCommand = "the line also names the command that has replaced this one";
 
     public static TheoryData<string> Transcripts()
     {
@@ -60,8 +55,13 @@ public sealed class TranscriptTests : IDisposable
             string Expand(string text) => text.Replace("<deadhost>", dead).Replace("<dead>", $"/ip4/127.0.0.1/tcp/{dead.Split(':')[1]}");
             var arguments = (step["args"]?.AsArray() ?? []).Select(a => Expand(a!.GetValue<string>())).ToArray();
             var environment = (step["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
+
+            // A name instead of a peer ID is looked up, which must not reach a peer that runs on this machine.
+            if (arguments is ["peers", "rm", ..] or ["pin", "add", "--allocations", ..])
+                arguments = ["--host", Expand("<dead>"), .. arguments];
             var run = await CtlResult.OfAsync(arguments, environment);
             RecordedHelp.Reduce(step);
+            RecordedErrors.Relax(step, allErrors: true);
             if (step["check"]?.GetValue<bool>() == false || step["fault"] is not null || Exceptions.ContainsKey(step["name"]?.GetValue<string>() ?? ""))
                 continue;
             var logs = step["logs"]?.GetValue<bool>() == true;
@@ -70,7 +70,9 @@ public sealed class TranscriptTests : IDisposable
             var exit = step["exit"]!.GetValue<int>();
             var missing = step["stdoutHas"]?.AsArray().GetValues<string>().Where(part => !Normal(run.Output).Contains(part)).ToArray();
             var sameOutput = missing is null ? Normal(run.Output) == Recorded("stdout") : missing.Length == 0;
-            if (run.Exit == exit && sameOutput && Normal(run.Error) == Recorded("stderr"))
+            var sameError = step["stderrHas"]?.AsArray().GetValues<string>().All(Normal(run.Error).Contains)
+                ?? Normal(run.Error) == Recorded("stderr");
+            if (run.Exit == exit && sameOutput && sameError)
                 continue;
             if (count++ < 5)
             {

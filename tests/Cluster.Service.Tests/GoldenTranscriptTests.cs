@@ -25,7 +25,6 @@ public sealed partial class GoldenTranscriptTests
         [("state-crdt.json", "export after half an import")] =
             "the same fault as in the step \"the state after a bad import\", where it is marked: the old pinset is lost; here it stays",
         [("state-crdt.json", "export of sparse objects")] = "what an entry leaves out gets the defaults, so that a peer holds it",
-        [("help.json", "state upgrade")] = "the message also names the command that does its work today",
         [("help.json", "unknown global flag")] = WrongOption,
         [("help.json", "unknown flag")] = WrongOption,
         [("help.json", "unknown init flag")] = WrongOption,
@@ -119,6 +118,7 @@ public sealed partial class GoldenTranscriptTests
         var changes = steps.RemoveAll(step => step?["name"] is { } name && waiting.ContainsKey((file, name.GetValue<string>())));
         changes += steps.OfType<JsonObject>().Count(WaitForTheEnd);
         changes += steps.OfType<JsonObject>().Count(RecordedHelp.Reduce);
+        changes += steps.OfType<JsonObject>().Count(step => RecordedErrors.Relax(step));
         changes += steps.OfType<JsonObject>().Count(ExpectOwnDatabase);
         if (changes == 0)
             return path;

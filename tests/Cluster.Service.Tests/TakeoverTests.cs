@@ -37,7 +37,7 @@ public sealed class TakeoverTests : IDisposable
     }
 
     [Theory]
-    [InlineData(3, "No help topic for 'upgrade': the data is upgraded at the next start: use \"ipfs-cluster-service daemon\"", "state", "upgrade")]
+    [InlineData(3, "\"upgrade\" is not a command of \"ipfs-cluster-service state\": the data is upgraded at the next start: use \"ipfs-cluster-service daemon\"", "state", "upgrade")]
     [InlineData(1, "it is an option of the daemon: ipfs-cluster-service daemon --tracing", "--tracing", "daemon")]
     public Task A_former_command_names_the_one_of_today(int exitCode, string advice, params string[] arguments) => RunAsync(exitCode, advice, arguments);
 

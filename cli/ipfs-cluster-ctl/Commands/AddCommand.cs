@@ -29,7 +29,7 @@ internal static class AddCommand
             Option.Integer("Copies to aim for; -1: all peers, 0: as configured", "replication-max", "rmax"),
             Option.Text("Remove the pin after this time, such as 72h", "expire-in"),
             Option.Texts("Attach KEY=VALUE to the pin; repeat for more", "metadata"),
-            Option.Text("IDs of the peers to prefer, with commas", "allocations", "allocs"),
+            Option.Text("Names or IDs of the peers to prefer, with commas", "allocations", "allocs"),
             Option.Boolean("Store the blocks without a pin; garbage collection can remove them", "no-pin"),
             Option.Boolean("Return only when enough peers have completed the change", "wait"),
             Option.Duration("End --wait with exit code 62 after this time, such as 90 or 5m; 0: never", "wait-timeout", "wt") with { DefaultsToSeconds = true },
@@ -49,10 +49,16 @@ internal static class AddCommand
     private static async Task RunAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
     {
         if (invocation.Arguments.Count == 0)
-            throw new CommandException(string.Empty, "need at least one path");
-        var parameters = Parameters(invocation, session);
-        var sources = UploadSources.Open(
-            invocation.Arguments, invocation.Boolean("recursive"), invocation.Boolean("hidden"), session.Endpoints);
+            throw new CommandException(string.Empty, "name a file to upload, a directory with -r, or - for standard input");
+        var wrap = invocation.Boolean("wrap-with-directory") || invocation.Arguments.Count > 1;
+        if (invocation.Text("format") == "car" && wrap)
+            throw new CommandException(string.Empty, "--format car takes one file, and no --wrap-with-directory. Add each CAR by itself.");
+        var options = await ParseOptionsAsync(invocation, session, cancel);
+        var (recursive, hidden) = (invocation.Boolean("recursive"), invocation.Boolean("hidden"));
+        var sources = UploadSources.Open(invocation.Arguments, recursive, hidden, session.Endpoints, invocation.Channels.InputBytes);
+        if (invocation.Channels.IsTerminal && !invocation.IsGiven("name"))
+            options = options with { Name = sources.SingleName };
+        var parameters = Parameters(invocation, options, wrap);
 
         var quieter = invocation.Boolean("quieter");
         var collect = invocation.Boolean("no-stream");
@@ -88,7 +94,15 @@ internal static class AddCommand
             progress?.Clear();
         }
 
-        if (quieter && last is not null)
+        // The root comes last. A relay that drops trailers can turn a failed add into a response that just ends early.
+        if (last is null || (wrap ? last.Name.Length > 0 : last.Name.Contains('/', StringComparison.Ordinal)))
+        {
+            const string Text = "the response ended before the CID of the root, so the content may not be pinned. "
+                + "A proxy in between may have dropped the error; see the log of the peer.";
+            throw new CommandException("adding", Text, ExitCodes.PeerError);
+        }
+
+        if (quieter)
             collected.Add(last);
         if (collect && session.Json)
             await JsonOutput.WriteAsync(invocation.Output, collected, static (output, list) => ApiJsonWriter.WriteArray(output, list, ApiJsonWriter.Write));
@@ -98,36 +112,36 @@ internal static class AddCommand
                 await PrintAsync(invocation, session, added);
         }
 
-        if (last is null)
-            return;
         await invocation.Output.FlushAsync(cancel);
+        foreach (var note in sources.GetNotes(invocation.Channels.IsTerminal))
+            await invocation.NoteAsync(note);
+        await PinOptionArguments.NoteUnusedPeersAsync(invocation, options, last.Allocations);
         if (invocation.Boolean("wait"))
         {
+            if (invocation.Boolean("no-pin"))
+                await invocation.NoteAsync("--wait waits for a pin, and --no-pin makes none.");
             var pin = await session.Client.AllocationAsync(last.Cid, cancel);
             await PinStatusWaiter.ForAsync(
-                session, last.Cid, TrackerStatus.Pinned, pin.Options.Replication.Minimum, invocation.Duration("wait-timeout"), cancel);
+                session, last.Cid, TrackerStatus.Pinned, pin.Options.Replication.Minimum, WaitTimeout.Get(invocation), cancel);
         }
 
         if (progress is not null)
             await invocation.Error.WriteAsync(await ContentLink.DescribeAsync(session.Client, last.Cid, cancel) + "\n");
     }
 
-    private static GoQuery Parameters(Invocation invocation, CtlContext session)
+    private static async Task<PinOptions> ParseOptionsAsync(Invocation invocation, CtlContext session, CancellationToken cancel) => new()
     {
-        var options = new PinOptions
-        {
-            Name = invocation.Text("name"),
-            Replication = new(invocation.Integer("replication-min"), invocation.Integer("replication-max")),
-            ExpireAt = PinCommands.ParseExpiry(invocation.Text("expire-in"), session),
-            Metadata = PinCommands.ParseMetadata(invocation.GetStrings("metadata")),
-            UserAllocations = PinOptionsQuery.ParsePeers(invocation.Text("allocations")),
-            ShardSize = ShardSize,
-        };
-        var wrap = invocation.Boolean("wrap-with-directory") || invocation.Arguments.Count > 1;
-        var format = invocation.Text("format");
-        if (format == "car" && wrap)
-            throw new CommandException(string.Empty, "only a single CAR file can be added and wrap-with-directory is not supported");
+        Name = invocation.Text("name"),
+        ExpireAt = PinOptionArguments.ParseExpiry(invocation, session),
+        Metadata = PinOptionArguments.ParseMetadata(invocation),
+        UserAllocations = await PinOptionArguments.ResolveAllocationsAsync(invocation, session, cancel),
+        Replication = await PinOptionArguments.CompleteFactorsAsync(
+            new(invocation.Integer("replication-min"), invocation.Integer("replication-max")), session, cancel),
+        ShardSize = ShardSize,
+    };
 
+    private static GoQuery Parameters(Invocation invocation, PinOptions options, bool wrap)
+    {
         var hash = invocation.Text("hash");
         var version = hash != DefaultHash ? "1" : invocation.Integer("cid-version").ToString(System.Globalization.CultureInfo.InvariantCulture);
         var nocopy = invocation.Boolean("nocopy");
@@ -147,7 +161,7 @@ internal static class AddCommand
             .Set("stream-channels", "true")
             .Set("nocopy", Text(nocopy))
             .Set("no-pin", Text(invocation.Boolean("no-pin")))
-            .Set("format", format);
+            .Set("format", invocation.Text("format"));
     }
 
     private static string Text(bool value) => value ? "true" : "false";
@@ -161,7 +175,8 @@ internal static class AddCommand
         }
 
         var quiet = invocation.Boolean("quiet") || invocation.Boolean("quieter");
-        await invocation.Output.WriteAsync(quiet ? added.Cid + "\n" : $"added {added.Cid} {added.Name}\n");
+        var name = session.GetTableWidth(invocation) is null ? added.Name : TerminalText.Escape(added.Name);
+        await invocation.Output.WriteAsync(quiet ? added.Cid + "\n" : $"added {added.Cid} {name}\n");
         await invocation.Output.FlushAsync();
     }
 }

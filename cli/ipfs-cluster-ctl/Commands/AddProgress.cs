@@ -30,7 +30,8 @@ internal sealed class AddProgress
             (_shown, _shownAt) = (true, now);
             var share = _total <= 0 ? 0 : Math.Clamp((double)sent / _total, 0, 1);
             var bar = new string('=', (int)(share * Width)).PadRight(Width);
-            _terminal.Write($"\r {HumanReadable.Bytes((ulong)sent)} / {HumanReadable.Bytes((ulong)Math.Max(_total, sent))} [{bar}] {share:P0}   ");
+            var ofTotal = _total > 0 ? $" / {HumanReadable.Bytes((ulong)Math.Max(_total, sent))} [{bar}] {share:P0}" : string.Empty;
+            _terminal.Write($"\r {HumanReadable.Bytes((ulong)sent)}{ofTotal}   ");
         }
     }
 

@@ -14,26 +14,20 @@ internal static class BulkPinCommands
     private const int MaxBatchCharacters = 512 << 10;
 
     public static Option From { get; } =
-        Option.Text("take the items from a file (- for standard input): CIDs, 'ipfs pin ls', CSV or JSON with cid and name", "from");
+        Option.Text("Take the items from the list in this `FILE`; - reads standard input", "from");
 
     public static async Task AddAsync(
         Invocation invocation, CtlContext context, Model.PinOptions given, CancellationToken cancellationToken)
     {
-        var common = new PinOptions
-        {
-            Name = given.Name,
-            Metadata = { (given.Metadata ?? Model.Metadata.Empty).ToDictionary() },
-            MinCopies = given.Replication.Minimum,
-            MaxCopies = given.Replication.Maximum,
-            ExpireTime = given.ExpireAt.IsZero ? null : new() { Seconds = given.ExpireAt.UnixSeconds },
-            PreferredPeers = { given.UserAllocations?.Select(peer => peer.ToString()) ?? [] },
-        };
-        if (invocation.Boolean("wait") && common.MaxCopies > 0 && invocation.Integer("wait-limit") > common.MaxCopies)
+        if (invocation.Boolean("wait") && given.Replication.Maximum > 0 && invocation.Integer("wait-limit") > given.Replication.Maximum)
             throw new CommandException("parsing arguments", "--wait-limit is above the replication factor");
         var items = await ReadAsync(invocation, cancellationToken);
         await using var run = new BulkPinRun(invocation, context, items.Count, isRemoval: false);
-        foreach (var batch in Split(items, common.CalculateSize()))
-            await run.SendAsync(batch, new BatchCreatePinsRequest { Requests = { batch.Select(ToRequest) } }, cancellationToken);
+        foreach (var batch in Split(items, ToRequest, request => request.CalculateSize()))
+        {
+            var request = new BatchCreatePinsRequest { Requests = { batch.Select(entry => entry.Request) } };
+            await run.SendAsync(batch.Select(entry => entry.Item), request, cancellationToken);
+        }
 
         // Only now, so that content which nobody has does not keep the rest of the list from being pinned.
         foreach (var batch in run.TakeAwaited().Chunk(MaxBatchItems))
@@ -44,43 +38,65 @@ internal static class BulkPinCommands
 
         run.ThrowIfFailed();
 
-        CreatePinRequest ToRequest(PinListItem item) => new()
-        {
-            Cid = item.Target,
-            Options = new(common)
-            {
-                Name = item.Name.Length > 0 ? item.Name : given.Name,
-                Direct = invocation.IsGiven("mode") ? given.Mode == Model.PinMode.Direct : item.IsDirect,
-            },
-        };
+        CreatePinRequest ToRequest(PinListItem item) => CreateRequest(item, given, invocation.IsGiven("mode"));
     }
 
     public static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var items = await ReadAsync(invocation, cancellationToken);
         await using var run = new BulkPinRun(invocation, context, items.Count, isRemoval: true);
-        foreach (var batch in Split(items, 0))
+        foreach (var batch in Split(items, item => item.Target, target => target.Length))
         {
-            var request = new BatchDeletePinsRequest { Cids = { batch.Select(item => item.Target) }, Wait = run.CreateWait() };
-            await run.SendAsync(batch, request, cancellationToken);
+            var request = new BatchDeletePinsRequest { Cids = { batch.Select(entry => entry.Request) }, Wait = run.CreateWait() };
+            await run.SendAsync(batch.Select(entry => entry.Item), request, cancellationToken);
         }
 
         run.ThrowIfFailed();
     }
 
-    private static IEnumerable<List<PinListItem>> Split(IReadOnlyList<PinListItem> items, int commonLength)
+    /// <summary>
+    /// Joins an item with the options of the command line, which outrank the list. Only <c>--name</c> does not: it names the items that
+    /// have no name. The peer keeps the rest of an existing pin.
+    /// </summary>
+    private static CreatePinRequest CreateRequest(PinListItem item, Model.PinOptions given, bool isModeGiven)
     {
-        var (batch, total) = (new List<PinListItem>(), 0);
+        var listed = item.Options;
+        var expiry = given.ExpireAt.IsZero ? listed.ExpireAt : given.ExpireAt;
+        var isDirect = isModeGiven ? given.Mode == Model.PinMode.Direct : item.IsDirect;
+        var options = new PinOptions
+        {
+            Name = item.Name.Length > 0 ? item.Name : given.Name,
+            ExpireTime = expiry is { IsZero: false } time ? new() { Seconds = time.UnixSeconds } : null,
+            PreferredPeers = { given.UserAllocations?.Select(peer => peer.ToString()) ?? [] },
+            Origins = { listed.Origins },
+            Direct = isDirect == true,
+        };
+
+        // A lone factor is completed from the list if that has both, and otherwise by the peer from the existing pin.
+        (options.MinCopies, options.MaxCopies) = listed.Replication.Validate() is null
+            ? given.Replication.CompleteWith(listed.Replication)
+            : given.Replication.WithDefaults(listed.Replication);
+        foreach (var (key, value) in listed.Metadata.Concat(given.Metadata ?? Model.Metadata.Empty))
+            options.Metadata[key] = value;
+        var merge = new PinMerge { ReplaceMode = isDirect is not null, ReplaceExpiry = expiry is not null };
+        return new() { Cid = item.Target, Options = options, Merge = merge };
+    }
+
+    private static IEnumerable<List<(PinListItem Item, T Request)>> Split<T>(
+        IReadOnlyList<PinListItem> items, Func<PinListItem, T> toRequest, Func<T, int> measure)
+    {
+        var (batch, total) = (new List<(PinListItem, T)>(), 0);
         foreach (var item in items)
         {
-            var length = commonLength + item.Target.Length + item.Name.Length;
+            var request = toRequest(item);
+            var length = measure(request);
             if (batch.Count == MaxBatchItems || (batch.Count > 0 && total + length > MaxBatchCharacters))
             {
                 yield return batch;
                 (batch, total) = ([], 0);
             }
 
-            batch.Add(item);
+            batch.Add((item, request));
             total += length;
         }
 
@@ -111,7 +127,7 @@ internal static class BulkPinCommands
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {
-            var reason = Directory.Exists(path) ? "it is a directory; give a list of CIDs, or use 'add -r'" : error.Message;
+            var reason = Directory.Exists(path) ? "it is a directory; give a list of CIDs, or use 'add -r'" : Model.ErrorText.Cause(error);
             throw new CommandException($"reading {(path == "-" ? "standard input" : path)}", reason);
         }
     }

@@ -22,7 +22,10 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
     /// <summary>Returns a wait for the time that is left of <c>--wait-timeout</c>; null without <c>--wait</c>.</summary>
     public PinWait? CreateWait()
     {
-        var timeout = invocation.Duration("wait-timeout").ToTimeSpan();
+        // --timeout also ends the request that waits, so the peer has to respond a little earlier.
+        var timeout = invocation.IsGiven("wait-timeout")
+            ? invocation.Duration("wait-timeout").ToTimeSpan()
+            : WaitTimeout.GetGlobal(invocation) * 0.8 ?? TimeSpan.Zero;
         _waitStarted ??= context.Clock.GetTimestamp();
         var left = timeout > TimeSpan.Zero ? timeout - context.Clock.GetElapsedTime(_waitStarted.Value) : TimeSpan.MaxValue;
         return !invocation.Boolean("wait") ? null : new()
@@ -61,8 +64,15 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
         _bar.Clear();
         _bar.Dispose();
         var rest = _absent > 0 ? $"; {_absent} not in the pinset" : "";
-        if (!context.Json)
-            await invocation.Output.WriteAsync($"{(isRemoval ? "Unpinned" : "Pinned")}: {_done} of {total}{rest}\n");
+        if (context.Json)
+            return;
+
+        // Without a wait, the pins are only recorded. Nobody may have the content.
+        var isUnconfirmed = !isRemoval && !invocation.Boolean("wait");
+        var result = isRemoval ? "Unpinned" : isUnconfirmed ? "Accepted" : "Pinned";
+        await invocation.Output.WriteAsync($"{result}: {_done} of {total}{rest}\n");
+        if (isUnconfirmed && _done > 0 && invocation.Channels.IsTerminal)
+            await invocation.NoteAsync("the peers are fetching the content. Keep its source until \"health copies\" shows none pending.");
     }
 
     private async Task ReportAsync(PinListItem item, PinResult result)

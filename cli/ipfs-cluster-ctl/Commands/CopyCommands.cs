@@ -2,7 +2,6 @@ using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
 using Google.Protobuf;
-using Ipld;
 
 namespace Cluster.Ctl.Commands;
 
@@ -61,8 +60,7 @@ internal static class CopyCommands
         var advice = string.Empty;
         if (invocation.Arguments is [var text])
         {
-            if (!Cid.TryParse(text, out var cid, out var error))
-                throw new CommandException("parsing cid", error);
+            var cid = CidArgument.Parse(text);
             var pin = await context.Client.CallAsync<CountedPin>(new GetCopiesRequest { Cid = cid.ToString() }, cancellationToken);
             RequireCounts(pin.Health != PinHealth.Unspecified);
             await PrintAsync(invocation, context, pin, CopyOutput.FormatPin);

@@ -13,14 +13,14 @@ internal static class FolderWalk
 {
     /// <summary>Lists the entries. Keeps only the names of the open folders in memory, and needs no stack for deep ones.</summary>
     /// <exception cref="CommandException">An entry cannot be added; the message names it.</exception>
-    public static IEnumerable<FoundFile> List(string path, string name, bool hidden)
+    public static IEnumerable<FoundFile> List(string path, string name, bool hidden, Action<string>? onSkipped = null)
     {
         var root = new FoundFile(path, name, GetStatus(path));
         yield return root;
         if (root.Status.Kind != FileKind.Folder)
             yield break;
         var open = new Stack<(FoundFile Folder, IEnumerator<string> Names)>();
-        open.Push((root, GetNames(path, hidden)));
+        open.Push((root, GetNames(path, hidden, onSkipped)));
         while (open.TryPeek(out var current))
         {
             if (!current.Names.MoveNext())
@@ -33,7 +33,7 @@ internal static class FolderWalk
             var found = new FoundFile(child, current.Folder.Name + "/" + current.Names.Current, GetStatus(child));
             yield return found;
             if (found.Status.Kind == FileKind.Folder)
-                open.Push((found, GetNames(child, hidden)));
+                open.Push((found, GetNames(child, hidden, onSkipped)));
         }
     }
 
@@ -47,7 +47,7 @@ internal static class FolderWalk
             // .NET replaces the bytes that are not UTF-8, and then nothing has that name.
             throw new CommandException(string.Empty, path.Contains('\uFFFD', StringComparison.Ordinal)
                 ? $"{path}: the name is not UTF-8, which IPFS needs: rename it"
-                : $"lstat {path}: {error}");
+                : $"{path}: {error}. Check the path.");
         }
 
         return status.Kind switch
@@ -63,7 +63,7 @@ internal static class FolderWalk
     public static CommandException Unrecognized(string path, string kind) =>
         new(string.Empty, $"unrecognized file type for {path}: it is {kind}; files, directories and symbolic links can be added");
 
-    private static IEnumerator<string> GetNames(string folder, bool hidden)
+    private static IEnumerator<string> GetNames(string folder, bool hidden, Action<string>? onSkipped)
     {
         string[] names;
         try
@@ -78,6 +78,8 @@ internal static class FolderWalk
         for (var i = 0; i < names.Length; i++)
             names[i] = Path.GetFileName(names[i]);
         Array.Sort(names, CompareBytes);
+        foreach (var name in names.Where(name => !hidden && name.StartsWith('.')))
+            onSkipped?.Invoke(name);
         return names.Where(name => hidden || !name.StartsWith('.')).GetEnumerator();
     }
 

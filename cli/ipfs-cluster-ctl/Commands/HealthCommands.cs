@@ -65,7 +65,9 @@ internal static class HealthCommands
             }
 
             var now = GoTime.Now(session.Clock);
-            await invocation.Output.WriteAsync(string.Concat(metrics.Select(metric => TextOutput.Metric(metric, now))));
+            await invocation.Output.WriteAsync(session.GetTableWidth(invocation) is { } width
+                ? PeerTables.FormatMetrics(metrics, (await PeerNames.ReadAsync(session, cancel)).GetName, now, width)
+                : string.Concat(metrics.Select(metric => TextOutput.Metric(metric, now))));
         }),
     };
 
@@ -83,7 +85,9 @@ internal static class HealthCommands
             }
 
             var now = GoTime.Now(session.Clock);
-            await invocation.Output.WriteAsync(string.Concat(alerts.Select(alert => TextOutput.Alert(alert, now))));
+            await invocation.Output.WriteAsync(session.GetTableWidth(invocation) is { } width
+                ? PeerTables.FormatAlerts(alerts, (await PeerNames.ReadAsync(session, cancel)).GetName, now, width)
+                : string.Concat(alerts.Select(alert => TextOutput.Alert(alert, now))));
         }),
     };
 
@@ -100,5 +104,10 @@ internal static class HealthCommands
         }),
     };
 
-    public static Command Group { get; } = new("health", "Check copies, connections and metrics") { Subcommands = [Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies] };
+    public static Command Group { get; } = new("health", "Show whether the content is safe, and check copies, connections and metrics")
+    {
+        Subcommands = [HealthSummaryCommand.Command, Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies],
+        Action = HealthSummaryCommand.Command.Action,
+        ActsOnTerminalOnly = true,
+    };
 }

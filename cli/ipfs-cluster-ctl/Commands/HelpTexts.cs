@@ -14,7 +14,8 @@ internal static class HelpTexts
 
     public const string PeersList = """
 
-        A peer that does not respond is listed with the error.
+        On a terminal, prints a table that also has the peers that are offline. In a
+        pipe, prints the addresses of each peer and of its IPFS daemon.
 
         Example:
           ipfs-cluster-ctl peers ls
@@ -28,7 +29,7 @@ internal static class HelpTexts
         "peers drain" and stop the peer instead.
 
         Example:
-          ipfs-cluster-ctl peers rm 12D3Koo...
+          ipfs-cluster-ctl peers rm peer3
 
         """;
 
@@ -36,12 +37,14 @@ internal static class HelpTexts
 
         Sends files, directories or the content of URLs to the peers that will hold
         them, and prints their CIDs. The last CID is the root, which is pinned. Several
-        paths become one directory. A CAR file needs exactly one root.
+        paths become one directory. A CAR file needs exactly one root. The path - reads
+        standard input. On a terminal, the pin is named after the file.
 
         Examples:
           ipfs-cluster-ctl add photo.jpg
           ipfs-cluster-ctl add -r --name site --rmin 2 --rmax 3 public/
           ipfs-cluster-ctl add --format car backup.car
+          tar c photos | ipfs-cluster-ctl add --name photos.tar -
 
         """;
 
@@ -49,7 +52,12 @@ internal static class HelpTexts
 
         Records the pin and allocates peers, whose IPFS daemons then fetch the content.
         Success means that the record is on disk; --wait also waits for the copies.
-        Pinning a CID again changes its options.
+        Pinning a CID again replaces all its options. With --from, a pin that exists
+        keeps whatever neither the list nor an option names.
+
+        A list has CIDs, paths or gateway URLs, as lines, CSV or JSON. It can also be
+        the output of "ipfs pin ls", "ipfs pin remote ls", "ipfs add", "w3 ls" or
+        "--enc json pin ls", or an export of Pinata or NFT.Storage.
 
         Examples:
           ipfs-cluster-ctl pin add --name report -r 2 --wait bafy...

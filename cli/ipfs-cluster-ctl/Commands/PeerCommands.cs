@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
 using Cluster.Model;
 
@@ -10,6 +11,8 @@ internal static class PeerCommands
     public static Command Id { get; } = new("id", "Show the ID and addresses of a peer")
     {
         Description = HelpTexts.Id,
+        Arguments = " ",
+        MaxArguments = 0,
         Action = CtlContext.Command(async (invocation, session, cancel) =>
             await PrintAsync(invocation, session, await session.Client.IdAsync(cancel))),
     };
@@ -21,6 +24,13 @@ internal static class PeerCommands
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             var version = await session.Client.VersionAsync(cancel);
+            if (session.GetTableWidth(invocation) is not null
+                && await session.CallIfSupportedAsync<Overview>(new GetOverviewRequest { Brief = true }, cancel) is { } peer
+                && peer.Release.Length > 0)
+            {
+                version = $"{peer.Release}, compatible with IPFS Cluster {version}";
+            }
+
             if (!session.Json)
             {
                 await invocation.Output.WriteAsync(version + "\n");
@@ -42,12 +52,19 @@ internal static class PeerCommands
     {
         Subcommands =
         [
-            new("ls", "show every peer with its IPFS daemon")
+            new("ls", "show every peer with its state")
             {
                 Description = HelpTexts.PeersList,
                 Arguments = " ",
                 Action = CtlContext.Command(async (invocation, session, cancel) =>
                 {
+                    if (session.GetTableWidth(invocation) is { } width
+                        && await session.CallIfSupportedAsync<ListPeersResponse>(new ListPeersRequest(), cancel) is { } list)
+                    {
+                        await invocation.Output.WriteAsync(PeerTables.FormatPeers(list.Peers, GoTime.Now(session.Clock), width));
+                        return;
+                    }
+
                     await foreach (var peer in session.Client.PeersAsync(cancel))
                         await PrintAsync(invocation, session, peer);
                 }),
@@ -55,7 +72,8 @@ internal static class PeerCommands
             new("rm", "take a peer out of a Raft cluster")
             {
                 Description = HelpTexts.PeersRemove,
-                Arguments = "<peer ID>",
+                Arguments = "<peer ID or name>",
+                MaxArguments = 1,
                 Options = [Option.Boolean("Remove it without a drain, even if it holds the last copy of a pin", "force")],
                 Action = CtlContext.Command(PlacementCommands.RemovePeerAsync),
             },

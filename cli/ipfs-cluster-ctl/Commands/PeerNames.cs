@@ -1,5 +1,8 @@
+using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Output;
 using Cluster.Model;
+using Cluster.RestClient;
 using Libp2p;
 
 namespace Cluster.Ctl.Commands;
@@ -9,8 +12,31 @@ internal sealed class PeerNames(IReadOnlyList<PeerName> peers)
 {
     private const string Operation = "finding the peer";
 
-    public static async Task<PeerNames> ReadAsync(CtlContext context, CancellationToken cancellationToken) =>
-        new((await context.Client.CallAsync<ListPeerNamesResponse>(new ListPeerNamesRequest(), cancellationToken)).Peers);
+    public static async Task<PeerNames> ReadAsync(CtlContext context, CancellationToken cancellationToken)
+    {
+        if (await context.CallIfSupportedAsync<ListPeerNamesResponse>(new ListPeerNamesRequest(), cancellationToken) is { } response)
+            return new(response.Peers);
+
+        // v1.1.6 names only the peers that respond.
+        var named = context.Client.PeersAsync(cancellationToken).Select(peer => new PeerName { Id = $"{peer.Id}", Name = peer.PeerName });
+        return new(await named.ToListAsync(cancellationToken));
+    }
+
+    /// <summary>Resolves names where v1.1.6 takes only IDs. As there, any text that yields no ID is a local error.</summary>
+    /// <exception cref="CommandException">A name is empty, unknown or ambiguous, or the names cannot be read.</exception>
+    public static async Task<IReadOnlyList<PeerId>> ResolveArgumentsAsync(
+        CtlContext context, IEnumerable<string> texts, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ResolveAsync(context, texts, cancellationToken);
+        }
+        catch (ClusterApiException error)
+        {
+            var text = $"a name was given instead of an ID, and the names cannot be read: {PeerErrors.Describe(error.Error)}.";
+            throw new CommandException(Operation, $"{text} {PeerErrors.Advise(error.Error)}".TrimEnd());
+        }
+    }
 
     /// <summary>Returns the peers for IDs or names. IDs alone need no request.</summary>
     /// <exception cref="CommandException">A name is empty, unknown or ambiguous.</exception>
@@ -39,7 +65,7 @@ internal sealed class PeerNames(IReadOnlyList<PeerName> peers)
     /// <summary>Returns the name of a peer, or its ID if the name is unknown or ambiguous.</summary>
     public string GetName(string id) =>
         peers.FirstOrDefault(peer => peer.Id == id)?.Name is { Length: > 0 } name && peers.Count(peer => peer.Name == name) == 1
-            ? Output.TerminalText.Escape(name)
+            ? TerminalText.Escape(name)
             : id;
 
     private PeerId Find(string name)

@@ -1,7 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Ctl.Output;
 using Cluster.Model;
-using Libp2p;
 
 namespace Cluster.Ctl.Commands;
 
@@ -19,12 +18,13 @@ internal static class PinCommands
     {
         Description = HelpTexts.PinAdd,
         Arguments = "<CID|Path>",
+        MaxArguments = 1,
         Options =
         [
             Option.Integer("Number of copies: both --rmin and --rmax", "replication", "r"),
             Option.Integer("Fewest copies to accept; -1: all peers, 0: as configured", "replication-min", "rmin"),
             Option.Integer("Copies to aim for; -1: all peers, 0: as configured", "replication-max", "rmax"),
-            Option.Text("IDs of the peers to prefer, with commas", "allocations", "allocs"),
+            Option.Text("Names or IDs of the peers to prefer, with commas", "allocations", "allocs"),
             Option.Text("Name of the pin, shown in lists", "name", "n"),
             Option.Text("recursive keeps all blocks, direct only the root", "mode") with { Default = "recursive" },
             Option.Text("Remove the pin after this time, such as 72h", "expire-in"),
@@ -39,11 +39,11 @@ internal static class PinCommands
             var options = new PinOptions
             {
                 Replication = both != 0 ? new(both, both) : new(invocation.Integer("replication-min"), invocation.Integer("replication-max")),
-                UserAllocations = ParseAllocations(invocation.Text("allocations")),
+                UserAllocations = await PinOptionArguments.ResolveAllocationsAsync(invocation, session, cancel),
                 Name = invocation.Text("name"),
-                Mode = PinModes.Parse(invocation.Text("mode")),
-                ExpireAt = ParseExpiry(invocation.Text("expire-in"), session),
-                Metadata = ParseMetadata(invocation.GetStrings("metadata")),
+                Mode = await PinOptionArguments.ParseModeAsync(invocation),
+                ExpireAt = PinOptionArguments.ParseExpiry(invocation, session),
+                Metadata = PinOptionArguments.ParseMetadata(invocation),
             };
             if (invocation.IsGiven("from"))
             {
@@ -51,7 +51,10 @@ internal static class PinCommands
                 return;
             }
 
-            var pin = await session.Client.PinPathAsync(invocation.Argument(0), options, cancel);
+            var path = CidArgument.ParsePath(invocation.Argument(0));
+            options = options with { Replication = await PinOptionArguments.CompleteFactorsAsync(options.Replication, session, cancel) };
+            var pin = await session.Client.PinPathAsync(path, options, cancel);
+            await PinOptionArguments.NoteUnusedPeersAsync(invocation, options, pin.Allocations);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Pinned, cancel);
         }),
     };
@@ -60,6 +63,7 @@ internal static class PinCommands
     {
         Description = HelpTexts.PinRemove,
         Arguments = "<CID|Path>",
+        MaxArguments = 1,
         Options = [Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"), .. WaitOptions, BulkPinCommands.From],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
@@ -69,7 +73,7 @@ internal static class PinCommands
                 return;
             }
 
-            var pin = await session.Client.UnpinPathAsync(invocation.Argument(0), cancel);
+            var pin = await session.Client.UnpinPathAsync(CidArgument.ParsePath(invocation.Argument(0)), cancel);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Unpinned, cancel);
         }),
     };
@@ -78,6 +82,7 @@ internal static class PinCommands
     {
         Description = HelpTexts.PinUpdate,
         Arguments = "<existing-CID> <new-CID|Path>",
+        MaxArguments = 2,
         Options =
         [
             Option.Text("Name of the new pin, instead of the old name", "name", "n"),
@@ -89,11 +94,11 @@ internal static class PinCommands
         {
             var options = new PinOptions
             {
-                PinUpdate = StatusCommands.ParseCid(invocation.Argument(0), "parsing from Cid"),
+                PinUpdate = CidArgument.Parse(invocation.Argument(0)),
                 Name = invocation.Text("name"),
-                ExpireAt = ParseExpiry(invocation.Text("expire-in"), session),
+                ExpireAt = PinOptionArguments.ParseExpiry(invocation, session),
             };
-            var pin = await session.Client.PinPathAsync(invocation.Argument(1), options, cancel);
+            var pin = await session.Client.PinPathAsync(CidArgument.ParsePath(invocation.Argument(1)), options, cancel);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Pinned, cancel);
         }),
     };
@@ -102,6 +107,7 @@ internal static class PinCommands
     {
         Description = HelpTexts.PinList,
         Arguments = "[CID]",
+        MaxArguments = 1,
         Options = [Option.Text("Types of pins to show, with commas", "filter") with { Default = "all" }, .. UndoCommands.ListOptions, .. PinSearchCommand.Options],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
@@ -114,16 +120,26 @@ internal static class PinCommands
 
             if (invocation.Argument(0) is { Length: > 0 } text)
             {
-                await PrintPinAsync(invocation, session, await session.Client.AllocationAsync(StatusCommands.ParseCid(text, "parsing cid"), cancel));
+                await PrintPinAsync(invocation, session, await session.Client.AllocationAsync(CidArgument.Parse(text), cancel), cancel);
                 return;
             }
 
             // A list without any known name lists everything.
             if (!PinTypes.TryParseFilter(invocation.Text("filter"), out var filter))
+            {
                 filter = PinType.All;
+                await invocation.NoteAsync("--filter names no type of pin, so all are listed. To filter by state, use --status.");
+            }
+
             var pins = searches ? PinSearchCommand.SearchAsync(invocation, session, filter, cancel) : session.Client.AllocationsAsync(filter, cancel);
+            if (session.GetTableWidth(invocation) is { } width)
+            {
+                await new PinTables(session, invocation.Output, width).WritePinsAsync(pins, cancel);
+                return;
+            }
+
             await foreach (var pin in pins)
-                await PrintPinAsync(invocation, session, pin);
+                await PrintPinAsync(invocation, session, pin, cancel);
         }),
     };
 
@@ -131,41 +147,6 @@ internal static class PinCommands
     {
         Subcommands = [Add, Remove, Update, List, PlacementCommands.Move, UndoCommands.Restore, UndoCommands.Purge],
     };
-
-    /// <summary>The time that <c>--expire-in</c> names; zero without it.</summary>
-    public static GoTime ParseExpiry(string text, CtlContext session)
-    {
-        if (text.Length == 0)
-            return GoTime.Zero;
-        if (!GoDuration.TryParse(text, out var within, out var error))
-            throw new CommandException("parsing expire-in", error);
-        return GoTime.FromDateTimeOffset(session.Clock.GetLocalNow()).Add(within);
-    }
-
-    /// <summary>Entries given as <c>key=value</c>; null without any.</summary>
-    public static Metadata? ParseMetadata(IReadOnlyList<string> entries)
-    {
-        if (entries.Count == 0)
-            return null;
-        return Metadata.From(entries.Select(entry =>
-        {
-            var equals = entry.IndexOf('=', StringComparison.Ordinal);
-            return equals < 0
-                ? throw new CommandException("parsing metadata", "metadata were not in the format key=value")
-                : KeyValuePair.Create(entry[..equals], entry[(equals + 1)..]);
-        }));
-    }
-
-    private static IReadOnlyList<PeerId>? ParseAllocations(string text)
-    {
-        if (text.Length == 0)
-            return null;
-        var texts = text.Split(',', StringSplitOptions.TrimEntries);
-        var peers = PinOptionsQuery.ParsePeers(string.Join(',', texts));
-        return peers.Count == texts.Length
-            ? peers
-            : throw new CommandException("decoding allocations", "some peer IDs could not be decoded");
-    }
 
     private static async Task PrintResultAsync(Invocation invocation, CtlContext session, Pin pin, TrackerStatus target, CancellationToken cancel)
     {
@@ -175,12 +156,12 @@ internal static class PinCommands
             var limit = invocation.IsGiven("wait-limit") ? invocation.Integer("wait-limit")
                 : target == TrackerStatus.Pinned ? pin.Options.Replication.Minimum
                 : 0;
-            status = await PinStatusWaiter.ForAsync(session, pin.Cid, target, limit, invocation.Duration("wait-timeout"), cancel);
+            status = await PinStatusWaiter.ForAsync(session, pin.Cid, target, limit, WaitTimeout.Get(invocation), cancel);
         }
 
         if (invocation.Boolean("no-status"))
         {
-            await PrintPinAsync(invocation, session, pin);
+            await PrintPinAsync(invocation, session, pin, cancel);
             return;
         }
 
@@ -192,11 +173,17 @@ internal static class PinCommands
             status = await session.Client.StatusAsync(pin.Cid, local: false, cancel);
         }
 
-        await StatusCommands.PrintAsync(invocation, session, status);
+        await StatusCommands.PrintAsync(invocation, session, status, cancel);
     }
 
-    private static async Task PrintPinAsync(Invocation invocation, CtlContext session, Pin pin)
+    private static async Task PrintPinAsync(Invocation invocation, CtlContext session, Pin pin, CancellationToken cancel)
     {
+        if (session.GetTableWidth(invocation) is { } width)
+        {
+            await new PinTables(session, invocation.Output, width).WritePinAsync(pin, cancel);
+            return;
+        }
+
         if (session.Json)
         {
             await JsonOutput.WriteAsync(invocation.Output, pin, ApiJsonWriter.Write);
@@ -204,6 +191,6 @@ internal static class PinCommands
         }
 
         await invocation.Output.WriteAsync(TextOutput.Pin(pin));
-        await invocation.Output.FlushAsync();
+        await invocation.Output.FlushAsync(cancel);
     }
 }

@@ -60,10 +60,7 @@ internal static class PinSearchCommand
             request.PageSize = left;
             var page = await context.Client.CallAsync<ListPinsResponse>(request, cancellationToken);
             foreach (var pin in page.Pins)
-            {
-                pin.Name = context.Json ? pin.Name : TerminalText.Escape(pin.Name);
                 yield return ApiPinMapper.ToModel(pin);
-            }
 
             left -= page.Pins.Count;
             request.PageToken = page.NextPageToken;

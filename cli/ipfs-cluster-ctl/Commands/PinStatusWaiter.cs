@@ -1,3 +1,4 @@
+using Cluster.Ctl.Output;
 using Cluster.Model;
 using Cluster.RestClient;
 using Ipld;
@@ -16,35 +17,37 @@ internal static class PinStatusWaiter
     /// <param name="cid">The CID.</param>
     /// <param name="target">Pinned or unpinned.</param>
     /// <param name="limit">Required number of peers; 0 and less for all.</param>
-    /// <param name="timeout">Effective above one second; 0 for no timeout.</param>
+    /// <param name="timeout">Null for no timeout.</param>
     /// <param name="cancel">Cancels waiting.</param>
     /// <exception cref="CommandException">A peer failed, or the timeout expired.</exception>
     public static async Task<GlobalPinInfo> ForAsync(
-        CtlContext session, Cid cid, TrackerStatus target, int limit, GoDuration timeout, CancellationToken cancel)
+        CtlContext session, Cid cid, TrackerStatus target, int limit, TimeSpan? timeout, CancellationToken cancel)
     {
         const string doing = "waiting for pin status";
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        // Timers accept at most about 49 days.
-        if (timeout > GoDuration.FromSeconds(1) && timeout.ToTimeSpan() < TimeSpan.FromDays(40))
-            limited.CancelAfter(timeout.ToTimeSpan());
+        if (timeout is { } length)
+            limited.CancelAfter(length);
+        GlobalPinInfo? status = null;
         using var timer = new PeriodicTimer(Interval, session.Clock);
         try
         {
             while (true)
             {
                 await timer.WaitForNextTickAsync(limited.Token);
-                var status = await session.Client.StatusAsync(cid, local: false, limited.Token);
+                status = await session.Client.StatusAsync(cid, local: false, limited.Token);
                 if (HasReachedStatus(status, target, limit))
                     return status;
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new CommandException(doing, "context deadline exceeded", ExitCodes.WaitTimeout);
+            var state = status is null ? "" : $" ({PinTables.Summarize(status)})";
+            var text = $"timed out before the content was {target.ToText()}{state}. The peers go on; check with \"status {cid}\".";
+            throw new CommandException(doing, text, ExitCodes.WaitTimeout);
         }
         catch (ClusterApiException e)
         {
-            throw new CommandException(doing, e.Error.Message);
+            throw new CommandException(doing, $"{PeerErrors.Describe(e.Error)}. {PeerErrors.Advise(e.Error)}".TrimEnd());
         }
     }
 
@@ -53,10 +56,17 @@ internal static class PinStatusWaiter
         var peers = status.PeerMap ?? [];
         var reached = 0;
         var settled = 0;
-        foreach (var (_, info) in peers)
+        foreach (var (peer, info) in peers)
         {
             if (info.Status == TrackerStatus.Undefined || (info.Status & Failed) != 0)
-                throw new CommandException("waiting for pin status", "error has occurred while attempting to reach status: " + target.ToText());
+            {
+                var cause = info.Error.Length > 0 ? info.Error.ReplaceLineEndings(" ").Trim() : info.Status.ToText();
+                throw new CommandException(
+                    "waiting for pin status",
+                    $"the {(target == TrackerStatus.Pinned ? "pin" : "unpin")} failed on {TextOutput.PeerLabel(info.PeerName, peer.ToString())}: {cause}. "
+                    + "The peer tries again by itself; \"recover\" makes it try now.");
+            }
+
             if (info.Status == target)
                 reached++;
             if (info.Status == target || (target == TrackerStatus.Pinned && info.Status == TrackerStatus.Remote))

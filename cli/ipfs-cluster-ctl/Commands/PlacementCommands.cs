@@ -1,8 +1,5 @@
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
-using Cluster.Model;
-using Cluster.RestClient;
-using Ipld;
 using Duration = Google.Protobuf.WellKnownTypes.Duration;
 
 namespace Cluster.Ctl.Commands;
@@ -140,8 +137,7 @@ internal static class PlacementCommands
         Options = [Option.Text("Comma-separated IDs or names of all peers that are to hold the pin", "to"), Wait],
         Action = Run(1, async (invocation, orders, cancellationToken) =>
         {
-            if (!Cid.TryParse(invocation.Argument(0), out var cid, out var error))
-                throw new CommandException("parsing cid", error);
+            var cid = CidArgument.Parse(invocation.Argument(0));
             if (!invocation.IsGiven("to"))
                 throw new CommandException(ReadingArguments, "name the holders with --to");
             var names = invocation.Text("to").Split(',', StringSplitOptions.TrimEntries);
@@ -154,27 +150,18 @@ internal static class PlacementCommands
     /// <summary>Carries out <c>peers rm</c>. Only a terminal gets more output than from v1.1.6.</summary>
     public static async Task RemovePeerAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        if (!GoAddressParser.TryParsePeerId(invocation.Argument(0), out var peer, out var error))
-            throw new CommandException("parsing peer ID", error);
+        var peer = (await PeerNames.ResolveArgumentsAsync(context, [invocation.Argument(0)], cancellationToken))[0];
         var removal = context.Client.RemovePeerAsync(peer, cancellationToken, invocation.Boolean("force"));
         var isTerminal = !context.Json && !Console.IsErrorRedirected;
         var drain = new GetDrainRequest { Peer = peer.ToString() };
         if (isTerminal)
             await new OrderRunner(invocation, context).ShowProgressAsync(drain, removal, cancellationToken);
-        try
-        {
-            await removal;
-        }
-        catch (ClusterApiException rejected) when (isTerminal && rejected.Error.Message == "crdt consensus component cannot remove peers")
-        {
-            await invocation.Error.WriteAsync($"In CRDT mode, run \"peers drain {peer} --wait\" and then stop the peer.\n");
-            throw;
-        }
+        await removal;
     }
 
     private static Func<Invocation, CancellationToken, Task<int>> Run(
         int maxArguments, Func<Invocation, OrderRunner, CancellationToken, Task> work) =>
-        CtlContext.Command((invocation, context, cancellationToken) => invocation.Arguments.Count > maxArguments
+        CtlContext.WaitingCommand((invocation, context, cancellationToken) => invocation.Arguments.Count > maxArguments
             ? throw new CommandException(ReadingArguments, $"unexpected \"{invocation.Argument(maxArguments)}\"; see --help")
             : work(invocation, new OrderRunner(invocation, context), cancellationToken));
 

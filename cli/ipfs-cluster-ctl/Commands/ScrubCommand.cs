@@ -30,7 +30,7 @@ internal static class ScrubCommand
             Option.Text("check only the peer with this name or ID", "peer"),
             Option.Boolean("wait for the running checks and start none", "attach"),
         ],
-        Action = CtlContext.Command(RunAsync),
+        Action = CtlContext.WaitingCommand(RunAsync),
     };
 
     private static async Task RunAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -39,7 +39,7 @@ internal static class ScrubCommand
             throw new CommandException("parsing arguments", "give one CID, or none for all pins");
         var query = new GetScrubRequest();
         if (invocation.Arguments is [var cid])
-            query.Cid = StatusCommands.ParseCid(cid, "parsing cid").ToString();
+            query.Cid = CidArgument.Parse(cid).ToString();
         if (invocation.Text("peer") is { Length: > 0 } name)
             query.Peer = (await PeerNames.ResolveAsync(context, name, cancellationToken)).ToString();
         var peers = await WaitAsync(invocation, context, query, cancellationToken);

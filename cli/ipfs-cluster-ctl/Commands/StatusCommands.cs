@@ -1,13 +1,14 @@
 using Cluster.CommandLine;
 using Cluster.Ctl.Output;
 using Cluster.Model;
-using Ipld;
 
 namespace Cluster.Ctl.Commands;
 
 /// <summary><c>status</c> and <c>recover</c>.</summary>
 internal static class StatusCommands
 {
+    private const string FilterAdvice = "Use pinned, pinning, queued, error or another one from \"status --help\", in lower case.";
+
     private static readonly Option Local = Option.Boolean("Leave the other peers out", "local");
 
     public static Command Status { get; } = new("status", "Show how far each peer is with each pin")
@@ -18,18 +19,17 @@ internal static class StatusCommands
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             var local = invocation.Boolean("local");
-            var cids = invocation.Arguments.Select(text => ParseCid(text, "parsing cid")).ToArray();
+            var cids = invocation.Arguments.Select(CidArgument.Parse).ToArray();
             if (cids.Length == 1)
             {
-                await PrintAsync(invocation, session, await session.Client.StatusAsync(cids[0], local, cancel));
+                await PrintAsync(invocation, session, await session.Client.StatusAsync(cids[0], local, cancel), cancel);
                 return;
             }
 
             if (!TrackerStatuses.TryParseFilter(invocation.Text("filter"), out var filter) && cids.Length == 0)
-                throw new CommandException("parsing filter flag", "invalid filter name");
+                throw new CommandException("parsing --filter", $"\"{invocation.Text("filter")}\" is not a status. {FilterAdvice}");
             var statuses = cids.Length > 0 ? session.Client.StatusAsync(cids, local, cancel) : session.Client.StatusAllAsync(filter, local, cancel);
-            await foreach (var status in statuses)
-                await PrintAsync(invocation, session, status);
+            await PrintAllAsync(invocation, session, statuses, "No pins to show.", cancel);
         }),
     };
 
@@ -37,27 +37,29 @@ internal static class StatusCommands
     {
         Description = HelpTexts.Recover,
         Arguments = "[CID]",
+        MaxArguments = 1,
         Options = [Local],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             var local = invocation.Boolean("local");
             if (invocation.Argument(0) is { Length: > 0 } text)
             {
-                await PrintAsync(invocation, session, await session.Client.RecoverAsync(ParseCid(text, "parsing cid"), local, cancel));
+                await PrintAsync(invocation, session, await session.Client.RecoverAsync(CidArgument.Parse(text), local, cancel), cancel);
                 return;
             }
 
-            await foreach (var status in session.Client.RecoverAllAsync(local, cancel))
-                await PrintAsync(invocation, session, status);
+            await PrintAllAsync(invocation, session, session.Client.RecoverAllAsync(local, cancel), "Nothing to retry.", cancel);
         }),
     };
 
-    /// <exception cref="CommandException">It is no CID.</exception>
-    public static Cid ParseCid(string text, string doing) =>
-        Cid.TryParse(text, out var cid, out var error) ? cid : throw new CommandException(doing, error);
-
-    public static async Task PrintAsync(Invocation invocation, CtlContext session, GlobalPinInfo status)
+    public static async Task PrintAsync(Invocation invocation, CtlContext session, GlobalPinInfo status, CancellationToken cancel)
     {
+        if (session.GetTableWidth(invocation) is { } width)
+        {
+            await new PinTables(session, invocation.Output, width).WriteStatusAsync(status, cancel);
+            return;
+        }
+
         if (session.Json)
         {
             await JsonOutput.WriteAsync(invocation.Output, status, ApiJsonWriter.Write);
@@ -65,6 +67,19 @@ internal static class StatusCommands
         }
 
         await invocation.Output.WriteAsync(TextOutput.Status(status));
-        await invocation.Output.FlushAsync();
+        await invocation.Output.FlushAsync(cancel);
+    }
+
+    private static async Task PrintAllAsync(
+        Invocation invocation, CtlContext session, IAsyncEnumerable<GlobalPinInfo> statuses, string emptyText, CancellationToken cancel)
+    {
+        if (session.GetTableWidth(invocation) is { } width)
+        {
+            await new PinTables(session, invocation.Output, width).WriteStatusesAsync(statuses, emptyText, cancel);
+            return;
+        }
+
+        await foreach (var status in statuses)
+            await PrintAsync(invocation, session, status, cancel);
     }
 }

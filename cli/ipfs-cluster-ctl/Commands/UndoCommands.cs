@@ -104,7 +104,7 @@ internal static class UndoCommands
     {
         if (invocation.Arguments is not [var cid])
             throw new CommandException("parsing arguments", "give one CID");
-        var request = new PurgePinRequest { Cid = StatusCommands.ParseCid(cid, "parsing cid").ToString() };
+        var request = new PurgePinRequest { Cid = CidArgument.Parse(cid).ToString() };
         var names = await PeerNames.ReadAsync(context, cancellationToken);
         var peers = (await context.Client.CallAsync<PurgePinResponse>(request, cancellationToken)).Peers;
         foreach (var peer in peers)
@@ -121,7 +121,7 @@ internal static class UndoCommands
         (invocation.Arguments, invocation.Text("since")) switch
         {
             ([], "") => (null, null),
-            ([var cid], "") => (StatusCommands.ParseCid(cid, "parsing cid").ToString(), null),
+            ([var cid], "") => (CidArgument.Parse(cid).ToString(), null),
             ([], var since) => GoDuration.TryParse(since, out var age, out _) && age > GoDuration.Zero
                 ? (null, Duration.FromTimeSpan(age.ToTimeSpan()))
                 : throw new CommandException("parsing since", $"'{since}' is not a positive time such as 10m or 2h"),

@@ -7,46 +7,55 @@ namespace Cluster.Ctl.Commands;
 /// <summary>The files, folders, symlinks and URLs of an <c>add</c>, in the order in which they are sent.</summary>
 internal sealed class UploadSources
 {
-    private readonly List<(string Path, Uri? Url)> _sources = [];
-    private readonly bool _hidden;
-    private readonly EndpointOptions _endpoints;
+    private const string StandardInput = "-";
+    private const int MaxNamesShown = 3;
 
-    private UploadSources(bool hidden, EndpointOptions endpoints)
-    {
-        _hidden = hidden;
-        _endpoints = endpoints;
-    }
+    private readonly List<Source> _sources = [];
+    private readonly List<string> _notes = [];
+    private readonly List<string> _firstSkipped = [];
+    private readonly bool _hidden;
+    private long _skipped;
+
+    private UploadSources(bool hidden) => _hidden = hidden;
 
     /// <summary>The local error that ended the upload; null without one. The request then fails, too, but does not tell why.</summary>
     public CommandException? Failure { get; private set; }
 
+    /// <summary>The name of the only file, folder or URL; empty if there are several, or if it is a stream.</summary>
+    public string SingleName => _sources is [{ IsStream: false } only] ? only.Name : string.Empty;
+
     /// <summary>Checks every given path before anything is sent.</summary>
-    /// <exception cref="InvalidRequestException">A path cannot be added; the message is v1.1.6's.</exception>
-    public static UploadSources Open(IReadOnlyList<string> arguments, bool recursive, bool hidden, EndpointOptions endpoints)
+    /// <exception cref="CommandException">A path cannot be added.</exception>
+    public static UploadSources Open(IReadOnlyList<string> arguments, bool recursive, bool hidden, EndpointOptions endpoints, Stream input)
     {
-        var sources = new UploadSources(hidden, endpoints);
+        if (arguments.Count(argument => argument == StandardInput) > 1)
+            throw new CommandException(string.Empty, "standard input can be read only once, so give - only once");
+        var sources = new UploadSources(hidden);
         foreach (var argument in arguments)
         {
-            if (IsUrl(argument) && Uri.TryCreate(argument, UriKind.Absolute, out var url))
+            if (argument == StandardInput)
             {
-                sources._sources.Add((argument, url));
-                continue;
+                sources._sources.Add(new("stdin", string.Empty) { Open = _ => Task.FromResult(input), IsStream = true });
             }
-
-            var path = Cleaned(argument);
-            try
+            else if (IsUrl(argument) && Uri.TryCreate(argument, UriKind.Absolute, out var url))
             {
-                Check(path, recursive);
+                var name = Uri.UnescapeDataString(url.AbsolutePath.Split('/')[^1]);
+                sources._sources.Add(new(name, argument) { Open = token => UrlDownloader.OpenAsync(url, endpoints, token) });
             }
-            catch (CommandException error)
+            else
             {
-                throw new InvalidRequestException(error.Message, error);
+                sources._sources.Add(sources.Find(Cleaned(argument), recursive));
             }
-
-            sources._sources.Add((path, null));
         }
 
         return sources;
+    }
+
+    /// <summary>Returns the notes for the user. Dot files are mentioned only on a terminal.</summary>
+    public IEnumerable<string> GetNotes(bool isTerminal)
+    {
+        var names = string.Join(", ", _firstSkipped) + (_skipped > MaxNamesShown ? $" and {_skipped - MaxNamesShown} more" : "");
+        return isTerminal && _skipped > 0 ? [.. _notes, $"left out {names}. Add --hidden to upload names that start with a dot."] : _notes;
     }
 
     /// <summary>Returns the size of the local files for the progress; sizes of URLs are unknown.</summary>
@@ -54,7 +63,7 @@ internal sealed class UploadSources
     {
         try
         {
-            return _sources.Where(source => source.Url is null)
+            return _sources.Where(source => source.Open is null)
                 .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden))
                 .Sum(static file => file.Status.Kind == FileKind.Regular ? file.Status.Size : 0);
         }
@@ -67,22 +76,15 @@ internal sealed class UploadSources
 
     public async IAsyncEnumerable<UploadPart> PartsAsync([EnumeratorCancellation] CancellationToken cancel = default)
     {
-        foreach (var (path, url) in _sources)
+        foreach (var source in _sources)
         {
-            if (url is not null)
+            if (source.Open is not null)
             {
-                yield return new UploadPart(
-                    Uri.UnescapeDataString(url.AbsolutePath.Split('/')[^1]),
-                    MultipartUpload.FileType,
-                    token => UrlDownloader.OpenAsync(url, _endpoints, token))
-                {
-                    AbsolutePath = path,
-                };
+                yield return new UploadPart(source.Name, MultipartUpload.FileType, source.Open) { AbsolutePath = source.Path };
                 continue;
             }
 
-            var full = Path.GetFullPath(path);
-            using var files = FolderWalk.List(full, Path.GetFileName(full), _hidden).GetEnumerator();
+            using var files = FolderWalk.List(source.Path, source.Name, _hidden, CountSkipped).GetEnumerator();
             while (Noting(files.MoveNext))
             {
                 cancel.ThrowIfCancellationRequested();
@@ -97,16 +99,37 @@ internal sealed class UploadSources
         await Task.CompletedTask;
     }
 
-    private static void Check(string path, bool recursive)
+    private Source Find(string path, bool recursive)
     {
         if (path.Length == 0)
             throw new CommandException(string.Empty, "one of the paths is empty");
-        var status = FolderWalk.GetStatus(path);
-        if (status.Kind == FileKind.Folder && !recursive)
-            throw new CommandException(string.Empty, $"{path} is a directory, but Recursive option is not set");
+        if (FileStatus.Read(path).Error is not null && PinLists.PinListItem.ParseTarget(path) is not null)
+            throw new CommandException(string.Empty, $"{path}: no such file. To keep content that is in IPFS already, use \"pin add\".");
+        var (kind, full) = (FolderWalk.GetStatus(path).Kind, Path.GetFullPath(path));
+        var name = Path.GetFileName(full);
+        var target = FileStatus.Read(path, followLinks: true) is { Error: null } followed ? followed.Status.Kind : kind;
+        if (target == FileKind.Folder && !recursive)
+            throw new CommandException(string.Empty, $"{path} is a directory. Add -r to upload it with its contents.");
+        if (kind != FileKind.Symlink)
+            return new(name, full);
+        if (target == FileKind.Folder)
+            return new(name, full + "/");
+
         // A shell's <(command) and /dev/stdin are links to pipes. The content is added, not the link.
-        if (status.Kind == FileKind.Symlink && FileStatus.Read(path, followLinks: true) is { Error: null, Status.Kind: FileKind.NamedPipe })
-            throw FolderWalk.Unrecognized(path, "a pipe");
+        if (target == FileKind.NamedPipe)
+        {
+            var pipe = new FoundFile(full, name, new(target, 0));
+            return new(name, string.Empty) { Open = _ => Task.FromResult(Noting(() => OpenContent(pipe))), IsStream = true };
+        }
+
+        _notes.Add($"{path} is a symbolic link, and only the link was stored. To store the content, name the file that it points to.");
+        return new(name, full);
+    }
+
+    private void CountSkipped(string name)
+    {
+        if (++_skipped <= MaxNamesShown)
+            _firstSkipped.Add(name);
     }
 
     private static string ContentType(FileKind kind) => kind switch
@@ -165,5 +188,14 @@ internal sealed class UploadSources
         while (trimmed.StartsWith("./", StringComparison.Ordinal) && trimmed.Length > 2)
             trimmed = trimmed[2..];
         return trimmed.Length == 0 ? "/" : trimmed;
+    }
+
+    /// <summary>An argument: its name in the upload, and its full path or its URL.</summary>
+    private sealed record Source(string Name, string Path)
+    {
+        /// <summary>Opens a URL or a stream; null for what is read from its path.</summary>
+        public Func<CancellationToken, Task<Stream>>? Open { get; init; }
+
+        public bool IsStream { get; init; }
     }
 }

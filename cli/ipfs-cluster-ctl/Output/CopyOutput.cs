@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 
 namespace Cluster.Ctl.Output;

@@ -1,4 +1,6 @@
+using System.Security;
 using System.Text;
+using Cluster.CommandLine;
 using Cluster.Model;
 
 namespace Cluster.Ctl.Output;
@@ -32,7 +34,7 @@ internal static class DotGraphWriter
         {
             var name = (graph.IdToPeerName?.GetValueOrDefault(peer) ?? string.Empty) + (graph.Leader.IsDefined && peer == graph.Leader.ToString() ? " (leader)" : string.Empty);
             var color = peer == self || IsTrustedOther(peer) ? "orange" : "darkorange3";
-            Node(dot, peerNodes[peer], name, Short(peer), peer, color, "box3d", peer == self ? " peripheries=\"2\"" : string.Empty);
+            Node(dot, peerNodes[peer], SecurityElement.Escape(TerminalText.Escape(name)), Short(peer), peer, color, "box3d", peer == self ? " peripheries=\"2\"" : string.Empty);
         }
 
         dot.Append("}\n\n/* The ipfs peers */\nsubgraph  {\nrank=\"max\"\n");

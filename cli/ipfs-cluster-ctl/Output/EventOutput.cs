@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 
 namespace Cluster.Ctl.Output;

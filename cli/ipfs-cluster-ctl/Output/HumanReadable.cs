@@ -18,6 +18,23 @@ internal static class HumanReadable
         return value.ToString(value < 10 ? "F1" : "F0", CultureInfo.InvariantCulture) + " " + Units[power];
     }
 
+    /// <summary>Returns a short age or time left for a table: <c>3m ago</c>, <c>in 2d</c>; empty for the zero time.</summary>
+    public static string Age(GoTime time, GoTime now)
+    {
+        var seconds = time.UnixSeconds - now.UnixSeconds;
+        var span = Math.Abs(seconds) switch
+        {
+            < 60 and var length => $"{length}s",
+            < 3600 and var length => $"{length / 60}m",
+            < 2 * 86400 and var length => $"{length / 3600}h",
+            var length => $"{(length + 43200) / 86400}d",
+        };
+        return time.IsZero ? string.Empty : seconds > 0 ? "in " + span : span + " ago";
+    }
+
+    /// <summary>Returns a number with its noun: <c>1 pin</c>, <c>2 pins</c>.</summary>
+    public static string Count(long count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
+
     /// <summary>From <paramref name="now"/> to <paramref name="time"/>: <c>now</c>, <c>3 seconds ago</c>, <c>2 days from now</c>.</summary>
     public static string Relative(GoTime time, GoTime now)
     {

@@ -37,6 +37,19 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
             line += $", {FormatTime(timeProvider.GetElapsedTime(first.At, now).TotalSeconds * (total - done) / (done - start))} left";
         else if (stage is not null)
             line += ", " + stage;
+        Show(line, now);
+    }
+
+    /// <summary>Updates the line for work whose total is unknown.</summary>
+    public void ReportText(string text)
+    {
+        var now = timeProvider.GetTimestamp();
+        if (_shownLength == 0 || timeProvider.GetElapsedTime(_shownAt, now) >= MinInterval)
+            Show(" " + text, now);
+    }
+
+    private void Show(string line, long now)
+    {
         terminal.Write("\r" + line.PadRight(_shownLength));
         terminal.Flush();
         (_shownAt, _shownLength) = (now, line.Length);

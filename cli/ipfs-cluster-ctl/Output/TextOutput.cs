@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Cluster.CommandLine;
 using Cluster.Model;
 
 namespace Cluster.Ctl.Output;
@@ -10,14 +11,14 @@ internal static class TextOutput
     public static string Peer(PeerInfo peer)
     {
         if (peer.Error.Length > 0)
-            return $"{peer.Id} | ERROR: {peer.Error}\n";
+            return $"{peer.Id} | ERROR: {TerminalText.EscapeLines(peer.Error)}\n";
         var text = new StringBuilder();
-        text.Append(peer.Id).Append(" | ").Append(peer.PeerName).Append(" | Sees ").Append((peer.ClusterPeers?.Count ?? 0) - 1);
+        text.Append(peer.Id).Append(" | ").Append(TerminalText.Escape(peer.PeerName)).Append(" | Sees ").Append((peer.ClusterPeers?.Count ?? 0) - 1);
         text.Append(" other peers\n  > Addresses:\n");
         Addresses(text, (peer.Addresses ?? []).Select(address => address.ToString()));
         if (peer.Ipfs.Error.Length > 0)
         {
-            text.Append("  > IPFS ERROR: ").Append(peer.Ipfs.Error).Append('\n');
+            text.Append("  > IPFS ERROR: ").Append(TerminalText.EscapeLines(peer.Ipfs.Error)).Append('\n');
             return text.ToString();
         }
 
@@ -31,14 +32,14 @@ internal static class TextOutput
         var text = new StringBuilder();
         text.Append(info.Cid);
         if (info.Name.Length > 0)
-            text.Append(" | ").Append(info.Name);
+            text.Append(" | ").Append(TerminalText.Escape(info.Name));
         text.Append(":\n");
         foreach (var (peer, status) in (info.PeerMap ?? []).OrderBy(entry => entry.Key.ToString(), StringComparer.Ordinal))
         {
-            text.Append("    > ").Append((status.PeerName.Length > 0 ? status.PeerName : peer.ToString()).PadRight(20));
+            text.Append("    > ").Append(PeerLabel(status.PeerName, peer.ToString()).PadRight(20));
             text.Append(" : ").Append(status.Status.ToText().ToUpperInvariant());
             if (status.Error.Length > 0)
-                text.Append(": ").Append(status.Error.AsSpan().TrimEnd('\n')); // Errors of Kubo may end with one.
+                text.Append(": ").Append(TerminalText.EscapeLines(status.Error.TrimEnd('\n'))); // Errors of Kubo may end with one.
             text.Append(" | ").Append(status.Timestamp).Append(" | Attempts: ").Append(status.AttemptCount);
             text.Append(" | Priority: ").Append(status.PriorityPin ? "true" : "false").Append('\n');
         }
@@ -58,7 +59,7 @@ internal static class TextOutput
             PinDepth.Direct => "Direct",
             var levels => "Recursive-" + levels.ToString(CultureInfo.InvariantCulture),
         };
-        return $"{pin.Cid} | {options.Name} | {pin.Type.ToText().ToUpperInvariant()}{(options.Mode == PinMode.Direct ? "-DIRECT" : string.Empty)}"
+        return $"{pin.Cid} | {TerminalText.Escape(options.Name)} | {pin.Type.ToText().ToUpperInvariant()}{(options.Mode == PinMode.Direct ? "-DIRECT" : string.Empty)}"
             + $" | Repl. Factor: {factors} | Allocations: [{peers}] | {depth} | Metadata: {(options.Metadata is { Count: > 0 } ? "yes" : "no")}"
             + $" | Exp: {(options.ExpireAt.IsZero ? "∞" : Date(options.ExpireAt))}"
             + $" | Added: {(pin.Timestamp.IsZero ? "unknown" : Date(pin.Timestamp))}\n";
@@ -66,9 +67,12 @@ internal static class TextOutput
 
     public static string Metric(Metric metric, GoTime now)
     {
-        var value = metric is { Name: "freespace", Weight: > 0 } ? HumanReadable.Bytes((ulong)metric.Weight) : metric.Value;
-        return $"{metric.Peer} | {metric.Name}: {value} | Expires in: {HumanReadable.Relative(GoTime.FromUnixNanoseconds(metric.Expire), now)}\n";
+        var value = MetricValue(metric);
+        return $"{metric.Peer} | {TerminalText.Escape($"{metric.Name}: {value}")} | Expires in: {HumanReadable.Relative(GoTime.FromUnixNanoseconds(metric.Expire), now)}\n";
     }
+
+    public static string MetricValue(Metric metric) =>
+        metric is { Name: "freespace", Weight: > 0 } ? HumanReadable.Bytes((ulong)metric.Weight) : metric.Value;
 
     public static string Alert(Alert alert, GoTime now) =>
         $"{alert.Metric.Peer}: {alert.Metric.Name}. Expired at: {HumanReadable.Relative(GoTime.FromUnixNanoseconds(alert.Metric.Expire), now)}."
@@ -92,7 +96,7 @@ internal static class TextOutput
         var text = new StringBuilder();
         foreach (var (peer, result) in (collected.PeerMap ?? []).OrderBy(entry => entry.Key.ToString(), StringComparer.Ordinal))
         {
-            text.Append((result.PeerName.Length > 0 ? result.PeerName : peer.ToString()).PadRight(15));
+            text.Append(PeerLabel(result.PeerName, peer.ToString()).PadRight(15));
             if (result.Error.Length > 0)
                 text.Append(" | ERROR: ").Append(result.Error);
             text.Append("\n  > CIDs:\n");
@@ -102,6 +106,9 @@ internal static class TextOutput
 
         return text.ToString();
     }
+
+    /// <summary>Returns the name of a peer, or its ID if it has none.</summary>
+    public static string PeerLabel(string name, string id) => TerminalText.Escape(name.Length > 0 ? name : id);
 
     private static void Addresses(StringBuilder text, IEnumerable<string> addresses)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Model;
 using Google.Protobuf.WellKnownTypes;

@@ -3,7 +3,10 @@ using System.Text.Json;
 
 namespace Cluster.Ctl.PinLists;
 
-/// <summary>Parses JSON values that follow one another: CIDs, objects with "cid" and "name", and the lists that IPFS tools print.</summary>
+/// <summary>
+/// Parses JSON values that follow one another. An object with a CID is a pin, whatever else it contains. Any other object must wrap a
+/// list of pins, as the responses of IPFS tools and pinning services do.
+/// </summary>
 internal sealed class JsonPinList(string text)
 {
     private readonly byte[] _json = Encoding.UTF8.GetBytes(text);
@@ -31,60 +34,71 @@ internal sealed class JsonPinList(string text)
         }
         catch (InvalidOperationException)
         {
-            throw PinListItem.CreateError(GetLine(reader), "expected text in quotes");
+            throw PinListItem.CreateError(_line, "a value has the wrong type; a CID and a name are text in quotes");
         }
     }
 
-    private int GetLine(in Utf8JsonReader reader)
+    /// <summary>Looks ahead on a copy of the reader.</summary>
+    private static bool HasCid(Utf8JsonReader reader)
     {
-        _line += _json.AsSpan(_counted..(int)reader.TokenStartIndex).Count((byte)'\n');
-        _counted = (int)reader.TokenStartIndex;
-        return _line;
+        while (ReadProperty(ref reader) is { } property)
+        {
+            if (JsonPin.IsCidKey(PinListColumns.Normalize(property)) && reader.TokenType != JsonTokenType.Null)
+                return true;
+            reader.Skip();
+        }
+
+        return false;
+    }
+
+    /// <summary>Moves to the value of the next property and returns its name; null at the end of the object.</summary>
+    private static string? ReadProperty(ref Utf8JsonReader reader)
+    {
+        var name = reader.Read() && reader.TokenType == JsonTokenType.PropertyName ? reader.GetString() : null;
+        return name is not null && reader.Read() ? name : null;
     }
 
     private void ReadValue(ref Utf8JsonReader reader, string? cid = null)
     {
+        _line += _json.AsSpan(_counted..(int)reader.TokenStartIndex).Count((byte)'\n');
+        _counted = (int)reader.TokenStartIndex;
         switch (reader.TokenType)
         {
             case JsonTokenType.StartArray:
                 while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
                     ReadValue(ref reader);
                 break;
+            case JsonTokenType.StartObject when cid is not null || HasCid(reader):
+                using (var pin = JsonDocument.ParseValue(ref reader))
+                {
+                    if (new JsonPin(pin.RootElement, _line).ToItem(cid) is { } item)
+                        _items.Add(item);
+                }
+
+                break;
             case JsonTokenType.StartObject:
-                ReadObject(ref reader, cid);
+                ReadWrapper(ref reader);
                 break;
             default:
-                _items.Add(PinListItem.Parse(GetLine(reader), reader.GetString() ?? ""));
+                _items.Add(PinListItem.Parse(_line, reader.GetString() ?? ""));
                 break;
         }
     }
 
-    private void ReadObject(ref Utf8JsonReader reader, string? cid)
+    private void ReadWrapper(ref Utf8JsonReader reader)
     {
-        var (line, name, mode, hasList) = (GetLine(reader), "", "", false);
+        var (line, hasList) = (_line, false);
         while (ReadProperty(ref reader) is { } property)
         {
-            switch (property.Trim().ToLowerInvariant())
+            switch (PinListColumns.Normalize(property))
             {
-                case "cid" when reader.TokenType == JsonTokenType.StartObject:
-                    cid = JsonElement.ParseValue(ref reader).TryGetProperty("/", out var link) ? link.GetString() : null;
-                    break;
-                case "cid":
-                    cid = reader.GetString();
-                    break;
-                case "name":
-                    name = reader.TokenType == JsonTokenType.Number ? Encoding.UTF8.GetString(reader.ValueSpan) : reader.GetString() ?? "";
-                    break;
-                case "type" or "mode" when reader.TokenType == JsonTokenType.String:
-                    mode = reader.GetString()!.Split(' ')[0] is ("direct" or "indirect") and var given ? given : mode;
-                    break;
                 case "keys" when reader.TokenType == JsonTokenType.StartObject:
                     while (ReadProperty(ref reader) is { } key)
                         ReadValue(ref reader, key);
                     hasList = true;
                     break;
-                case "pin" when reader.TokenType == JsonTokenType.StartObject:
-                case "pins" or "results" or "items" or "data" when cid is null && reader.TokenType == JsonTokenType.StartArray:
+                case "pin" or "pins" or "results" or "items" or "data" or "rows" or "files" or "value"
+                    when reader.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject:
                     ReadValue(ref reader);
                     hasList = true;
                     break;
@@ -94,16 +108,7 @@ internal sealed class JsonPinList(string text)
             }
         }
 
-        if (cid is null && !hasList)
+        if (!hasList)
             throw PinListItem.CreateError(line, "the object has no \"cid\"");
-        if (cid is not null && mode != "indirect")
-            _items.Add(PinListItem.Parse(line, cid, name, mode == "direct"));
-    }
-
-    /// <summary>Moves to the value of the next property and returns its name; null at the end of the object.</summary>
-    private static string? ReadProperty(ref Utf8JsonReader reader)
-    {
-        var name = reader.Read() && reader.TokenType == JsonTokenType.PropertyName ? reader.GetString() : null;
-        return name is not null && reader.Read() ? name : null;
     }
 }

@@ -6,28 +6,34 @@ namespace Cluster.Ctl.PinLists;
 /// <param name="Line">The line on which it begins.</param>
 /// <param name="Target">A CID, or a path that begins with a slash.</param>
 /// <param name="Name">The name; empty if the list has none.</param>
-/// <param name="IsDirect">Whether the list calls the pin direct.</param>
-internal sealed record PinListItem(int Line, string Target, string Name, bool IsDirect)
+/// <param name="IsDirect">Whether the list calls the pin direct or recursive; null if it does neither.</param>
+internal sealed record PinListItem(int Line, string Target, string Name, bool? IsDirect)
 {
     private const int MaxShownLength = 80;
 
+    public ListedOptions Options { get; init; } = ListedOptions.None;
+
+    /// <summary>Whether the entry is in the output of an add, which also lists each file within a directory.</summary>
+    public bool IsAdded { get; init; }
+
     /// <exception cref="FormatException">The text is no CID or path.</exception>
-    public static PinListItem Parse(int line, string text, string name = "", bool isDirect = false)
+    public static PinListItem Parse(int line, string text, string name = "", bool? isDirect = null)
     {
         if (ParseTarget(text) is { } target)
             return new(line, target, name, isDirect);
         var shown = string.Concat(text.Take(MaxShownLength).Select(letter => char.IsControl(letter) ? '?' : letter));
-        throw CreateError(line, text.Length == 0 ? "the CID is missing" : $"\"{shown}\" is neither a CID nor a path such as /ipfs/CID");
+        throw CreateError(line, text.Length == 0 ? "the CID is missing" : $"\"{shown}\" is neither a CID nor a path or link with one");
     }
 
-    /// <summary>Returns the usual spelling of a CID or path; null for other text.</summary>
+    /// <summary>Returns the usual spelling of a CID, a path or a link to a gateway; null for other text.</summary>
     public static string? ParseTarget(string text)
     {
         text = text.Trim().Trim('\uFEFF', '\u200B');
+        text = GatewayUrl.ToPath(text) ?? text;
         if (text.Split("://", 2) is [("ipfs" or "ipns") and var scheme, var rest])
             text = $"/{scheme}/{rest}";
         if (text.StartsWith("/ipns/", StringComparison.Ordinal))
-            return text;
+            return text.TrimEnd('/') is { Length: > 6 } name ? name : null;
         var parts = text[(text.StartsWith("/ipfs/", StringComparison.Ordinal) ? "/ipfs/".Length : 0)..].TrimEnd('/').Split('/', 2);
         if (!Cid.TryParse(parts[0], out var cid, out _))
             return null;

@@ -13,15 +13,22 @@ internal static class PinListParser
     {
         var text = Decode(bytes).Trim('\uFEFF', '\u001A').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         var items = new OrderedDictionary<string, PinListItem>();
-        foreach (var item in text.AsSpan().TrimStart() is ['[' or '{', ..] ? new JsonPinList(text).Parse() : new TextPinList(text).Parse())
-        {
-            items[item.Target] = items.TryGetValue(item.Target, out var earlier)
-                ? item with { Name = item.Name.Length > 0 ? item.Name : earlier.Name, IsDirect = item.IsDirect && earlier.IsDirect }
-                : item;
-        }
+        var listed = text.AsSpan().TrimStart() is ['[' or '{', ..] ? new JsonPinList(text).Parse() : new TextPinList(text).Parse();
+
+        // The pin of a directory keeps the files in it, so they get no pins of their own.
+        var added = listed.Where(item => item.IsAdded).Select(item => item.Name).ToHashSet();
+        foreach (var item in listed.Where(item => !item.IsAdded || item.Name.Split('/', 2) is not [var top, _] || !added.Contains(top)))
+            items[item.Target] = items.TryGetValue(item.Target, out var earlier) ? Combine(earlier, item) : item;
 
         return items.Values;
     }
+
+    private static PinListItem Combine(PinListItem earlier, PinListItem later) => later with
+    {
+        Name = later.Name.Length > 0 ? later.Name : earlier.Name,
+        IsDirect = earlier.IsDirect == later.IsDirect ? later.IsDirect : false,
+        Options = later.Options == ListedOptions.None ? earlier.Options : later.Options,
+    };
 
     private static string Decode(ReadOnlySpan<byte> bytes) => bytes switch
     {

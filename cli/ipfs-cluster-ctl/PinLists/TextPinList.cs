@@ -3,7 +3,7 @@ using static Cluster.Ctl.PinLists.PinListColumns;
 
 namespace Cluster.Ctl.PinLists;
 
-/// <summary>Parses a table with a column "cid", or lines that begin with a CID, as those of <c>ipfs pin ls</c> do.</summary>
+/// <summary>Parses a table with a column "cid", or lines with a CID and a name, as IPFS tools print them.</summary>
 internal sealed class TextPinList(string text)
 {
     private const int MaxTitleLines = 20;
@@ -40,6 +40,8 @@ internal sealed class TextPinList(string text)
 
     private static bool HasTarget(string line) => line.Split([.. Separators, '"']).Any(word => PinListItem.ParseTarget(word) is not null);
 
+    private static bool? ParseMode(string word) => word switch { "direct" => true, "recursive" => false, _ => null };
+
     /// <summary>Skips titles and reads the header, if one comes before the first CID.</summary>
     private Header? FindHeader()
     {
@@ -71,7 +73,7 @@ internal sealed class TextPinList(string text)
             throw PinListItem.CreateError(line, "the row has more fields than the header; put a name with separators in double quotes");
         var mode = Get(header.ModeColumn);
         if (mode != "indirect")
-            _items.Add(PinListItem.Parse(line, Get(header.CidColumn), Get(header.NameColumn), mode == "direct"));
+            _items.Add(PinListItem.Parse(line, Get(header.CidColumn), Get(header.NameColumn), ParseMode(mode)));
 
         string Get(int column) => fields.ElementAtOrDefault(column) ?? "";
     }
@@ -79,6 +81,8 @@ internal sealed class TextPinList(string text)
     private void ReadPlainLine()
     {
         var line = _line;
+        if (TryReadToolLine() || TryReadNameFirst())
+            return;
         var content = CurrentLine.Trim();
         var end = content.IndexOfAny(Separators) is >= 0 and var index ? index : content.Length;
         var separator = content[end..].TrimStart(' ') is [var next, ..] && Separators.Contains(next) ? next : ' ';
@@ -113,6 +117,48 @@ internal sealed class TextPinList(string text)
         if (name.Length > 0 && (item.Target[0] == '/' || HasTarget(name)))
             throw PinListItem.CreateError(line, "it is unclear whether a name follows; write one item a line, or a header \"cid,name\"");
         _items.Add(item with { Name = name });
+    }
+
+    /// <summary>Reads a line of <c>ipfs add</c>, <c>ipfs pin add</c> or <c>ipfs pin remote ls</c>, if it is one.</summary>
+    private bool TryReadToolLine()
+    {
+        var content = CurrentLine.TrimStart().ToString();
+        var item = (content.Split('\t', 3), content.Split(' ', 3)) switch
+        {
+            ([var cid, "queued" or "pinning" or "pinned" or "failed", .. var name], _) => Create(cid, name),
+            (_, ["added", var cid, .. var name]) => Create(cid, name) is { } added ? added with { IsAdded = true } : null,
+            (_, ["pinned", var cid, "recursively" or "directly"]) when Create(cid, []) is { } pinned =>
+                pinned with { IsDirect = content.EndsWith("directly", StringComparison.Ordinal) },
+            _ => null,
+        };
+        if (item is null)
+            return false;
+        _items.Add(item);
+        ReadLine();
+        return true;
+
+        // Kubo gives a nameless upload its CID as the name.
+        PinListItem? Create(string cid, string[] name) => PinListItem.ParseTarget(cid) is { } target
+            ? new(_line, target, name is [var given] && given != cid ? given.Trim() : "", null)
+            : null;
+    }
+
+    /// <summary>Reads a row of two columns whose second one is the CID, if it is one.</summary>
+    private bool TryReadNameFirst()
+    {
+        var content = CurrentLine.Trim();
+        var last = content.LastIndexOfAny(Separators.AsSpan(..^1));
+        if (last < 0 || PinListItem.ParseTarget(content[(last + 1)..].Trim().Trim('"').ToString()) is null
+            || HasTarget(content[..last].ToString()))
+        {
+            return false;
+        }
+
+        var line = _line;
+        _items.Add(ReadFields(content[last]) is [var name, var cid]
+            ? PinListItem.Parse(line, cid, name)
+            : throw PinListItem.CreateError(line, "more than two columns need a header that names \"cid\" and \"name\""));
+        return true;
     }
 
     private string ReadLine()

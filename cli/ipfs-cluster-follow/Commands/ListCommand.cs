@@ -74,5 +74,5 @@ internal static class ListCommand
     }
 
     private static Task PrintAsync(Invocation invocation, string status, Cid cid, string name, string error) =>
-        invocation.Output.WriteAsync($"{status,-20} {cid} {name}{(error.Length > 0 ? $" ({error})" : "")}\n");
+        invocation.Output.WriteAsync(TerminalText.Escape($"{status,-20} {cid} {name}{(error.Length > 0 ? $" ({error})" : "")}") + "\n");
 }

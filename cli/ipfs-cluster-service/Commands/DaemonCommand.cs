@@ -104,7 +104,8 @@ internal static class DaemonCommand
             return 0;
         }
 
-        return await peer.RunAsync(
+        var wasReady = false;
+        var exitCode = await peer.RunAsync(
             new PeerStartInfo(run.Folder, configuration)
             {
                 ConfigurationText = loaded.Fetched,
@@ -113,9 +114,18 @@ internal static class DaemonCommand
                 ServiceEnvironment = environment,
                 Ipfs = ipfs,
                 OnReady = joining is null ? null : setup.CompleteJoin,
+                OnAnnounced = () =>
+                {
+                    wasReady = true;
+                    if (invocation.Channels.IsTerminal)
+                        invocation.Error.Write(StartReport.DescribeSuccess(configuration, environment));
+                },
             },
             invocation.Channels.Environment,
             run.Loggers);
+        if (exitCode == 1 && !wasReady)
+            await invocation.Error.WriteAsync(StartReport.DescribeFailure(configuration));
+        return exitCode;
     }
 
     private static string CheckBootstrap(string list)

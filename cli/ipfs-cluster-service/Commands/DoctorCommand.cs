@@ -73,8 +73,7 @@ internal static class DoctorCommand
         return
         [
             Findings.Create("peer", reason, "start it and run doctor again, which then checks other peers and the IPFS daemon too"),
-            .. PortProbe.Check(configuration.Cluster.ListenAddresses, "cluster.listen_multiaddress"),
-            .. Findings.GetApis(configuration).SelectMany(static api => PortProbe.Check(api.Addresses, "the address of " + api.Name)),
+            .. PortProbe.Check(configuration),
             .. kubo is null ? [] : PortProbe.Check(kubo),
             .. Findings.FromConfiguration(configuration, hasKeys: null),
         ];

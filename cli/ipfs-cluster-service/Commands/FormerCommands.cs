@@ -8,6 +8,10 @@ internal static class FormerCommands
     public static string? Advise(IReadOnlyList<string> words) => words switch
     {
         ["run" or "start", ..] => "use \"ipfs-cluster-service daemon\"",
+        ["add" or "get" or "cat" or "pin" or "peers" or "status" or "id", ..] => $"use \"ipfs-cluster-ctl {words[0]}\"",
+        ["stop" or "restart", ..] => "stop the peer with Ctrl-C or SIGTERM, or through systemd if it runs as a unit",
+        ["join", ..] => "run \"ipfs-cluster-service invite\" on a member, and then the command that it prints on this machine",
+        ["init", "with-ipfs" or "ipfs-network" or "invite" or "invite-file"] => $"use \"ipfs-cluster-service daemon --init --{words[1]}\"",
         ["init", "gen-secret"] => "a secret is always generated: leave the option out, or set one by CLUSTER_SECRET or --custom-secret",
         ["init", "bootstrap"] => "use --peers",
         ["alloc" or "a"] or ["daemon", "alloc" or "a"] => "set allocator.balanced.allocate_by in service.json",

@@ -72,7 +72,11 @@ internal static class InviteCommand
         yield return "mode:         " + invite.Consensus;
         yield return "IPFS network: " + (invite.IpfsNetwork.Length > 0 ? invite.IpfsNetwork : "start an IPFS daemon on the new machine");
         if (addresses.TrueForAll(static address => address.IsLoopback))
-            yield return "The cluster listens on loopback, so only peers on this machine can join.";
+        {
+            yield return "The cluster listens on loopback, so only peers on this machine can join. For others, add /ip4/0.0.0.0/tcp/9096 "
+                + "or /ip6/::/tcp/9096 to cluster.listen_multiaddress, and restart the peer.";
+        }
+
         if (invite.TrustedPeers.Count > 0)
             yield return "The new peer can change pins only after its ID is in crdt.trusted_peers of the others.";
         yield return "\nKeep this command secret: it gives full access to the cluster and does not expire. Run it on each new machine:\n";

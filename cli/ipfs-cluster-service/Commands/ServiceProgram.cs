@@ -11,6 +11,7 @@ internal static class ServiceProgram
 
     public static CommandLineProgram Create() => new("ipfs-cluster-service", "run a Cluster.Micro peer", Version)
     {
+        Release = Release.Description,
         Description = HelpTexts.Get(typeof(InitCommand).Assembly, "program"),
         Options =
         [
@@ -50,7 +51,8 @@ internal static class ServiceProgram
 
     private static async Task<int> PrintVersionAsync(Invocation invocation, CancellationToken cancellationToken)
     {
-        await invocation.Output.WriteAsync((invocation.Boolean("release") ? Release.Description : Version) + "\n");
+        var version = invocation.Channels.OutputWidth is null ? Version : Create().VersionText;
+        await invocation.Output.WriteAsync((invocation.Boolean("release") ? Release.Description : version) + "\n");
         return 0;
     }
 

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
@@ -62,6 +65,11 @@ internal sealed class PeerSetup(
     private static string FormatAddresses(Invite invite, char separator) =>
         string.Join(separator, invite.Addresses.Select(static bytes => Multiaddr.FromBytes(bytes.Span)));
 
+    private static bool HasIpv6Address() => NetworkInterface.GetAllNetworkInterfaces()
+        .SelectMany(static network => network.GetIPProperties().UnicastAddresses, static (_, unicast) => unicast.Address)
+        .Any(static address => address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv6LinkLocal: false }
+            && !IPAddress.IsLoopback(address));
+
     private static void Write(string path, string text) =>
         InitCommand.Try("saving the configuration", path, () => ConfigurationFolder.WriteSecret(path, text));
 
@@ -119,6 +127,8 @@ internal sealed class PeerSetup(
         var cluster = configuration.Cluster with { DisableRepinning = false };
         if (network == IpfsNetworks.Local)
             cluster = cluster with { ListenAddresses = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/9096")], MdnsInterval = GoDuration.Zero };
+        else if (HasIpv6Address())
+            cluster = cluster with { ListenAddresses = [.. cluster.ListenAddresses, Multiaddr.Parse("/ip6/::/tcp/9096")] };
 
         // Outside the public network, IPFS daemons find each other only through their peers.
         var connector = configuration.IpfsHttp with { ConnectSwarmsDelay = GoDuration.FromSeconds(2) };

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Configuration;
+using Cluster.Model.Configuration;
 using Libp2p;
 
 namespace Cluster.Service.Setup;
@@ -8,6 +9,12 @@ namespace Cluster.Service.Setup;
 /// <summary>Finds TCP addresses on which a program of this machine cannot listen.</summary>
 internal static class PortProbe
 {
+    public static IEnumerable<Finding> Check(ClusterConfiguration configuration) =>
+    [
+        .. Check(configuration.Cluster.ListenAddresses, "cluster.listen_multiaddress"),
+        .. Findings.GetApis(configuration).SelectMany(static api => Check(api.Addresses, "the address of " + api.Name)),
+    ];
+
     public static IEnumerable<Finding> Check(KuboConfiguration kubo) =>
     [
         .. Check(kubo.GetAddresses("API"), "ipfs_connector.ipfshttp.node_multiaddress"),

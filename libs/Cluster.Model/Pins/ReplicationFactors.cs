@@ -15,6 +15,10 @@ public readonly record struct ReplicationFactors(int Minimum, int Maximum)
     public ReplicationFactors WithDefaults(ReplicationFactors defaults) =>
         new(Minimum == 0 ? defaults.Minimum : Minimum, Maximum == 0 ? defaults.Maximum : Maximum);
 
+    /// <summary>Like <see cref="WithDefaults"/>, but a lone factor stands for both if the other's default contradicts it.</summary>
+    public ReplicationFactors CompleteWith(ReplicationFactors defaults) =>
+        WithDefaults(defaults) is var filled && filled.Validate() is null ? filled : WithDefaults(new(Maximum, Minimum));
+
     /// <summary>Returns the error text of v1.1.6, or null if the factors are valid.</summary>
     public string? Validate()
     {

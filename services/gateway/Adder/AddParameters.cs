@@ -67,6 +67,8 @@ public sealed record AddParameters
         ArgumentNullException.ThrowIfNull(query);
         parameters = new AddParameters { Options = PinOptions.Default };
         if (!PinOptionsQuery.TryParse(query, now, out PinOptions options, out error)) return false;
+        if (query.Get("user-allocations").Split(',', StringSplitOptions.RemoveEmptyEntries).Length > (options.UserAllocations?.Count ?? 0))
+            return Fail("user-allocations parameter is invalid: expected peer IDs, separated by commas", out error);
         if (query.Get("layout") is not ("" or "balanced" or "trickle")) return Fail("layout parameter is invalid", out error);
         if (query.Get("format") is not ("" or "unixfs" or "car")) return Fail("format parameter is invalid", out error);
         int version = 0;

@@ -102,7 +102,13 @@ internal sealed class ConnectorSession : IRequestSink
         return request;
     }
 
-    private static RequestResult CreateResult(ulong id, StatusCode code, string error) => new(id, error, code switch
+    // "context canceled" is all that v1.1.6 says when pin_timeout ends a fetch. It stays in the text, because scripts search for it.
+    private static string Explain(StatusCode code, string error) =>
+        code == StatusCode.DeadlineExceeded && error.EndsWith("context canceled", StringComparison.Ordinal)
+            ? "the content was not found: no IPFS peer sent any of the missing blocks within pin_timeout (context canceled)"
+            : error;
+
+    private static RequestResult CreateResult(ulong id, StatusCode code, string error) => new(id, Explain(code, error), code switch
     {
         StatusCode.Unavailable => RequestFailureKind.DaemonAway,
         StatusCode.Cancelled => RequestFailureKind.Returned,

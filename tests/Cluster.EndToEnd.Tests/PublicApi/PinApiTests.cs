@@ -132,6 +132,34 @@ public sealed class PinApiTests(KeyedClusterFixture peers)
         Assert.Equal("0\nPinned: 12 of 12\n3\n0\n5\nUnpinned: 3 of 3\nUnpinned: 9 of 12; 3 not in the pinset\n", output);
     }
 
+    [KuboFact]
+    public async Task A_list_changes_only_what_it_names_and_the_content_is_read_back()
+    {
+        var output = await peers.RunAsync("root", """
+            cd $FOLDER; mkdir -p kept/sub; echo invoice >kept/sub/a.txt; ln -s sub/a.txt kept/link
+            cid=$(ctl add -r -Q --name invoices --metadata team=a --expire-in 72h --rmax 1 kept)
+            options() { ctl --enc json pin ls $cid | grep -E '"(name|team|year|expire_at|replication_factor_m..)"' | tr -d ' \n'; echo; }
+            before=$(options); ctl --enc json pin ls $cid >saved.json
+            printf '%s recursive\n' $cid | ctl pin add --from -
+            echo /ipfs/$(ctl add -r -w -Q --no-pin kept)/kept | ctl pin add --from - --rmax 2 --metadata year=26 --wait
+            options | sed -E 's/"expire_at":"2[^"]*"/expires/'
+            ctl pin rm --ns $cid >/dev/null; ctl pin add --from saved.json --wait; test "$before" = "$(options)"
+            ctl get -o again $cid; diff -r --no-dereference kept again; ctl cat $cid/sub/a.txt; ctl pin rm --ns $cid >/dev/null
+            """);
+
+        Assert.Equal(
+            """
+            Accepted: 1 of 1
+            Pinned: 1 of 1
+            "replication_factor_min":1,"replication_factor_max":2,"name":"invoices",expires,"team":"a","year":"26"
+            Pinned: 1 of 1
+            saved again (1 file, 8 B)
+            invoice
+
+            """,
+            output);
+    }
+
     private static async Task<string> AssertFailsAsync(StatusCode expected, Task call)
     {
         var error = await Assert.ThrowsAsync<RpcException>(() => call);

@@ -19,6 +19,8 @@ public sealed partial class OwnKuboTests
         Assert.Equal("127.0.0.1", (await one.RunAsync("ss -Hlntu | awk '{ print $5 }' | cut -d: -f1 | sort -u")).Trim());
         var link = Link().Match(await one.RunAsync("echo kept >file; ipfs-cluster-ctl add file")).Value;
         Assert.Matches(@"^added \w+ file\s+$", await one.RunAsync("ipfs-cluster-ctl add file | cat"));
+        Assert.Matches(@"CID +NAME +SIZE +COPIES.*\s+Qm\w+ .* 1 of 1 ", await one.RunAsync("stty cols 100; ipfs-cluster-ctl pin ls"));
+        Assert.Contains("Healthy, but all content is on one machine", await one.RunAsync("ipfs-cluster-ctl health"));
 
         await one.RunAsync("kill -KILL " + KuboProcess().Match(one.Log).Value);
         await one.ObserveAsync("curl -s " + link, text => text.Trim() == "kept" && one.Log.Contains("exited with code 137, restarting"));
@@ -53,7 +55,7 @@ public sealed partial class OwnKuboTests
         await one.StartAsync(Daemon + " --consensus raft --ipfs-network private");
         await two.RunAsync($"echo '{await one.RunAsync("ipfs-cluster-service invite 2>/dev/null")}' >invite.txt");
         await two.StartAsync(Daemon + " --invite-file invite.txt");
-        await two.ObserveAsync("ipfs-cluster-ctl peers ls", static list => list.Split("Sees 1 other").Length == 3);
+        await two.ObserveAsync("ipfs-cluster-ctl peers ls", static list => list.Split("online").Length == 3);
         await two.RunAsync("test ! -e .ipfs-cluster/joining");
 
         var findings = await two.RunAsync(Doctor, exitCode: 1);

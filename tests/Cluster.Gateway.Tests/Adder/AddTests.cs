@@ -31,6 +31,14 @@ public sealed class AddTests
     }
 
     [Fact]
+    public async Task Allocations_that_are_no_peer_IDs_are_rejected()
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        Assert.Equal(400, peer.Request("POST", "/add?replication=1&user-allocations=peer3", File, Multipart).Status);
+        Assert.Empty(peer.Cluster.Pins);
+    }
+
+    [Fact]
     public async Task Buffered_the_objects_come_as_an_array()
     {
         await using FakePeer peer = await FakePeer.StartAsync();

@@ -196,6 +196,6 @@ internal sealed class FakeConnector : Connector.ConnectorBase
         if (!Up)
             throw new RpcException(new Status(StatusCode.Unavailable, $"Post \"{what}?arg={cid}\": refused"));
         if (Failing.TryGetValue(cid, out var error))
-            throw new RpcException(new Status(StatusCode.Unknown, error));
+            throw new RpcException(new Status(error == "context canceled" ? StatusCode.DeadlineExceeded : StatusCode.Unknown, error));
     }
 }

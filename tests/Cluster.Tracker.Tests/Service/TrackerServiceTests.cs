@@ -122,7 +122,8 @@ public class TrackerServiceTests
         house.Connector.Failing[C(1)] = "context canceled";
         house.State.Put(FakeState.PinOf(C(1)));
         var info = await house.UntilAsync(C(1), TrackerStatus.PinError);
-        Assert.Equal(("context canceled", 1, true), (info.Error, info.AttemptCount, info.PriorityPin));
+        Assert.Matches(@"^the content was not found: .*\(context canceled\)$", info.Error);
+        Assert.Equal((1, true), (info.AttemptCount, info.PriorityPin));
         Assert.Single(await house.ListAsync(TrackerStatus.PinError));
         Assert.Single(await house.ListAsync());
         Assert.Empty(await house.ListAsync(TrackerStatus.Pinned | TrackerStatus.UnexpectedlyUnpinned));

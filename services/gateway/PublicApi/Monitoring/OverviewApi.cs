@@ -42,6 +42,7 @@ internal sealed class OverviewApi(
         overview.Caller = new() { User = CurrentCaller.Value?.User ?? string.Empty, Role = CallerRole.ToString().ToLowerInvariant() };
         overview.Gateways.Add(configuration.RestApi.Console.Gateways);
         overview.PinningServiceUrl = SeesCluster ? GetPinningServiceUrl?.Invoke() ?? string.Empty : string.Empty;
+        overview.Release = Hosting.Release.Description;
         overview.Follower = configuration.Cluster.FollowerMode;
         (overview.MinCopies, overview.MaxCopies) = configuration.Cluster.Replication;
         return overview;

@@ -18,6 +18,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     private const int MaxConcurrentItems = 16;
 
     private readonly PinStatusReader _statuses = new(peer);
+    private readonly PinMerger _merger = new(peer);
 
     public ApiService Service => new(PinService.Descriptor, binder => PinService.BindService(binder, this), new()
     {
@@ -91,8 +92,9 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         ThrowIfTooMany(request.Requests.Count, MaxBatchSize, "requests");
         if (request.Requests.Any(item => item.Wait is not null))
             throw ApiStatus.InvalidArgument("requests.wait", "set the wait of the batch instead");
-        var (items, wait, cancellationToken) = (request.Requests, request.Wait, context.CancellationToken);
+        var (wait, cancellationToken) = (request.Wait, context.CancellationToken);
         PinStatusReader.Validate(wait);
+        var items = await _merger.MergeCidsAsync(request.Requests, cancellationToken);
         RepeatedField<string> cids = [.. items.Select(item => item.Cid)];
         var batch = new PinCallBatch(peer, cids.Count);
         await batch.SendAsync(index => CreatePinCall(items[index], wait), cancellationToken);
@@ -171,6 +173,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
 
     private async ValueTask<V1.Pin> PinAsync(CreatePinRequest request, PinWait? wait, CancellationToken cancellationToken)
     {
+        request = await _merger.MergeAsync(request, cancellationToken);
         if (CreatePinCall(request, wait) is { } pin)
             return (await peer.CallAsync(pin, cancellationToken)).Pin;
         var path = new V1.PinPathRequest { Path = request.Cid, Options = ApiPinMapper.ToMessage(request.Options) };

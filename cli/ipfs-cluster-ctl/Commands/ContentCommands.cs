@@ -1,0 +1,114 @@
+using Cluster.CommandLine;
+using Cluster.Ctl.Downloads;
+using Cluster.Ctl.Output;
+using Cluster.Model;
+
+namespace Cluster.Ctl.Commands;
+
+/// <summary><c>get</c> and <c>cat</c>.</summary>
+internal static class ContentCommands
+{
+    private const string Incomplete = "The peer broke the download off; \"status CID\" shows whether a copy can be reached.";
+
+    public static Command Get { get; } = new("get", "Save a pinned file or directory")
+    {
+        Description = """
+            Works through any peer, also one that holds no copy. The result is named after
+            the last part of the path, or else after the CID. It appears only when it is
+            complete, and never replaces anything that exists.
+
+            Examples:
+              ipfs-cluster-ctl get -o photos bafy...
+              ipfs-cluster-ctl get bafy.../2026/beach.jpg
+            """,
+        Arguments = "<CID>[/path]",
+        Options = [Option.Text("Save under this `PATH`, or in it if it is a directory", "output", "o")],
+        Action = CtlContext.Command(GetAsync),
+    };
+
+    public static Command Cat { get; } = new("cat", "Print a pinned file")
+    {
+        Description = """
+            Works through any peer, also one that holds no copy. Errors go to standard
+            error, and the exit code is 0 only if the whole file was printed.
+
+            Example:
+              ipfs-cluster-ctl cat bafy.../notes.txt
+            """,
+        Arguments = "<CID>[/path]...",
+        Action = CtlContext.Command(CatAsync, writesContent: true),
+    };
+
+    private static async Task CatAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        var output = invocation.Channels.OutputBytes;
+        foreach (var (cid, path) in invocation.Arguments.DefaultIfEmpty("").Select(CidArgument.ParseContent).ToList())
+        {
+            try
+            {
+                await context.Client.ReadContentAsync(cid, path, asTar: false, CopyAsync, cancellationToken);
+            }
+            catch (IOException error)
+            {
+                throw new CommandException("printing the file", Describe(error), ExitCodes.PeerError);
+            }
+        }
+
+        Task CopyAsync(Stream content, CancellationToken token) => content.CopyToAsync(output, token);
+    }
+
+    private static async Task GetAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
+    {
+        if (invocation.Arguments.Count > 1)
+            throw new CommandException(string.Empty, "get takes one CID. Name the place to save it with -o PATH.");
+        var (cid, path) = CidArgument.ParseContent(invocation.Argument(0));
+        var target = ChooseTarget(invocation.Text("output"), path.Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}");
+        var progress = context.Json || !invocation.Channels.IsTerminal ? TextWriter.Null : invocation.Error;
+        using var line = new ProgressBar(progress, context.Clock);
+        var extractor = new ArchiveExtractor(target) { Progress = (files, bytes) => line.ReportText(Summarize(files, bytes)) };
+        try
+        {
+            await context.Client.ReadContentAsync(cid, path, asTar: true, extractor.ExtractAsync, cancellationToken);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            var exitCode = IsLocal(error) ? ExitCodes.Failure : ExitCodes.PeerError;
+            throw new CommandException($"saving {target}", $"{Describe(error)} Nothing was saved.", exitCode);
+        }
+
+        line.Clear();
+        var result = new Google.Protobuf.WellKnownTypes.Struct
+        {
+            Fields =
+            {
+                ["path"] = new() { StringValue = target },
+                ["files"] = new() { NumberValue = extractor.Files },
+                ["bytes"] = new() { NumberValue = extractor.Bytes },
+            },
+        };
+        await (context.Json
+            ? JsonOutput.WriteAsync(invocation.Output, result)
+            : invocation.Output.WriteAsync($"saved {TerminalText.Escape(target)} ({Summarize(extractor.Files, extractor.Bytes)})\n"));
+    }
+
+    private static string ChooseTarget(string output, string name)
+    {
+        if (output == "-")
+            throw new CommandException(string.Empty, "get saves to a file. To print to standard output, use \"cat\".");
+        var target = output.Length == 0 ? name : Directory.Exists(output) ? Path.Join(output, name) : output.TrimEnd('/');
+        if (FileStatus.Read(target).Error is null)
+            throw new CommandException(string.Empty, $"{target} exists already. Remove it, or choose another name with -o PATH.");
+        return Path.GetDirectoryName(Path.GetFullPath(target)) is { } parent && !Directory.Exists(parent)
+            ? throw new CommandException(string.Empty, $"the directory {parent} does not exist. Create it first.")
+            : target;
+    }
+
+    private static string Summarize(long files, long bytes) => $"{HumanReadable.Count(files, "file")}, {HumanReadable.Bytes((ulong)bytes)}";
+
+    // .NET gives errors of the file system the positive number of the system's error, or a type of their own.
+    private static bool IsLocal(Exception error) =>
+        error is UnauthorizedAccessException or PathTooLongException or DirectoryNotFoundException or IOException { HResult: > 0 };
+
+    private static string Describe(Exception error) =>
+        IsLocal(error) || error is InvalidDataException ? ErrorText.Describe(error).TrimEnd('.') + "." : Incomplete;
+}

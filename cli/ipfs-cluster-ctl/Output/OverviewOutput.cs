@@ -1,0 +1,54 @@
+using System.Text;
+using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
+using Cluster.Model;
+
+namespace Cluster.Ctl.Output;
+
+/// <summary>Formats the verdict on the cluster for people.</summary>
+internal static class OverviewOutput
+{
+    public static string Format(Overview overview, GoTime now, int width)
+    {
+        var text = new StringBuilder(GetVerdict(overview)).Append('\n');
+        foreach (var problem in overview.Problems)
+            text.Append("  - ").Append(TerminalText.Escape(problem.Message)).Append('\n');
+        text.Append("\nPins   ").Append(FormatPins(overview));
+        text.Append("\nPeers  ").Append(overview.Peers.Count(PeerTables.IsOnline))
+            .Append(" of ").Append(overview.Peers.Count).Append(" online");
+        foreach (var job in overview.Jobs)
+            text.Append("\nJob    ").Append(FormatJob(job, overview));
+        text.Append("\n\n").Append(PeerTables.FormatPeers(overview.Peers, now, width, withIds: false));
+        if (overview.Pins is { } pins && pins.Degraded + pins.Unavailable > 0)
+            text.Append("\n\"health copies --list\" shows the pins that lack copies.\n");
+        return text.ToString();
+    }
+
+    private static string GetVerdict(Overview overview) => overview.Verdict switch
+    {
+        Verdict.Healthy when overview.Peers.Count == 1 =>
+            "Healthy, but all content is on one machine. \"ipfs-cluster-service invite\" adds another.",
+        Verdict.Healthy => "Healthy: there are no problems.",
+        Verdict.Warning => "Warning: something needs attention.",
+        Verdict.Critical => "Critical: content or a peer cannot be reached.",
+        _ when overview.Follower => "Unknown: a follower cannot count the copies of the other peers.",
+        _ => "Unknown: the copies are still being counted. Try again in a moment.",
+    };
+
+    private static string FormatPins(Overview overview)
+    {
+        (long Count, string Name)[] states = overview.Pins is not { } pins ? [] :
+        [
+            (pins.Healthy, "healthy"), (pins.Misplaced, "misplaced"), (pins.Pending, "pending"), (pins.Degraded, "degraded"),
+            (pins.Unavailable, "unavailable"),
+        ];
+        var counts = string.Join(", ", states.Where(state => state.Count > 0).Select(state => $"{state.Count} {state.Name}"));
+        return counts.Length > 0 ? counts : $"{overview.PinCount}";
+    }
+
+    private static string FormatJob(Job job, Overview overview)
+    {
+        var name = overview.Peers.FirstOrDefault(peer => peer.Id == job.Peer)?.Name ?? "";
+        return job.Type.ToString().ToLowerInvariant() + (job.Peer.Length > 0 ? $" of {TextOutput.PeerLabel(name, job.Peer)}" : "");
+    }
+}

@@ -1,0 +1,56 @@
+using System.Net.Sockets;
+using Cluster.CommandLine;
+using Cluster.Hosting;
+using Cluster.Model.Configuration;
+using Cluster.Service.Setup;
+using Libp2p;
+
+namespace Cluster.Service.Commands;
+
+/// <summary>The last lines of a start. Five services and Kubo have logged before, so these say what matters in all of that.</summary>
+internal static class StartReport
+{
+    private const string DefaultApi = "/ip4/127.0.0.1/tcp/9094";
+
+    /// <summary>Describes a peer that is ready, and the next step.</summary>
+    /// <param name="configuration">Its configuration.</param>
+    /// <param name="variables">The variables that the start has added for the services.</param>
+    public static string DescribeSuccess(ClusterConfiguration configuration, IReadOnlyDictionary<string, string> variables)
+    {
+        var rest = configuration.RestApi;
+        var api = configuration.RunsRestApi ? rest.HttpListenAddresses.Select(ToLocal).FirstOrDefault() : null;
+        var scheme = rest.SslCertFile.Length > 0 ? "https" : "http";
+        var gateway = rest.Console.Gateways is [var first, ..] ? first : variables.GetValueOrDefault("CLUSTER_RESTAPI_CONSOLE_GATEWAYS");
+        var host = api is null || api.ToString() == DefaultApi ? "" : $" --host {api}";
+        var console = rest.Console.Enabled && api is not null && api.TryGetTcpEndPoint(out var at) ? $"{scheme}://{at}/console" : null;
+        (string Label, string? Value)[] rows =
+        [
+            ("IPFS network", DescribeNetwork(variables.GetValueOrDefault(ServiceOptions.IpfsNetworkVariable), configuration)),
+            ("Web console", console),
+            ("Links", gateway is null ? "none; set api.restapi.console.gateways" : $"{gateway}/ipfs/CID"),
+            ("Add a file", api is null ? null : $"ipfs-cluster-ctl{host}{(scheme == "https" ? " --https" : "")} add FILE"),
+            ("Add a machine", "ipfs-cluster-service invite"),
+        ];
+        return $"\nPeer \"{TerminalText.Escape(configuration.Cluster.PeerName)}\" is ready (Cluster.Micro {Release.Number}). Ctrl-C stops it.\n"
+            + string.Concat(rows.Where(static row => row.Value is not null).Select(static row => $"  {row.Label,-15}{row.Value}\n")) + "\n";
+    }
+
+    /// <summary>Explains a failed start. The services have ended by now, so a port that is still in use is not theirs.</summary>
+    public static string DescribeFailure(ClusterConfiguration configuration) => "The peer did not start: "
+        + (PortProbe.Check(configuration).FirstOrDefault() is { } port
+            ? $"{port.Description}. Another peer may be running; {port.Cure} in service.json.\n"
+            : "the last error above has the cause. \"ipfs-cluster-service doctor\" checks the settings.\n");
+
+    private static string DescribeNetwork(string? network, ClusterConfiguration configuration) => network switch
+    {
+        IpfsNetworks.Public => "public: anyone who knows a CID can fetch its content",
+        IpfsNetworks.Private => "private: content stays among the machines that you invite",
+        IpfsNetworks.Local => "local: content stays on this machine",
+        _ => $"that of the IPFS daemon at {configuration.IpfsHttp.NodeAddress}",
+    };
+
+    /// <summary>Returns an address at which this machine reaches a listener.</summary>
+    private static Multiaddr ToLocal(Multiaddr address) => address.IsUnspecified && address.TryGetTcpEndPoint(out var at)
+        ? Multiaddr.Parse((at.AddressFamily == AddressFamily.InterNetwork ? "/ip4/127.0.0.1" : "/ip6/::1") + $"/tcp/{at.Port}")
+        : address;
+}

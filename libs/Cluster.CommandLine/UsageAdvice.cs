@@ -1,0 +1,51 @@
+using System.Globalization;
+
+namespace Cluster.CommandLine;
+
+/// <summary>Explains mistakes in a command line, and says what to type instead.</summary>
+public static class UsageAdvice
+{
+    /// <summary>Says how to write a duration. Days and weeks have no unit in Go's syntax, so they are converted to hours.</summary>
+    public static string ForDuration(string value) =>
+        value is [.. var digits, ('d' or 'w') and var unit] && ushort.TryParse(digits, CultureInfo.InvariantCulture, out var count)
+            ? $"The largest unit is the hour, so write {count * (unit == 'd' ? 24 : 168)}h."
+            : "Write a number with the unit s, m or h, such as 90s or 1h30m.";
+
+    /// <summary>Quotes a word for a shell if necessary.</summary>
+    public static string Quote(string word) =>
+        word.Length > 0 && word.All(static c => char.IsLetterOrDigit(c) || "-_=/.:,+@%".Contains(c, StringComparison.Ordinal))
+            ? word
+            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+
+    /// <summary>Names the nearest command, which may also be in one of the groups, or else the help that lists them.</summary>
+    internal static string ForCommand(string word, string path, IReadOnlyList<Command> commands)
+    {
+        var visible = commands.Where(static command => !command.Hidden).ToList();
+        var nested = visible.Where(group => group.Subcommands.Any(command => command.Is(word))).ToList();
+        var nearest = nested is [var only] ? $"{only.Name} {word}" : Spelling.FindNearest(word, visible.Select(static each => each.Name));
+        return nearest is null ? $"\"{path} --help\" lists the commands." : $"Did you mean \"{path} {nearest}\"?";
+    }
+
+    /// <summary>Names the nearest option, or else the help that lists them.</summary>
+    internal static string ForOption(string name, string path, IReadOnlyList<Option> options)
+    {
+        var visible = options.Where(static option => !option.Hidden).SelectMany(static option => option.Names).ToList();
+        if (name.Length > 1 && name.Distinct().Count() == name.Length && name.All(letter => visible.Contains(letter.ToString())))
+            return $"Write short options apart: {string.Join(' ', name.Select(static letter => "-" + letter))}.";
+        return Spelling.FindNearest(name, visible) is { } nearest
+            ? $"Did you mean {Dash(nearest)}?"
+            : $"\"{path} --help\" lists the options.";
+    }
+
+    /// <summary>Explains a value that does not fit the type of its option.</summary>
+    internal static string ForValue(Option option, string name, string value) =>
+        $"{Dash(name)} cannot be \"{value}\". " + option.Kind switch
+        {
+            OptionKind.Boolean => "Give the option without a value, or with =false.",
+            OptionKind.Duration => ForDuration(value),
+            OptionKind.Float => "Write a number, such as 1.5.",
+            _ => $"Write a whole number without a unit ({option.Usage}).",
+        };
+
+    internal static string Dash(string name) => (name.Length == 1 ? "-" : "--") + name;
+}

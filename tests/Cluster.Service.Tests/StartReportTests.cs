@@ -1,0 +1,62 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Cluster.Service.Tests;
+
+/// <summary>Tests of the last lines that a start prints.</summary>
+public sealed class StartReportTests
+{
+    [Fact]
+    public async Task A_start_on_a_terminal_ends_with_a_summary()
+    {
+        var folder = await ServiceProcessFixture.InitialisedAsync();
+        var command = $"exec '{ServiceProcessFixture.Program}' --config '{folder}' daemon";
+        using var process = Process.Start(new ProcessStartInfo("script", ["-qfec", command, "/dev/null"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            Environment = { ["CLUSTER_PEERNAME"] = "one", ["CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS"] = "/ip4/0.0.0.0/tcp/9194" },
+        })!;
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        var screen = "";
+        try
+        {
+            while (!screen.Contains("Add a machine") && await process.StandardOutput.ReadLineAsync(timeout.Token) is { } line)
+                screen += line + "\n";
+        }
+        finally
+        {
+            process.Kill(entireProcessTree: true);
+        }
+
+        Assert.Matches(@"(?s)READY.*\nPeer ""one"" is ready \(Cluster\.Micro 2\.", screen);
+        Assert.Contains("  Web console    http://127.0.0.1:9194/console\n", screen);
+        Assert.Contains("  Add a file     ipfs-cluster-ctl --host /ip4/127.0.0.1/tcp/9194 add FILE\n", screen);
+    }
+
+    [Fact]
+    public async Task A_start_that_fails_ends_with_the_port_in_use()
+    {
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        other.Start();
+        var address = $"/ip4/127.0.0.1/tcp/{((IPEndPoint)other.LocalEndpoint).Port}";
+        var variables = new Dictionary<string, string> { ["STUB_GATEWAY"] = "refuse", ["CLUSTER_LISTENMULTIADDRESS"] = address };
+        await using var run = ServiceProcessFixture.Start(await ServiceProcessFixture.InitialisedAsync(), ["daemon"], variables);
+
+        Assert.Equal(1, await run.ExitAsync());
+        Assert.StartsWith($"The peer did not start: cannot listen on {address}: address already", run.Text.TrimEnd().Split('\n')[^1]);
+    }
+
+    [Theory]
+    [InlineData("deamon", "Did you mean \"ipfs-cluster-service daemon\"?")]
+    [InlineData("daemon --with-ipf", "Did you mean --with-ipfs?")]
+    [InlineData("init --with-ipfs", "daemon --init --with-ipfs")]
+    public async Task A_mistyped_command_gets_advice(string command, string advice)
+    {
+        await using var run = ServiceProcessFixture.Start(ServiceProcessFixture.NewFolder(), command.Split(' '));
+
+        Assert.Equal(1, await run.ExitAsync());
+        Assert.Contains(advice, run.Text);
+    }
+}
