@@ -61,4 +61,7 @@ public sealed class ClusterException : Exception
 
     /// <summary>Kind of the error.</summary>
     public ClusterErrorKind Kind { get; }
+
+    /// <summary>Why another peer gave no response, if that is the cause.</summary>
+    public PeerCalls.PeerError? PeerError { get; init; }
 }

@@ -32,6 +32,9 @@ public sealed record ClusterOptions
     /// <summary>Garbage is collected for requests to this peer only, not for those to other peers.</summary>
     public bool RepoGcClosed { get; init; }
 
+    /// <summary>Whether peers connect their IPFS daemons. With a <c>connect_swarms_delay</c> of 0 the operator does that.</summary>
+    public bool ConnectsIpfsDaemons { get; init; } = true;
+
     /// <summary>Allocate to trusted peers only.</summary>
     public bool PinOnlyOnTrustedPeers { get; init; }
 

@@ -1,29 +1,22 @@
 using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Copies;
 using Cluster.Consensus.CrdtReplication;
-using Cluster.Consensus.Events;
-using Cluster.Consensus.Figures;
 using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Metrics;
-using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peering;
+using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Peerset;
-using Cluster.Consensus.Pinning;
-using Cluster.Consensus.PinningService;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.RaftReplication;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
-using Cluster.Consensus.Status;
-using Cluster.Consensus.Undo;
-using Cluster.Consensus.Users;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Workers;
 using Cluster.IpfsUploads;
 using Cluster.Model.Configuration;
-using Cluster.Model.PinningService;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -51,70 +44,17 @@ internal static class ConsensusRegistration
 
         service.AnnounceStop(configuration.Consensus, "stopping Consensus component");
         var parts = service.Services;
-        parts.AddSingleton(settings);
+        parts.AddSingleton(logger);
+        parts.AddSingleton(Random.Shared);
         parts.AddSingleton(consensus);
-        parts.AddSingleton(consensus.State);
-        parts.AddSingleton(network);
-        parts.AddSingleton(p => new PeeringManager(
-            network, peering, consensus, p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<IPinTracker>(), p.GetRequiredService<MetricCache>(),
-            token => p.GetRequiredService<IpfsSwarmConnector>().ConnectAsync(token), p.GetRequiredService<TimeProvider>(), service.Context.Loggers));
-        parts.AddSingleton(p => new IpfsSwarmConnector(
-            identity.Id, service.Context.Channels.For(ServiceName.Connector), p.GetRequiredService<PeersetService>().DescribeAllAsync,
-            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), p.GetRequiredService<TimeProvider>(), logger)
-        {
-            Repeats = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) == IpfsNetworks.Private,
-        });
-        parts.AddSingleton(network.Host);
-        if (configuration.Metrics.EnableStats)
-            parts.AddSingleton(new Libp2pMetrics(network.Host, network.Relay));
-        parts.AddSingleton<IRemotePeers>(p => new RemotePeers(network.Host, p.GetRequiredService<TimeProvider>()));
+        parts.AddSingleton(metrics);
         parts.AddSingleton<IPinTracker>(new PinTrackerClient(service.Context.Channels.For(ServiceName.Tracker)));
         parts.AddSingleton<IIpfsConnector>(new IpfsConnectorClient(
             service.Context.Channels.For(ServiceName.Connector), LocalIpfsDaemon.Create(service.Context, TimeProvider.System, logger)));
-        parts.AddSingleton<IClusterDagReader, ClusterDagReader>();
-        parts.AddSingleton(metrics);
-        parts.AddSingleton<AlertList>();
-        parts.AddSingleton<Readiness>();
-        parts.AddSingleton<KnownMembers>();
-        parts.AddSingleton(p => new ClusterLeaver(
-            identity.Id, consensus, p.GetRequiredService<DepartureGuard>(), settings, p.GetRequiredService<Readiness>(), logger));
+        AddNetwork(service, network, peering, consensus);
+        parts.AddSingleton<ClusterLeaver>();
         if (settings.LeaveOnShutdown)
             parts.AddSingleton<IStopPreparation>(p => p.GetRequiredService<ClusterLeaver>());
-        parts.AddSingleton(p => new LocalPeer(
-            identity.Id, settings.PeerName, () => network.Addresses, consensus,
-            p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<IIpfsConnector>()));
-        parts.AddSingleton<IPinAllocator>(p => new MetricAllocator(
-            p.GetRequiredService<MetricCache>(), consensus, settings, p.GetRequiredService<TimeProvider>(), Random.Shared, logger)
-        {
-            IsClosed = peer => consensus.State.Marks.IsClosed(peer, TimeProvider.System),
-        });
-        parts.AddSingleton(p => new PinPlanner(
-            consensus.State, p.GetRequiredService<IPinAllocator>(), settings, p.GetRequiredService<TimeProvider>(), logger));
-        parts.AddSingleton(p => new UnpinPlanner(
-            consensus.State, p.GetRequiredService<IClusterDagReader>(), p.GetRequiredService<PinPlanner>(), logger));
-        service.AddPinning(identity.Id);
-        parts.AddSingleton<PinInfoBuilder>();
-        parts.AddSingleton<GlobalStatus>();
-        parts.AddSingleton<GlobalStatusListing>();
-        parts.AddSingleton<PinningRequestIds>();
-        parts.AddSingleton<PinningRequestOperations>();
-        parts.AddSingleton<UnfinishedContents>();
-        parts.AddSingleton<PinningRequestList>();
-        parts.AddSingleton<DelegateSelector>();
-        parts.AddSingleton(new ClosestPeerSelector(identity.Id, consensus));
-        parts.AddSingleton<IJobHandler>(p => new PinExpirer(
-            consensus, p.GetRequiredService<UnpinPlanner>(), p.GetRequiredService<ClosestPeerSelector>(), settings,
-            p.GetRequiredService<TimeProvider>(), p.GetRequiredService<IExpiryClock>(), logger));
-        parts.AddSingleton<IExpiryClock>(p => new MajorityClock(
-            identity.Id, consensus, p.GetRequiredService<KnownMembers>(), metrics,
-            () => p.GetRequiredService<PeeringManager>().Metrics.ClockLead, p.GetRequiredService<TimeProvider>()));
-        parts.AddSingleton(p => new JobRunner(
-            new JobStore(consensus.State.Database), p.GetServices<IJobHandler>(), p.GetRequiredService<TimeProvider>(), logger));
-        parts.AddSingleton(p => new PeerRemover(
-            identity.Id, consensus, p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<JobRunner>(), metrics, settings,
-            p.GetRequiredService<DepartureGuard>(), p.GetRequiredService<TimeProvider>(), logger));
-        parts.AddSingleton<PeersetService>();
-        parts.AddSingleton<AlertHandler>();
         parts.AddSingleton<ClusterServiceDependencies>();
         parts.AddSingleton<PeerRpcDependencies>();
 
@@ -122,25 +62,18 @@ internal static class ConsensusRegistration
         parts.AddHostedService(p => new StateHostedService(
             consensus, database, p.GetRequiredService<PeeringManager>(), p.GetRequiredService<ClusterLeaver>(), metrics, logger, service.Context.Options.Supervised));
         if (database.HasUnverifiedTables)
-        {
-            parts.AddHostedService(p => new TableVerificationWorker(
-                database, service.Context, p.GetRequiredService<IHostApplicationLifetime>(), p.GetRequiredService<TimeProvider>(), logger));
-        }
+            parts.AddHostedService(p => ActivatorUtilities.CreateInstance<TableVerificationWorker>(p, database));
+        parts.AddHostedService<JobShutdown>();
 
-        parts.AddHostedService<JobWorker>();
+        // The handlers come before the host listens: a peer without them would count as v1.1.6.
         parts.AddHostedService<PeerRpcHostedService>();
-        service.AddCensus();
-        service.MapGrpc<Search.SearchApiService>();
-        service.AddFigures();
-        service.AddUndo();
-        service.AddCopies();
-        parts.AddHostedService(p => new PeeringHostedService(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<Readiness>()));
+        parts.AddHostedService<Libp2pPeerListener>();
+        parts.AddHostedService<PeeringHostedService>();
         mode.AddHostedServices(parts);
-        service.AddPlacement(identity.Id);
-        service.AddEvents(identity);
-        service.AddUsers(consensus, network.Host, peering);
+        parts.AddFeatures(identity, settings);
+        AddWorkers(service);
+        parts.AddHostedService(p => p.GetRequiredService<ClosureWatcher>());
         parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());
-        parts.AddHostedService(p => new IdleFlushWorker(consensus.State, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new MetricRelayWorker(
             service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<PeeringManager>().Metrics,
             p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>())
@@ -150,13 +83,6 @@ internal static class ConsensusRegistration
         parts.AddHostedService(p => new MonitorWatcher(
             service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<MetricCache>(), p.GetRequiredService<AlertHandler>(),
             p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>()));
-        parts.AddHostedService(p => new PeersetWatcher(
-            identity.Id, consensus, p.GetRequiredService<ClusterLeaver>(), configuration.Cluster.PeerWatchInterval.ToTimeSpan(),
-            p.GetRequiredService<Readiness>(), service.Context, p.GetRequiredService<IHostApplicationLifetime>(), p.GetRequiredService<TimeProvider>(), logger));
-        parts.AddHostedService(p => new StateSyncWorker(
-            p.GetRequiredService<JobRunner>(), p.GetRequiredService<Readiness>(), settings, p.GetRequiredService<TimeProvider>(), logger));
-        parts.AddHostedService(p => new PinSettlingWorker(
-            consensus, p.GetRequiredService<Readiness>(), settings, p.GetRequiredService<TimeProvider>(), logger));
         parts.AddHostedService(p => new StartupWorker(
             consensus, p.GetRequiredService<IIpfsConnector>(), p.GetRequiredService<LocalPeer>(), p.GetRequiredService<Readiness>(),
             p.GetRequiredService<TimeProvider>(), logger, service.Context.Options.Supervised));
@@ -165,7 +91,46 @@ internal static class ConsensusRegistration
         service.MapGrpc<SetupApiService>();
         service.MapGrpc<StateService>();
         service.MapGrpc<PeerNetworkService>();
-        service.MapGrpc<PinningApiService>();
+    }
+
+    /// <summary>Adds the libp2p side of the interfaces through which the features reach other peers.</summary>
+    private static void AddNetwork(ServiceBuilder service, ClusterNetwork network, PeeringOptions peering, IConsensus consensus)
+    {
+        var (parts, configuration) = (service.Services, service.Configuration);
+        parts.AddSingleton(network);
+        parts.AddSingleton(network.Host);
+        parts.AddSingleton(p => new PeeringManager(
+            network, peering, consensus, p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<IPinTracker>(), p.GetRequiredService<MetricCache>(),
+            token => p.GetRequiredService<IpfsSwarmConnector>().ConnectAsync(token), p.GetRequiredService<TimeProvider>(), service.Context.Loggers));
+        parts.AddSingleton(p => new IpfsSwarmConnector(
+            network.Host.Id, service.Context.Channels.For(ServiceName.Connector), p.GetRequiredService<PeersetService>().DescribeAllAsync,
+            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
+        {
+            Repeats = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) == IpfsNetworks.Private,
+        });
+        if (configuration.Metrics.EnableStats)
+            parts.AddSingleton(new Libp2pMetrics(network.Host, network.Relay));
+        parts.AddSingleton<IRemotePeers>(p => new RemotePeers(network.Host, p.GetRequiredService<TimeProvider>()));
+        parts.AddSingleton<IPeerTransport, Libp2pPeerTransport>();
+        parts.AddSingleton<INetworkView, NetworkView>();
+        parts.AddSingleton(_ => new ClosureWatcher(network.Host, consensus.State.Access, consensus.IsTrusted, peering.ClusterName));
+        parts.AddSingleton<IClosureWatcher>(p => p.GetRequiredService<ClosureWatcher>());
+    }
+
+    /// <summary>Adds the workers of the process itself, and the runner of all workers.</summary>
+    private static void AddWorkers(ServiceBuilder service)
+    {
+        var parts = service.Services;
+        parts.AddWorker<IdleFlushWorker>();
+        parts.AddWorker(p => ActivatorUtilities.CreateInstance<PeersetWatcher>(p, service.Configuration.Cluster.PeerWatchInterval.ToTimeSpan()));
+        parts.AddSingleton(p =>
+        {
+            var readiness = p.GetRequiredService<Readiness>();
+            p.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(readiness.SetStopping);
+            return new WorkerRunner(
+                p.GetServices<IWorker>(), readiness.WhenReady, Failures.IsExpected, p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>());
+        });
+        parts.AddHostedService(p => p.GetRequiredService<WorkerRunner>());
     }
 
     /// <summary>Rejects configurations that v1.1.6 rejects.</summary>
@@ -192,6 +157,7 @@ internal static class ConsensusRegistration
             LeaveOnShutdown = cluster.LeaveOnShutdown,
             PinOnlyOnTrustedPeers = cluster.PinOnlyOnTrustedPeers,
             PinOnlyOnUntrustedPeers = cluster.PinOnlyOnUntrustedPeers,
+            ConnectsIpfsDaemons = configuration.IpfsHttp.ConnectSwarmsDelay > Model.GoDuration.Zero,
             StateSyncInterval = cluster.StateSyncInterval.ToTimeSpan(),
             AllocateBy = configuration.AllocateBy,
         };

@@ -47,13 +47,7 @@ public sealed class ServiceBuilder
 
     /// <summary>Offers a gRPC service, with health and reflection. One object serves all calls.</summary>
     public void MapGrpc<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors | DynamicallyAccessedMemberTypes.PublicMethods)] TService>()
-        where TService : class
-    {
-        var binding = new ServiceBinding(typeof(TService));
-        Context.Health.Add(binding.Methods[0].ServiceName);
-        Services.AddSingleton<TService>();
-        grpcServices.Add(binding);
-    }
+        where TService : class => Services.AddGrpcService<TService>();
 
     /// <summary>The loaded configuration.</summary>
     public ClusterConfiguration Configuration => Context.Configuration;
@@ -64,6 +58,8 @@ public sealed class ServiceBuilder
 
     internal void Map(WebApplication application)
     {
+        grpcServices.AddRange(application.Services.GetServices<ServiceBinding>());
+        grpcServices.ForEach(service => Context.Health.Add(service.Methods[0].ServiceName));
         application.MapGrpcService<GrpcMethods>();
         foreach (var (facility, text) in announcements)
             application.Lifetime.ApplicationStopping.Register(() => ServiceHostLog.Stopping(Logger(facility), text));

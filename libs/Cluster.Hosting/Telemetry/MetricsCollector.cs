@@ -41,6 +41,13 @@ public sealed class MetricsCollector : IDisposable
         var output = new StringBuilder();
         lock (printing)
         {
+            // A label set that a gauge no longer reports must not keep its last value.
+            foreach (var (instrument, family) in families)
+            {
+                if (instrument.IsObservable)
+                    family.ClearGauge();
+            }
+
             listener.RecordObservableInstruments();
             foreach (var family in families.Values.OrderBy(static f => f.Name, StringComparer.Ordinal))
                 family.Print(output);
@@ -138,6 +145,12 @@ public sealed class MetricsCollector : IDisposable
                         break;
                 }
             }
+        }
+
+        public void ClearGauge()
+        {
+            if (kind == Kind.Gauge)
+                series.Clear();
         }
 
         public void Print(StringBuilder output)

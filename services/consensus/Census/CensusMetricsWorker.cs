@@ -1,12 +1,10 @@
 using System.Diagnostics.Metrics;
-using System.Threading.Channels;
-using Cluster.Storage;
+using Cluster.Hosting.Workers;
 
 namespace Cluster.Consensus.Census;
 
 /// <summary>Keeps the gauge of pins by health. A scrape gets the last count and starts the next, so nothing is counted unread.</summary>
-internal sealed partial class CensusMetricsWorker(ICopyCensus census, Readiness readiness, TimeProvider timeProvider, ILogger logger)
-    : BackgroundService
+internal sealed class CensusMetricsWorker : IWorker, IDisposable
 {
     /// <summary>Ratio of the delay to the duration of a count, which is long beside peers that list all their pins.</summary>
     private const int DelayFactor = 20;
@@ -14,51 +12,57 @@ internal sealed partial class CensusMetricsWorker(ICopyCensus census, Readiness 
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(15);
 
-    private readonly Channel<bool> _scraped =
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-
+    private readonly ICopyCensus _census;
+    private readonly TimeProvider _time;
+    private readonly Meter _meter = new("Cluster.Consensus");
+    private readonly Signal _scraped = new();
     private volatile Measurement<long>[] _measurements = [];
+    private TimeSpan _lastDuration;
+
+    public CensusMetricsWorker(ICopyCensus census, TimeProvider time)
+    {
+        (_census, _time) = (census, time);
+        _meter.CreateObservableGauge("ipfscluster_pins_by_health", Observe, description: "Number of pins by the state of their copies");
+    }
+
+    public string Name => "census-metrics";
+
+    public Pace FirstStep => Pace.Idle;
+
+    public TimeSpan RetryDelay => Pause;
+
+    private TimeSpan Pause => MinDelay + (_lastDuration * DelayFactor);
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(MaxDuration, _time, cancellationToken);
+        var start = _time.GetTimestamp();
+        Measurement<long>[] counted = [];
+        try
+        {
+            var summary = await _census.TakeAsync(new CensusQuery(), null, deadline.Token);
+            counted = [.. summary.Pins.Select(pins => Measure(pins.Key.ToString(), pins.Value))];
+        }
+        finally
+        {
+            // After a failure the gauge has no value rather than an old one.
+            _measurements = counted;
+            _lastDuration = _time.GetElapsedTime(start);
+        }
+
+        return Pace.Idle.NotBefore(Pause);
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _scraped.WaitAsync(cancellationToken);
+
+    public void Dispose() => _meter.Dispose();
 
     internal IEnumerable<Measurement<long>> Observe()
     {
-        _scraped.Writer.TryWrite(true);
+        _scraped.Set();
         return _measurements;
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var meter = new Meter("Cluster.Consensus");
-        meter.CreateObservableGauge("ipfscluster_pins_by_health", Observe, description: "Number of pins by the state of their copies");
-        await readiness.WhenReady.WaitAsync(stoppingToken);
-        while (await _scraped.Reader.ReadAsync(stoppingToken))
-        {
-            var start = timeProvider.GetTimestamp();
-            _measurements = await CountAsync(stoppingToken);
-            await Task.Delay(MinDelay + (timeProvider.GetElapsedTime(start) * DelayFactor), timeProvider, stoppingToken);
-        }
-    }
-
-    [LoggerMessage(EventId = 2700, Level = LogLevel.Warning, Message = "could not count the copies for the metrics: {Reason}")]
-    private static partial void CountFailed(ILogger logger, string reason);
-
-    private async Task<Measurement<long>[]> CountAsync(CancellationToken cancellationToken)
-    {
-        using var timeout = new CancellationTokenSource(MaxDuration, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        try
-        {
-            var summary = await census.TakeAsync(new CensusQuery(), null, ended.Token);
-            return
-            [
-                .. summary.Pins.Select(pins =>
-                    new Measurement<long>(pins.Value, new KeyValuePair<string, object?>("state", pins.Key.ToString().ToLowerInvariant()))),
-            ];
-        }
-        catch (Exception error) when (error is ClusterException or StorageException or OperationCanceledException)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            CountFailed(logger, error.Message);
-            return [];
-        }
-    }
+    private static Measurement<long> Measure(string health, long pins) =>
+        new(pins, new KeyValuePair<string, object?>("state", health.ToLowerInvariant()));
 }

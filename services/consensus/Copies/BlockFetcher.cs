@@ -1,3 +1,4 @@
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Google.Protobuf;
@@ -7,7 +8,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Fetches a good block from other peers. The IPFS daemon fetches none that it has, even a corrupt one. Thread-safe.</summary>
-public sealed class BlockFetcher(Libp2pHost host, IConsensus consensus, ILogger logger)
+public sealed class BlockFetcher(IPeerCalls calls, IConsensus consensus, TimeProvider timeProvider, ILogger logger)
 {
     private const int MaxPeers = 32;
 
@@ -23,10 +24,10 @@ public sealed class BlockFetcher(Libp2pHost host, IConsensus consensus, ILogger 
         var peers = allocations.OrderByDescending(members.Contains).Union(members.Shuffle().OrderByDescending(consensus.IsTrusted));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var requests = new List<Task<ByteString?>>();
-        foreach (var peer in peers.Where(peer => peer != host.Id).Take(MaxPeers).TakeWhile(_ => !ended.IsCancellationRequested))
+        foreach (var peer in peers.Where(peer => peer != calls.LocalPeer).Take(MaxPeers).TakeWhile(_ => !ended.IsCancellationRequested))
         {
             requests.Add(RequestAsync(peer, request, ended));
-            Task answered = requests[^1].WaitAsync(NextPeerDelay, host.Options.Time, ended.Token);
+            Task answered = requests[^1].WaitAsync(NextPeerDelay, timeProvider, ended.Token);
             await answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -38,14 +39,13 @@ public sealed class BlockFetcher(Libp2pHost host, IConsensus consensus, ILogger 
         var cid = request.Cid.ToCid();
         try
         {
-            var bytes = await ScrubProtocols.RequestAsync(host, peer, ScrubProtocols.Block, request, ended.Token);
-            var response = V1.ReadBlockResponse.Parser.ParseFrom(bytes);
+            var response = (await calls.CallAsync(peer, BlockHandler.Method, request, ended.Token)).GetValueOrThrow();
             if (!response.HasData || BlockHash.Matches(cid, response.Data.Span) != true)
                 return null;
             await ended.CancelAsync();
             return response.Data;
         }
-        catch (Exception error)
+        catch (Exception error) when (error is ClusterException or OperationCanceledException)
         {
             ScrubLog.BlockNotRead(logger, cid, peer, error.Message);
             return null;

@@ -1,4 +1,4 @@
-using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Grpc.Core;
@@ -8,8 +8,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>ClusterScrubService</c>.</summary>
-public sealed class ClusterScrubApiService(
-    Libp2pHost host, IConsensus consensus, V1.ScrubService.ScrubServiceClient tracker, BlockFetcher blocks)
+public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensus, BlockFetcher blocks)
     : V1.ClusterScrubService.ClusterScrubServiceBase
 {
     /// <summary>Occurs for each peer that has queued requested checks. The CID is undefined for all copies.</summary>
@@ -44,22 +43,9 @@ public sealed class ClusterScrubApiService(
 
     internal async Task<V1.ScrubResponse> ScrubAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
     {
-        try
-        {
-            if (peer == host.Id)
-                return await tracker.ScrubAsync(request, null, DateTime.UtcNow + ScrubProtocols.RequestTimeout, cancellationToken);
-            var bytes = await ScrubProtocols.RequestAsync(host, peer, ScrubProtocols.Scrub, request, cancellationToken);
-            return V1.ScrubResponse.Parser.ParseFrom(bytes);
-        }
-        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-        {
-            var reason = error switch
-            {
-                ProtocolNotSupportedException => "its version cannot scrub",
-                RpcException call => call.Status.Detail,
-                _ => PeerRpcErrors.ToClusterException(error).Message,
-            };
-            return new V1.ScrubResponse { Error = reason };
-        }
+        var result = await calls.CallAsync(peer, ScrubHandler.Method, request, cancellationToken);
+        return result.Succeeded
+            ? result.Value
+            : new() { Error = result.Error.Kind == PeerFailure.Unsupported ? "its version cannot scrub" : result.Error.Message };
     }
 }

@@ -1,34 +1,61 @@
-using Cluster.Consensus.Clients;
+using Cluster.Consensus.Census;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Hosting;
-using Cluster.Model;
+using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
 
-/// <summary>Adds both sides of copy before release and of scrubbing.</summary>
+/// <summary>Adds the census, copy before release, and scrubbing.</summary>
 internal static class CopiesRegistration
 {
-    /// <summary>Call before the libp2p host listens: a peer without the protocol counts as v1.1.6.</summary>
-    public static void AddCopies(this ServiceBuilder service)
+    public static void AddCopies(this IServiceCollection services, ClusterOptions options)
     {
-        var channels = service.Context.Channels;
-        service.Services.AddSingleton(new V1.CopyService.CopyServiceClient(channels.For(ServiceName.Tracker)));
-        service.Services.AddSingleton<ConfirmationClient>();
-        service.Services.AddSingleton(new V1.ScrubService.ScrubServiceClient(channels.For(ServiceName.Tracker)));
-        service.Services.AddSingleton(new V1.HealingService.HealingServiceClient(channels.For(ServiceName.Connector)));
-        service.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<BlockFetcher>(provider, service.Logger("cluster")));
-        service.Services.AddHostedService<ScrubHostedService>();
-        service.MapGrpc<ClusterScrubApiService>();
-        service.Services.AddSingleton(provider => new IpfsLinkWorker(
-            provider.GetRequiredService<IRemotePeers>(),
-            new V1.Connector.ConnectorClient(channels.For(ServiceName.Connector)),
-            provider.GetRequiredService<TimeProvider>(),
-            service.Logger("cluster")));
-        service.Services.AddHostedService<ConfirmationHostedService>();
+        AddCensus(services, options);
+        AddRelease(services, options);
+        AddScrubbing(services);
+    }
 
-        // With 0 the operator connects the IPFS daemons.
-        if (service.Configuration.IpfsHttp.ConnectSwarmsDelay > GoDuration.Zero)
-            service.Services.AddHostedService(provider => provider.GetRequiredService<IpfsLinkWorker>());
-        service.MapGrpc<ReleaseApiService>();
+    private static void AddCensus(IServiceCollection services, ClusterOptions options)
+    {
+        services.AddServiceClient(ServiceName.Tracker, static channel => new V1.CopyReportService.CopyReportServiceClient(channel));
+        services.AddSingleton<LocalCopyReporter>();
+        services.AddSingleton<LegacyCopyReporter>();
+        services.AddSingleton<ICopyReportSource, CopyReportClient>();
+        services.AddSingleton<ICopyCensus, CopyCensus>();
+        services.AddSingleton<CopyReportHandler>();
+        services.AddPeerStreamHandler(
+            CopyReportHandler.Method, static provider => provider.GetRequiredService<CopyReportHandler>().HandleAsync);
+        services.AddGrpcService<CensusApiService>();
+
+        // The other peers do not report to a follower.
+        if (!options.FollowerMode)
+            services.AddWorker<CensusMetricsWorker>();
+    }
+
+    private static void AddRelease(IServiceCollection services, ClusterOptions options)
+    {
+        services.AddServiceClient(ServiceName.Tracker, static channel => new V1.CopyService.CopyServiceClient(channel));
+        services.AddServiceClient(ServiceName.Connector, static channel => new V1.Connector.ConnectorClient(channel));
+        services.AddSingleton<ConfirmationClient>();
+        services.AddSingleton<ConfirmationHandler>();
+        services.AddPeerHandler(
+            ConfirmationHandler.Method, static provider => provider.GetRequiredService<ConfirmationHandler>().HandleAsync);
+        services.AddGrpcService<ReleaseApiService>();
+        services.AddSingleton<IpfsLinkWorker>();
+        if (options.ConnectsIpfsDaemons)
+            services.AddWorker<IpfsLinkWorker>();
+    }
+
+    private static void AddScrubbing(IServiceCollection services)
+    {
+        services.AddServiceClient(ServiceName.Tracker, static channel => new V1.ScrubService.ScrubServiceClient(channel));
+        services.AddServiceClient(ServiceName.Connector, static channel => new V1.HealingService.HealingServiceClient(channel));
+        services.AddSingleton<BlockFetcher>();
+        services.AddSingleton<ScrubHandler>();
+        services.AddPeerHandler(ScrubHandler.Method, static provider => provider.GetRequiredService<ScrubHandler>().HandleAsync);
+        services.AddSingleton<BlockHandler>();
+        services.AddPeerHandler(BlockHandler.Method, static provider => provider.GetRequiredService<BlockHandler>().HandleAsync);
+        services.AddGrpcService<ClusterScrubApiService>();
     }
 }

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
@@ -11,7 +12,7 @@ namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>ReleaseService</c>.</summary>
 public sealed class ReleaseApiService(
-    Libp2pHost host, IConsensus consensus, ClusterOptions options, IIpfsConnector ipfs, ConfirmationClient client, IpfsLinkWorker links)
+    IPeerCalls calls, IConsensus consensus, ClusterOptions options, IIpfsConnector ipfs, ConfirmationClient client, IpfsLinkWorker links)
     : V1.ReleaseService.ReleaseServiceBase
 {
     /// <inheritdoc/>
@@ -32,15 +33,16 @@ public sealed class ReleaseApiService(
         if (daemon.Error.Length > 0)
             return [.. cids.Select(_ => daemon.Error)];
         var pins = cids.Distinct().Select(consensus.State.Find).OfType<Pin>().ToDictionary(pin => pin.Cid);
+        var local = calls.LocalPeer;
         var requests = pins.Values
             .SelectMany(pin => (pin.Allocations ?? []).Distinct(), (pin, peer) => (Pin: pin, Peer: peer))
-            .Where(copy => copy.Peer != host.Id)
+            .Where(copy => copy.Peer != local)
             .GroupBy(copy => copy.Peer, copy => copy.Pin)
             .Select(async group => (group.Key, await RequestAsync(group.Key, [.. group], cancellationToken)));
         var responses = (await Task.WhenAll(requests)).ToDictionary();
         return
         [
-            .. cids.Select(cid => ReleaseRule.FindObstacle(pins.GetValueOrDefault(cid), host.Id, daemon.Id, peer => responses[peer][cid])),
+            .. cids.Select(cid => ReleaseRule.FindObstacle(pins.GetValueOrDefault(cid), local, daemon.Id, peer => responses[peer][cid])),
         ];
     }
 

@@ -3,9 +3,6 @@ namespace Cluster.Consensus.Events;
 /// <summary>Log messages of events and webhooks, in the facility <c>cluster</c>. Event ids 3500 to 3549.</summary>
 internal static partial class EventsLog
 {
-    [LoggerMessage(3500, LogLevel.Warning, "could not record the events of {Subject}, retrying: {Reason}")]
-    internal static partial void ObservationFailed(ILogger logger, string subject, string reason);
-
     [LoggerMessage(3501, LogLevel.Warning, "could not deliver events to the webhook {Name}, retrying: {Reason}")]
     internal static partial void DeliveryFailed(ILogger logger, string name, string reason);
 

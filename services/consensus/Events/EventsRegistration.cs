@@ -2,6 +2,7 @@ using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Placement;
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.Events;
@@ -9,20 +10,19 @@ namespace Cluster.Consensus.Events;
 /// <summary>Adds the observers that write events, and their readers.</summary>
 internal static class EventsRegistration
 {
-    public static void AddEvents(this ServiceBuilder service, Identity identity)
+    public static void AddEvents(this IServiceCollection services, Identity identity)
     {
-        var services = service.Services;
         services.AddSingleton<CopyDemand>();
         services.AddSingleton<EventFeed>();
         services.AddSingleton<WatchRunner>();
-        services.AddSingleton<IEventObserver, CopyObserver>();
-        services.AddSingleton<IEventObserver>(provider =>
+        services.AddWorker<CopyObserver>();
+        services.AddWorker(static provider =>
         {
             var peers = new PeerObserver(provider.GetRequiredService<PlacementContext>());
             provider.GetRequiredService<AlertHandler>().Alerted += peers.OnAlert;
             return peers;
         });
-        services.AddSingleton<IEventObserver>(provider =>
+        services.AddWorker(static provider =>
         {
             var scrubs = provider.GetRequiredService<ClusterScrubApiService>();
             var jobs = new JobObserver(provider.GetRequiredService<PlacementContext>(), scrubs.ScrubAsync);
@@ -31,13 +31,12 @@ internal static class EventsRegistration
             provider.GetRequiredService<PlacementContext>().Marks.Removed += jobs.OnMarkRemoved;
             return jobs;
         });
-        services.AddHostedService<ObserverWorker>();
         services.AddSingleton(provider => new WebhookSender(identity.Key, provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<WebhookDependencies>();
         services.AddSingleton<WebhookRegistry>();
         services.AddHostedService(provider => provider.GetRequiredService<WebhookRegistry>());
-        service.MapGrpc<EventApiService>();
-        service.MapGrpc<WebhookApiService>();
-        service.MapGrpc<JournalApiService>();
+        services.AddGrpcService<EventApiService>();
+        services.AddGrpcService<WebhookApiService>();
+        services.AddGrpcService<JournalApiService>();
     }
 }

@@ -1,10 +1,10 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
-using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>Collects space and counts of all peers. Thread-safe.</summary>
 public sealed class PeerFiguresReader(
-    PlacementContext placement, LocalPeer local, TrackerCountsProtocol trackers, IIpfsConnector ipfs, IRemotePeers remote, Libp2pHost host)
+    PlacementContext placement, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote)
 {
     private const string TagPrefix = "tag:";
     private const int MaxTextLength = 500;
@@ -46,7 +46,7 @@ public sealed class PeerFiguresReader(
             };
             foreach (var tag in tags[peer])
                 figures.Tags[tag.Name[TagPrefix.Length..]] = Cut(tag.Value);
-            if (live.Contains(peer) || host.IsConnected(peer))
+            if (live.Contains(peer) || calls.IsConnected(peer))
                 await FillAsync(peer, figures, cancellationToken);
             return figures;
         }));
@@ -73,7 +73,7 @@ public sealed class PeerFiguresReader(
     {
         var daemon = figures.Local ? ipfs : remote.DaemonOf(peer);
         var errors = await Task.WhenAll(
-            CallAsync(async ended => figures.Counts = await trackers.RequestAsync(peer, ended), cancellationToken),
+            CallAsync(async ended => figures.Counts = await RequestCountsAsync(peer, ended), cancellationToken),
             CallAsync(async ended => figures.Space = await daemon.RepoStatAsync(ended), cancellationToken));
         var ping = placement.Metrics.PingOf(peer);
         var (presence, error) = PresenceRule.Apply(errors[0], errors[1], ping.IsDaemonDown || ping.HasNoDaemon);
@@ -82,20 +82,22 @@ public sealed class PeerFiguresReader(
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
     }
 
+    private async Task<V1.TrackerCounts> RequestCountsAsync(PeerId peer, CancellationToken cancellationToken) =>
+        (await calls.CallAsync(peer, TrackerCountsHandler.Method, new V1.Empty(), cancellationToken)).GetValueOrThrow();
+
     private async Task<ClusterException?> CallAsync(Func<CancellationToken, Task> call, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(PeerTimeout, placement.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(PeerTimeout, placement.Time, cancellationToken);
         try
         {
-            await call(ended.Token);
+            await call(deadline.Token);
             return null;
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
-            return timeout.IsCancellationRequested
+            return deadline.HasExpired
                 ? new ClusterException(ClusterErrorKind.Unavailable, "no response within two seconds", new TimeoutException())
-                : PeerRpcErrors.ToClusterException(error is RpcException failed ? GrpcErrors.ToCluster(failed, "tracker") : error);
+                : Failures.ToClusterException(error);
         }
     }
 }

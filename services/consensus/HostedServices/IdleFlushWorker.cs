@@ -1,7 +1,7 @@
 using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Storage;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.HostedServices;
@@ -9,35 +9,33 @@ namespace Cluster.Consensus.HostedServices;
 /// <summary>
 /// Flushes the database after a burst of writes, so that the next start has no log to replay, and returns the memory of the burst to the system.
 /// </summary>
-internal sealed class IdleFlushWorker(PinStore state, TimeProvider clock, ILogger logger) : BackgroundService
+internal sealed class IdleFlushWorker(PinStore state, ILogger logger) : IWorker
 {
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
 
     /// <summary>Less is not worth the work.</summary>
     private const ulong MinChanges = 1000;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        var (tidied, seen) = (state.Totals.Sequence, state.Totals.Sequence);
-        using var timer = new PeriodicTimer(IdleTime, clock);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(stoppingToken))
-            {
-                var now = state.Totals.Sequence;
-                if (now == seen && now - tidied >= MinChanges)
-                {
-                    tidied = now;
-                    Flush();
-                }
+    private ulong _tidied = state.Totals.Sequence;
+    private ulong _seen = state.Totals.Sequence;
 
-                seen = now;
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+    public string Name => "idle-flush";
+
+    public bool NeedsReadiness => false;
+
+    public Pace FirstStep => Pace.After(IdleTime);
+
+    public Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        var now = state.Totals.Sequence;
+        if (now == _seen && now - _tidied >= MinChanges)
         {
-            // The service stops.
+            _tidied = now;
+            Flush();
         }
+
+        _seen = now;
+        return Task.FromResult(Pace.After(IdleTime));
     }
 
     private void Flush()

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -11,32 +12,24 @@ namespace Cluster.Consensus.HostedServices;
 /// members, it always is one.
 /// </summary>
 public sealed class PeersetWatcher(
-    PeerId self, IConsensus consensus, ClusterLeaver departure, TimeSpan interval, Readiness readiness, ServiceContext service, IHostApplicationLifetime lifetime,
-    TimeProvider clock, ILogger logger) : BackgroundService
+    PeerId self, IConsensus consensus, ClusterLeaver departure, TimeSpan interval, ServiceContext service, IHostApplicationLifetime lifetime,
+    ILogger logger) : IWorker
 {
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public string Name => "peerset-watcher";
+
+    /// <inheritdoc/>
+    public Pace FirstStep => consensus.HasExplicitPeerset ? Pace.After(interval) : Pace.Done;
+
+    /// <inheritdoc/>
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        if (!consensus.HasExplicitPeerset)
-            return;
-        try
-        {
-            await readiness.WhenReady.WaitAsync(stoppingToken);
-            while (true)
-            {
-                await LongDelay.ForAsync(interval, clock, stoppingToken);
-                if ((await consensus.PeersAsync(stoppingToken)).Contains(self))
-                    continue;
-                ClusterLog.NoLongerInPeerset(logger);
-                departure.MarkRemoved();
-                service.ExitCode = ServiceContext.PeerLeftExitCode;
-                lifetime.StopApplication();
-                return;
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The peer stops.
-        }
+        if ((await consensus.PeersAsync(cancellationToken)).Contains(self))
+            return Pace.After(interval);
+        ClusterLog.NoLongerInPeerset(logger);
+        departure.MarkRemoved();
+        service.ExitCode = ServiceContext.PeerLeftExitCode;
+        lifetime.StopApplication();
+        return Pace.Done;
     }
 }

@@ -1,31 +1,75 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.HostedServices;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PinningService;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Services;
 using Cluster.Hosting;
+using Cluster.Model.PinningService;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>Adds the ways of users' and automatic writes into the pinset.</summary>
+/// <summary>Adds the writes of pins, the requests of the Pinning Service API, and expiry.</summary>
 internal static class PinningRegistration
 {
-    public static void AddPinning(this ServiceBuilder service, PeerId localPeer)
+    public static void AddPins(this IServiceCollection services)
     {
-        var logger = service.Logger("cluster");
-        service.Services.AddSingleton<PinOperations>();
-        service.Services.AddSingleton<Reallocator>();
-        service.Services.AddSingleton(provider =>
+        AddWrites(services);
+        AddRequests(services);
+        AddExpiry(services);
+    }
+
+    private static void AddWrites(IServiceCollection services)
+    {
+        services.AddSingleton<IPinAllocator>(static provider =>
         {
-            var (tracker, peers) = (provider.GetRequiredService<IPinTracker>(), provider.GetRequiredService<IRemotePeers>());
-            return new LoweringPlanner(
-                provider.GetRequiredService<IPinAllocator>(),
-                peer => peer == localPeer ? tracker : peers.TrackerOf(peer),
-                provider.GetRequiredService<TimeProvider>(),
-                logger);
+            var (consensus, time) = (provider.GetRequiredService<IConsensus>(), provider.GetRequiredService<TimeProvider>());
+            return new MetricAllocator(
+                provider.GetRequiredService<MetricCache>(),
+                consensus,
+                provider.GetRequiredService<ClusterOptions>(),
+                time,
+                provider.GetRequiredService<Random>(),
+                provider.GetRequiredService<ILogger>())
+            {
+                IsClosed = peer => consensus.State.Marks.IsClosed(peer, time),
+            };
         });
-        service.Services.AddHostedService(provider => new MeanSizeWorker(
-            new V1.SizeService.SizeServiceClient(service.Context.Channels.For(ServiceName.Tracker)),
-            provider.GetRequiredService<IPinAllocator>(),
-            provider.GetRequiredService<TimeProvider>(),
-            logger));
+        services.AddSingleton<PinPlanner>();
+        services.AddSingleton<UnpinPlanner>();
+        services.AddSingleton<PinOperations>();
+        services.AddSingleton<Reallocator>();
+        services.AddSingleton(static provider =>
+        {
+            var local = provider.GetRequiredService<PeerId>();
+            var (tracker, peers) = (provider.GetRequiredService<IPinTracker>(), provider.GetRequiredService<IRemotePeers>());
+            return ActivatorUtilities.CreateInstance<LoweringPlanner>(
+                provider, (PeerId peer) => peer == local ? tracker : peers.TrackerOf(peer));
+        });
+        services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SizeService.SizeServiceClient(channel));
+        services.AddHostedService<MeanSizeWorker>();
+    }
+
+    private static void AddRequests(IServiceCollection services)
+    {
+        services.AddSingleton<PinningRequestIds>();
+        services.AddSingleton<PinningRequestOperations>();
+        services.AddSingleton<UnfinishedContents>();
+        services.AddSingleton<PinningRequestList>();
+        services.AddSingleton<DelegateSelector>();
+        services.AddHostedService<PinSettlingWorker>();
+        services.AddGrpcService<PinningApiService>();
+    }
+
+    private static void AddExpiry(IServiceCollection services)
+    {
+        services.AddSingleton<ClosestPeerSelector>();
+        services.AddSingleton<IJobHandler, PinExpirer>();
+        services.AddSingleton<IExpiryClock>(static provider =>
+            ActivatorUtilities.CreateInstance<MajorityClock>(provider, () => provider.GetRequiredService<INetworkView>().ClockLead));
+        services.AddHostedService<StateSyncWorker>();
     }
 }

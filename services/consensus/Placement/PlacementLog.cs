@@ -14,9 +14,6 @@ internal static partial class PlacementLog
     [LoggerMessage(1082, LogLevel.Warning, "{Peer} is removed, but its pins may not all be repinned yet; the members go on: {Reason}")]
     internal static partial void RepinningUnconfirmed(ILogger logger, PeerId peer, string reason);
 
-    [LoggerMessage(2900, LogLevel.Error, "could not move copies, retrying: {Reason}")]
-    internal static partial void MovesFailed(ILogger logger, string reason);
-
     [LoggerMessage(2901, LogLevel.Error, "{Count} pins are below their minimum and no peer can take a copy; see \"repair --dry-run\"")]
     internal static partial void NoRoom(ILogger logger, long count);
 

@@ -4,6 +4,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Workers;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
@@ -11,7 +12,8 @@ using Libp2p;
 namespace Cluster.Consensus.Services;
 
 /// <summary>The gRPC service behind <c>doctor</c> and <c>invite</c>.</summary>
-internal sealed class SetupApiService(ServiceContext service, PeeringManager peering, IConsensus consensus) : SetupService.SetupServiceBase
+internal sealed class SetupApiService(ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers)
+    : SetupService.SetupServiceBase
 {
     private const int MaxLocalAddresses = 8;
     private const int MaxOtherPeers = 2;
@@ -22,6 +24,7 @@ internal sealed class SetupApiService(ServiceContext service, PeeringManager pee
         var response = new DiagnoseResponse();
         response.Findings.Add(await new ConnectionDiagnosis(peering).RunAsync(members, context.CancellationToken));
         response.Findings.Add(Findings.FromConfiguration(service.Configuration, hasKeys: consensus.State.Access.Current.IsClosed));
+        response.Findings.Add(WorkerFindings.Create(workers.GetStatuses()));
         return response;
     }
 

@@ -1,9 +1,8 @@
-using Cluster.Consensus.Copies;
-using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
-using Google.Protobuf;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using Libp2p;
@@ -13,23 +12,21 @@ namespace Cluster.Consensus.Undo;
 
 /// <summary>Both sides of a purge: each peer ends the grace of a removed pin and forgets its record. Thread-safe.</summary>
 public sealed class PinPurger(
-    Libp2pHost host, IConsensus consensus, RemovedPinReader reader, PinPlanner planner, V1.GraceService.GraceServiceClient tracker)
-    : IHostedService
+    IPeerCalls calls, IConsensus consensus, RemovedPinReader reader, PinPlanner planner, V1.GraceService.GraceServiceClient tracker,
+    TimeProvider timeProvider)
 {
-    private const string Protocol = "/cluster-micro/purge/1.0.0";
-    private const int MaxStreamsPerPeer = 16;
+    private const string NotTrusted = "it does not trust the contacted peer";
 
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(10);
 
-    /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken)
+    public static PeerMethod<V1.EndGraceRequest, V1.EndGraceResponse> Method { get; } = new()
     {
-        host.Handle(Protocol, (stream, ended) => ScrubProtocols.ServeAsync(host, stream, RespondAsync, ended), MaxStreamsPerPeer);
-        return Task.CompletedTask;
-    }
-
-    /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+        Protocol = "/cluster-micro/purge/1.0.0",
+        Request = FrameCodec.Of(V1.EndGraceRequest.Parser),
+        Response = FrameCodec.Of(V1.EndGraceResponse.Parser),
+        MaxStreamsPerPeer = 16,
+        Refusal = new(NotTrusted, static _ => new() { Error = NotTrusted }, static response => response.Error == NotTrusted),
+    };
 
     /// <summary>Purges a CID on the peerset and on its former allocations, and returns the result of each peer.</summary>
     /// <exception cref="ClusterException">The CID is in the pinset.</exception>
@@ -42,7 +39,7 @@ public sealed class PinPurger(
         // Other peers may keep content of which this one has no record.
         var parts = consensus.State.History.Find(cid) is { } root ? await reader.GetPartsAsync(root, cancellationToken) : [];
         Cid[] cids = [.. parts.Select(part => part.Pin.Cid).DefaultIfEmpty(cid)];
-        var peers = (await consensus.PeersAsync(cancellationToken)).Append(host.Id)
+        var peers = (await consensus.PeersAsync(cancellationToken)).Append(calls.LocalPeer)
             .Union(parts.SelectMany(part => part.Pin.Allocations ?? []).Where(consensus.IsMember));
         var items = await Task.WhenAll(peers.Select(async peer => new V1.PurgeResponse.Types.Item
         {
@@ -56,42 +53,11 @@ public sealed class PinPurger(
         return new V1.PurgeResponse { Items = { items } };
     }
 
-    private async Task<V1.EndGraceResponse> PurgeOnAsync(PeerId peer, Cid[] cids, CancellationToken cancellationToken)
+    /// <summary>Purges CIDs on this peer. If it is the caller, it keeps their records until all peers have succeeded.</summary>
+    public async Task<V1.EndGraceResponse> HandleAsync(PeerId caller, V1.EndGraceRequest request, CancellationToken cancellationToken)
     {
-        var total = new V1.EndGraceResponse();
-        foreach (var chunk in cids.Chunk(CopyLimits.MaxCids).TakeWhile(_ => total.Error.Length == 0))
-        {
-            var request = new V1.EndGraceRequest { Cids = { chunk.Select(cid => cid.ToByteString()) } };
-            var result = await (peer == host.Id ? EndGraceAsync(request, cancellationToken) : SendAsync(peer, request, cancellationToken));
-            (total.Ended, total.Error) = (total.Ended + result.Ended, result.Error);
-        }
-
-        return total;
-    }
-
-    private async Task<V1.EndGraceResponse> SendAsync(PeerId peer, V1.EndGraceRequest request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var bytes = await ScrubProtocols.RequestAsync(host, peer, Protocol, request, cancellationToken);
-            return V1.EndGraceResponse.Parser.ParseFrom(bytes);
-        }
-        catch (ProtocolNotSupportedException)
-        {
-            // Its version keeps nothing after an unpin.
-            return new V1.EndGraceResponse();
-        }
-        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-        {
-            return new V1.EndGraceResponse { Error = PeerRpcErrors.ToClusterException(error).Message };
-        }
-    }
-
-    private async Task<IMessage> RespondAsync(PeerId caller, byte[] bytes, CancellationToken cancellationToken)
-    {
-        if (!consensus.IsTrusted(caller))
-            return new V1.EndGraceResponse { Error = "it does not trust the contacted peer" };
-        var request = V1.EndGraceRequest.Parser.ParseFrom(bytes);
+        if (caller == calls.LocalPeer)
+            return await EndGraceAsync(request, cancellationToken);
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
         if (!await WaitUntilRemovedAsync(cids, cancellationToken))
             return new V1.EndGraceResponse { Error = "its pinset still has the pin" };
@@ -101,17 +67,34 @@ public sealed class PinPurger(
         return response;
     }
 
+    private async Task<V1.EndGraceResponse> PurgeOnAsync(PeerId peer, Cid[] cids, CancellationToken cancellationToken)
+    {
+        var total = new V1.EndGraceResponse();
+        foreach (var chunk in cids.Chunk(CopyLimits.MaxCids).TakeWhile(_ => total.Error.Length == 0))
+        {
+            var request = new V1.EndGraceRequest { Cids = { chunk.Select(cid => cid.ToByteString()) } };
+            var result = await calls.CallAsync(peer, Method, request, cancellationToken);
+
+            // A version without the protocol keeps nothing after an unpin, so it has nothing to purge.
+            if (result.Succeeded)
+                (total.Ended, total.Error) = (total.Ended + result.Value.Ended, result.Value.Error);
+            else if (result.Error.Kind != PeerFailure.Unsupported)
+                total.Error = result.Error.Message;
+        }
+
+        return total;
+    }
+
     /// <summary>Waits for an unpin that its purge has overtaken. Returns false if it does not arrive.</summary>
     private async Task<bool> WaitUntilRemovedAsync(Cid[] cids, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(RemovalTimeout, host.Options.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        while (!ended.IsCancellationRequested)
+        using var deadline = new Deadline(RemovalTimeout, timeProvider, cancellationToken);
+        while (!deadline.Token.IsCancellationRequested)
         {
             var seen = consensus.State.Totals.Sequence;
             if (!cids.Any(consensus.State.Contains))
                 return true;
-            await consensus.State.WaitForChangeAsync(seen, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await consensus.State.WaitForChangeAsync(seen, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return false;
@@ -124,9 +107,9 @@ public sealed class PinPurger(
             request.Sequence = snapshot.Totals.Sequence;
         try
         {
-            return await tracker.EndGraceAsync(request, null, DateTime.UtcNow + ScrubProtocols.RequestTimeout, cancellationToken);
+            return await tracker.EndGraceAsync(request, cancellationToken: cancellationToken);
         }
-        catch (RpcException error)
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
             return new V1.EndGraceResponse { Error = GrpcErrors.ToCluster(error, "tracker").Message };
         }

@@ -1,4 +1,3 @@
-using Cluster.Consensus.Peering;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Pinset;
@@ -10,8 +9,8 @@ namespace Cluster.Consensus.Users;
 /// <summary>The contract <c>ipfscluster.v1.AccessService</c>.</summary>
 public sealed class AccessApiService(
     PinStore state,
-    ClosureWatcher closure,
-    PeeringManager peering,
+    IClosureWatcher closure,
+    INetworkView network,
     IHostApplicationLifetime lifetime,
     TimeProvider timeProvider,
     ILoggerFactory loggers) : AccessService.AccessServiceBase
@@ -45,7 +44,7 @@ public sealed class AccessApiService(
         var remaining = ContactTimeout - timeProvider.GetElapsedTime(_started);
         if (remaining <= TimeSpan.Zero || !state.IsEmpty)
             return;
-        var (timeout, namesPeers) = (Task.Delay(remaining, timeProvider, cancellationToken), peering.Peerstore.NamesPeers);
+        var (timeout, namesPeers) = (Task.Delay(remaining, timeProvider, cancellationToken), network.NamesPeers);
         if (await Task.WhenAny(namesPeers, timeout) == timeout || await namesPeers)
             await await Task.WhenAny(closure.WhenContacted, timeout);
     }

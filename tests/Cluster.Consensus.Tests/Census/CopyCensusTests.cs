@@ -2,7 +2,6 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
 using Google.Protobuf;
-using Microsoft.Extensions.Logging.Abstractions;
 using static Cluster.Consensus.Census.CopyState;
 using V1 = Cluster.Contracts.V1;
 
@@ -193,14 +192,13 @@ public sealed class CopyCensusTests : IAsyncLifetime
     public async Task A_scrape_starts_the_count_that_the_next_one_shows()
     {
         await _peer.ForceAsync(CreatePin(1, 2, 0, 7));
-        _peer.Readiness.SetReady();
-        using var worker = new CensusMetricsWorker(Census, _peer.Readiness, _peer.Clock, NullLogger.Instance);
+        using var worker = new CensusMetricsWorker(Census, _peer.Clock);
+        var due = worker.FirstStep.WaitAsync(worker, _peer.Clock, default);
+        Assert.False(due.IsCompleted);
         Assert.Empty(worker.Observe());
-        await worker.StartAsync(default);
-        while (!worker.Observe().Any() && !worker.ExecuteTask!.IsCompleted)
-            await Task.Yield();
+        await due;
+        await worker.StepAsync(default);
         Assert.Equal("degraded", worker.Observe().Single(pins => pins.Value == 1).Tags[0].Value);
-        await worker.StopAsync(default);
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Contracts;
 using Google.Protobuf;
@@ -36,30 +37,39 @@ public sealed class CopyReportProtocolTests : IAsyncLifetime
         Assert.Equal([V1.CopyState.Good, V1.CopyState.Waiting], GetStates(some));
     }
 
-    [Theory]
-    [InlineData(true, V1.PeerPresence.Lagging)]
-    [InlineData(false, V1.PeerPresence.Rejecting)]
-    public async Task A_peer_reports_only_to_a_trusted_one_whose_changes_it_has(bool isTrusted, V1.PeerPresence expected)
+    [Fact]
+    public async Task A_peer_reports_only_to_one_whose_changes_it_has()
     {
-        if (!isTrusted)
-            Other.Consensus.Trusted.Remove(Counting.Id);
-        await new CopyReportHostedService(Other.Host, Other.Consensus, CreateReporter(Other)).StartAsync(default);
+        ServeReports();
         var reading = ReadAsync(new() { Position = ByteString.CopyFrom(1) });
         await Other.Core.Clock.PassUntilAsync(reading, TimeSpan.FromSeconds(1));
-        Assert.Equal(expected, Assert.Single(await reading).Header.Presence);
+        Assert.Equal(V1.PeerPresence.Lagging, Assert.Single(await reading).Header.Presence);
+    }
+
+    [Fact]
+    public async Task A_peer_reports_only_to_a_trusted_one()
+    {
+        ServeReports();
+        Other.Consensus.Trusted.Remove(Counting.Id);
+        var error = await Assert.ThrowsAsync<ClusterException>(() => ReadAsync(new()));
+        Assert.Equal((ClusterErrorKind.NotTrusted, "it does not trust the counting peer"), (error.Kind, error.Message));
     }
 
     private static IEnumerable<V1.CopyState> GetStates(List<V1.ReportCopiesResponse> pages) =>
         pages.SelectMany(page => page.Copies).Select(copy => copy.State);
 
     // None of these requests may reach a tracker.
-    private static LocalCopyReporter CreateReporter(RpcTestPeer peer) => new(peer.Consensus, null!, peer.Core.Clock);
+    private void ServeReports()
+    {
+        var handler = new CopyReportHandler(new LocalCopyReporter(Other.Consensus, null!, Other.Core.Clock));
+        Other.Serve(PeerHandler.ForStream(CopyReportHandler.Method, handler.HandleAsync));
+    }
 
     private async Task<List<V1.ReportCopiesResponse>> ReadAsync(V1.ReportCopiesRequest request)
     {
         await Counting.Host.DialAsync(Other.Id, default);
         var legacy = new LegacyCopyReporter(Counting.Remote, Counting.Core.State, Counting.Core.Metrics);
-        var client = new CopyReportClient(Counting.Host, CreateReporter(Counting), legacy, Counting.Core.Metrics, Counting.Core.Clock);
+        var client = new CopyReportClient(Counting.CreateCalls(), legacy, Counting.Core.Metrics, Counting.Core.Clock);
         return await client.ReadAsync(Other.Id, request, default).ToListAsync();
     }
 }

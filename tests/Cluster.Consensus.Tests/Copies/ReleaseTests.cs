@@ -1,4 +1,5 @@
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Contracts;
 using Grpc.Core;
@@ -77,11 +78,11 @@ public sealed class ReleaseTests : IAsyncLifetime
     {
         options ??= new ClusterOptions();
         var (local, other) = (_peers[0], _peers[1]);
-        using var links = new IpfsLinkWorker(local.Remote, null!, TimeProvider.System, NullLogger.Instance);
-        other.Host.RemoveHandler(ConfirmationClient.Protocol);
-        await new ConfirmationHostedService(other.Host, other.Consensus, options, _tracker, links).StartAsync(CancellationToken.None);
-        var client = new ConfirmationClient(local.Host, local.Remote, TimeProvider.System);
-        var service = new ReleaseApiService(local.Host, local.Consensus, options, local.Core.Daemon, client, links);
+        var calls = local.CreateCalls();
+        var links = new IpfsLinkWorker(calls, local.Remote, null!, TimeProvider.System, NullLogger.Instance);
+        other.Serve(options, PeerHandler.ForCall(ConfirmationHandler.Method, new ConfirmationHandler(_tracker, links).HandleAsync));
+        var client = new ConfirmationClient(calls, local.Remote, TimeProvider.System);
+        var service = new ReleaseApiService(calls, local.Consensus, options, local.Core.Daemon, client, links);
         return Assert.Single(await service.FindObstaclesAsync([TestPeer.Cid(1)], CancellationToken.None));
     }
 

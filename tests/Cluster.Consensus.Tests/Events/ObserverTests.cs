@@ -3,6 +3,7 @@ using Cluster.Consensus.Events;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Tests.Placement;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
@@ -166,7 +167,7 @@ public sealed class ObserverTests : IAsyncLifetime
     }
 
     /// <summary>Makes more steps than any test needs, and returns their events.</summary>
-    private async Task<string[]> StepAsync(IEventObserver observer)
+    private async Task<string[]> StepAsync(IWorker observer)
     {
         var cursor = Peer.State.Journal.End.ToString();
         for (var i = 0; i < 8; i++)

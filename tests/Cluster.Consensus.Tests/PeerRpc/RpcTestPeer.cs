@@ -1,7 +1,9 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Status;
 using Libp2p;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.PeerRpc;
 
@@ -75,6 +77,20 @@ internal sealed class RpcTestPeer : IAsyncDisposable
 
         return peers;
     }
+
+    /// <summary>Serves peer methods, in place of earlier handlers of the same protocols.</summary>
+    public void Serve(params PeerHandler[] handlers) => Serve(Core.Settings, handlers);
+
+    public void Serve(ClusterOptions options, params PeerHandler[] handlers)
+    {
+        foreach (var handler in handlers)
+            Host.RemoveHandler(handler.Method.Protocol);
+        Assert.True(new Libp2pPeerListener(Host, new PeerCallServer(handlers, Consensus, options)).StartAsync(default).IsCompletedSuccessfully);
+    }
+
+    /// <summary>Creates a caller, by default with the peer's fake clock, and with the handlers for calls to itself.</summary>
+    public IPeerCalls CreateCalls(TimeProvider? clock = null, params PeerHandler[] local) => new PeerCallClient(
+        new Libp2pPeerTransport(Host), new PeerCallServer(local, Consensus, Core.Settings), clock ?? Core.Clock, NullLogger.Instance);
 
     /// <summary>Adds another peer's address, makes it a member and trusts it.</summary>
     public void Meet(RpcTestPeer other)

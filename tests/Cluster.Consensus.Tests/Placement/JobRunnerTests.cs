@@ -1,6 +1,6 @@
 using System.Threading.Channels;
-using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Placement;
+using Cluster.Hosting.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.Placement;
@@ -37,11 +37,9 @@ public sealed class JobRunnerTests : IAsyncLifetime
         await _runner.DisposeAsync();
 
         _runner = CreateRunner();
-        using var worker = new JobWorker(_runner, _peer.Readiness, _peer.Clock);
-        await worker.StartAsync(default);
-        _peer.Readiness.SetReady();
-        await _peer.Clock.SleeperAsync();
-        _peer.Clock.Advance(JobWorker.ResumeDelay);
+        var worker = new JobWorker(_runner);
+        Assert.Equal(Pace.After(JobWorker.ResumeDelay), worker.FirstStep);
+        Assert.Equal(Pace.Done, await worker.StepAsync(default));
 
         var step = await _handler.NextAsync();
         Assert.Equal(Job, step.Job);

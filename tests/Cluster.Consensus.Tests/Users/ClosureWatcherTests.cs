@@ -1,5 +1,5 @@
+using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Users;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 

@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
 
@@ -14,7 +15,7 @@ internal sealed class CopyDemand(PinStore state, TimeProvider timeProvider)
     private DateTimeOffset _until;
     private JournalPosition _start;
 
-    public StepSignal Signal { get; } = new();
+    public Signal Signal { get; } = new();
 
     /// <summary>The end of the journal when the demand began; null if there is none.</summary>
     public JournalPosition? Start

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
@@ -15,7 +16,7 @@ namespace Cluster.Consensus.Events;
 /// Records that pins reach, miss and lose their copies. New pins and those below their minimum are counted page by page; a census of all
 /// finds those that fall below it. Only pins below their minimum have a row. Not thread-safe.
 /// </summary>
-internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) : IEventObserver
+internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) : IWorker
 {
     /// <summary>Ratio of a delay to the work before it, which leaves the processor to the users.</summary>
     private const int DelayFactor = 19;
@@ -33,43 +34,30 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
     private JournalPosition? _position;
     private ulong _countedSequence;
     private Cid _recountAfter;
-    private TimeSpan _pause;
     private TimeSpan _backoff = MinDelay;
 
-    public string Subject => "copies";
+    public string Name => "copy-events";
 
-    public async Task StepAsync(CancellationToken cancellationToken)
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         demand.Signal.Reset();
         _position = demand.Start is { } start ? _position ?? ReadProgress() ?? start : null;
         if (_position is not { } position)
-            return;
-        using var timeout = new CancellationTokenSource(StepTimeout, context.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+            return Pace.Idle;
+        using var deadline = new Deadline(StepTimeout, context.Time, cancellationToken);
         var began = context.Time.GetTimestamp();
         _backoff = Min(_backoff * 1.5, MaxDelay);
-        await CountNewAsync(position, ended.Token);
-        await RecountAsync(ended.Token);
-        _pause = Min(context.Time.GetElapsedTime(began) * DelayFactor, MaxDelay / 2);
+        await CountNewAsync(position, deadline.Token);
+        await RecountAsync(deadline.Token);
+        var pause = Min(context.Time.GetElapsedTime(began) * DelayFactor, MaxDelay / 2) + TimeSpan.FromMilliseconds(1);
         if (context.Time.GetUtcNow() >= _scanAt)
-            await ScanAsync(ended.Token);
+            await ScanAsync(deadline.Token);
+        return _recountAfter.IsDefined ? Pace.After(pause) : Pace.IdleFor(pause + _backoff).NotBefore(pause);
     }
 
-    public async Task WaitAsync(CancellationToken cancellationToken)
-    {
-        if (_position is not { } position)
-        {
-            await demand.Signal.WhenSet.WaitAsync(cancellationToken);
-            return;
-        }
-
-        await Task.Delay(_pause + TimeSpan.FromMilliseconds(1), context.Time, cancellationToken);
-        if (_recountAfter.IsDefined)
-            return;
-        using var timeout = new CancellationTokenSource(_backoff, context.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        await _state.Journal.WaitAsync(position, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
+    public Task WaitAsync(CancellationToken cancellationToken) => _position is { } position
+        ? _state.Journal.WaitAsync(position, cancellationToken)
+        : demand.Signal.WhenSet.WaitAsync(cancellationToken);
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 

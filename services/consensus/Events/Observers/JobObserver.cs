@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
@@ -14,7 +15,7 @@ namespace Cluster.Consensus.Events;
 
 /// <summary>Records the ends of replicated orders, of the local peer's jobs, and of the scrubs that were requested through it.</summary>
 internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub)
-    : IEventObserver
+    : IWorker
 {
     private const string Drain = "drain";
     private const string Repair = "repair";
@@ -27,12 +28,11 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
 
     private readonly PinStore _state = context.Consensus.State;
-    private readonly StepSignal _signal = new();
+    private readonly Signal _signal = new();
     private ImmutableHashSet<Job> _removed = [];
     private Task _marksChanged = Task.CompletedTask;
-    private TimeSpan _delay;
 
-    public string Subject => "jobs";
+    public string Name => "job-events";
 
     /// <summary>Notes the removal of an order, which may have come and gone between two steps. Thread-safe.</summary>
     public void OnMarkRemoved(Mark mark)
@@ -56,10 +56,9 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
             Report(() => End(new Job(job.Kind.ToString().ToLowerInvariant(), job.Peer), reason, isOrdered: false));
     }
 
-    public async Task StepAsync(CancellationToken cancellationToken)
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(StepTimeout, context.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(StepTimeout, context.Time, cancellationToken);
         _signal.Reset();
         _marksChanged = context.Marks.WhenChanged;
         var ordered = context.Marks.All.Select(Job.FromMark).OfType<Job>().ToHashSet();
@@ -77,21 +76,16 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
                 continue;
             if (value is [1])
                 End(job, null, isOrdered);
-            else if (await FindOutcomeAsync(job, isOrdered, ended.Token) is { } reason)
+            else if (await FindOutcomeAsync(job, isOrdered, deadline.Token) is { } reason)
                 End(job, reason, isOrdered);
             else
                 isRunning = true;
         }
 
-        _delay = isRunning ? MinDelay + (context.Time.GetElapsedTime(began) * DelayFactor) : Timeout.InfiniteTimeSpan;
+        return isRunning ? Pace.IdleFor(MinDelay + (context.Time.GetElapsedTime(began) * DelayFactor)) : Pace.Idle;
     }
 
-    public async Task WaitAsync(CancellationToken cancellationToken)
-    {
-        using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(_marksChanged, _signal.WhenSet, Task.Delay(_delay, context.Time, timer.Token));
-        await timer.CancelAsync();
-    }
+    public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(_marksChanged, cancellationToken);
 
     /// <summary>Returns what a job has left undone, which may be nothing; null while it runs.</summary>
     private async Task<string?> FindOutcomeAsync(Job job, bool isOrdered, CancellationToken cancellationToken)

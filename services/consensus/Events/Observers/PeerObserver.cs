@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Storage;
 using Libp2p;
 using Event = Cluster.Contracts.Api.V1.Event;
@@ -8,7 +9,7 @@ using Event = Cluster.Contracts.Api.V1.Event;
 namespace Cluster.Consensus.Events;
 
 /// <summary>Records that peers go away and come back. It looks at a peer from an alert until the peer serves its copies again.</summary>
-internal sealed class PeerObserver(PlacementContext context) : IEventObserver
+internal sealed class PeerObserver(PlacementContext context) : IWorker
 {
     /// <summary>Followers come and go for good. The return of further ones is not recorded.</summary>
     private const int MaxAwayPeers = 4096;
@@ -19,10 +20,10 @@ internal sealed class PeerObserver(PlacementContext context) : IEventObserver
     private static readonly TimeSpan SuspicionTtl = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<PeerId, DateTimeOffset> _suspects = new();
-    private readonly StepSignal _signal = new();
+    private readonly Signal _signal = new();
     private HashSet<PeerId>? _away;
 
-    public string Subject => "peers";
+    public string Name => "peer-events";
 
     /// <summary>Notes that a metric of a peer has expired. Thread-safe.</summary>
     public void OnAlert(PeerId peer)
@@ -31,7 +32,7 @@ internal sealed class PeerObserver(PlacementContext context) : IEventObserver
         _signal.Set();
     }
 
-    public Task StepAsync(CancellationToken cancellationToken)
+    public Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         _signal.Reset();
         var database = context.Consensus.State.Database;
@@ -58,12 +59,10 @@ internal sealed class PeerObserver(PlacementContext context) : IEventObserver
                 _suspects.TryRemove(suspect);
         }
 
-        return Task.CompletedTask;
+        return Task.FromResult(_suspects.IsEmpty && _away.Count == 0 ? Pace.Idle : Pace.After(Interval));
     }
 
-    public Task WaitAsync(CancellationToken cancellationToken) => _suspects.IsEmpty && _away is { Count: 0 }
-        ? _signal.WhenSet.WaitAsync(cancellationToken)
-        : Task.Delay(Interval, context.Time, cancellationToken);
+    public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(cancellationToken);
 
     private void Record(string type, PeerId peer, string reason, bool isAwaited)
     {

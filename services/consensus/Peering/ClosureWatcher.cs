@@ -1,15 +1,14 @@
 using System.Collections.Concurrent;
-using Cluster.Consensus.Peering;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
-namespace Cluster.Consensus.Users;
+namespace Cluster.Consensus.Peering;
 
 /// <summary>
 /// Closes the APIs of a peer that lacks the keys of its cluster, as one that is new, cleaned or restored does until it has caught up.
 /// Peers whose pinset requires credentials announce that in libp2p's identify. Thread-safe.
 /// </summary>
-public sealed class ClosureWatcher : BackgroundService, IHostObserver
+public sealed class ClosureWatcher : BackgroundService, IHostObserver, IClosureWatcher
 {
     private readonly Libp2pHost _host;
     private readonly AccessState _access;
@@ -31,13 +30,13 @@ public sealed class ClosureWatcher : BackgroundService, IHostObserver
         _observing = host.Observe(this);
     }
 
-    /// <summary>Whether a trusted peer required credentials when it was last seen, and the local pinset has yet to say so.</summary>
+    /// <inheritdoc/>
     public bool LacksKeys => !_hasBeenClosed && !_closedPeers.IsEmpty;
 
-    /// <summary>A task that completes when <see cref="LacksKeys"/> may have changed because of another peer.</summary>
+    /// <inheritdoc/>
     public Task WhenChanged => Volatile.Read(ref _changed).Task;
 
-    /// <summary>A task that completes when the first trusted peer has been identified.</summary>
+    /// <inheritdoc/>
     public Task WhenContacted => _contacted.Task;
 
     public void OnIdentified(PeerConnection connection)

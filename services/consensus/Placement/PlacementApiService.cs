@@ -1,4 +1,3 @@
-using Cluster.Consensus.Placement;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
@@ -6,7 +5,7 @@ using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Services;
+namespace Cluster.Consensus.Placement;
 
 /// <summary>The contract <c>PlacementService</c>.</summary>
 public sealed class PlacementApiService(PlacementContext placement, PlacementCommands commands, MoveSurvey survey)

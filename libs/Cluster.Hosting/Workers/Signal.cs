@@ -1,0 +1,41 @@
+namespace Cluster.Hosting.Workers;
+
+/// <summary>Tells one consumer that work is due. Signals that arrive while it works count as one. Thread-safe.</summary>
+public sealed class Signal
+{
+    private TaskCompletionSource _source = CreateSource();
+
+    /// <summary>A task that completes when the signal is set. Awaiting it leaves the signal set.</summary>
+    public Task WhenSet => Volatile.Read(ref _source).Task;
+
+    /// <summary>Sets the signal. Publish the work first.</summary>
+    public void Set() => Volatile.Read(ref _source).TrySetResult();
+
+    /// <summary>Forgets earlier signals. Call it before looking for work.</summary>
+    public void Reset()
+    {
+        var source = Volatile.Read(ref _source);
+        if (source.Task.IsCompleted)
+            Interlocked.CompareExchange(ref _source, CreateSource(), source);
+    }
+
+    /// <summary>Waits until the signal is set, and resets it.</summary>
+    public async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        await WhenSet.WaitAsync(cancellationToken);
+        Reset();
+    }
+
+    /// <summary>Waits until the signal is set or another task completes, and resets the signal.</summary>
+    public async Task WaitAsync(Task other, CancellationToken cancellationToken)
+    {
+        // A WhenAny that is merely abandoned would leave its continuation on both tasks, so cancellation is one of its tasks.
+        var cancelled = CreateSource();
+        await using var registration = cancellationToken.Register(cancelled.SetResult);
+        await Task.WhenAny(WhenSet, other, cancelled.Task);
+        cancellationToken.ThrowIfCancellationRequested();
+        Reset();
+    }
+
+    private static TaskCompletionSource CreateSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

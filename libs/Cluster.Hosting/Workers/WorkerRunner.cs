@@ -1,0 +1,109 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Hosting.Workers;
+
+/// <summary>
+/// Runs the workers of a service side by side. It waits for readiness, paces the steps, logs and repeats those that fail, and keeps the
+/// status of each worker.
+/// </summary>
+/// <param name="workers">The workers.</param>
+/// <param name="ready">Completes when the service is ready.</param>
+/// <param name="isExpected">Tells failures such as an absent peer from bugs, which are logged with their stack.</param>
+/// <param name="time">The clock for all pauses.</param>
+/// <param name="logger">Receives the failures.</param>
+public sealed partial class WorkerRunner(
+    IEnumerable<IWorker> workers, Task ready, Func<Exception, bool> isExpected, TimeProvider time, ILogger logger) : BackgroundService
+{
+    private readonly Entry[] _entries = [.. workers.Select(static worker => new Entry(worker))];
+
+    /// <summary>Returns the status of each worker. Thread-safe.</summary>
+    public IReadOnlyList<WorkerStatus> GetStatuses() => Array.ConvertAll(_entries, static entry => entry.Status);
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var meter = WorkerMetrics.Publish(GetStatuses);
+        await Task.WhenAll(_entries.Select(entry => RunAsync(entry, stoppingToken)));
+    }
+
+    [LoggerMessage(9501, LogLevel.Warning, "the worker {Name} failed and will try again: {Reason}")]
+    private static partial void StepFailed(ILogger logger, string name, string reason);
+
+    [LoggerMessage(9502, LogLevel.Error, "the worker {Name} failed unexpectedly and will try again")]
+    private static partial void StepCrashed(ILogger logger, Exception exception, string name);
+
+    private async Task RunAsync(Entry entry, CancellationToken stoppingToken)
+    {
+        var worker = entry.Worker;
+        if (worker.NeedsReadiness)
+            await ready.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        entry.Enter(WorkerState.Idle);
+        var pace = worker.FirstStep;
+        while (pace != Pace.Done && !stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                await pace.WaitAsync(worker, time, stoppingToken);
+
+                // A worker whose steps complete synchronously must not keep the thread from the others.
+                await Task.Yield();
+                stoppingToken.ThrowIfCancellationRequested();
+                entry.Enter(WorkerState.Running);
+                pace = await worker.StepAsync(stoppingToken);
+                entry.Succeed(time.GetUtcNow());
+            }
+            catch (Exception error) when (stoppingToken.IsCancellationRequested && IsExpected(error))
+            {
+                // The stop has interrupted the step, which is no failure of the worker.
+                break;
+            }
+            catch (Exception error)
+            {
+                if (IsExpected(error))
+                    StepFailed(logger, worker.Name, error.Message);
+                else
+                    StepCrashed(logger, error, worker.Name);
+                entry.Fail(error.Message, time.GetUtcNow());
+                pace = Pace.After(worker.RetryDelay);
+            }
+        }
+
+        entry.Status = entry.Status with { State = WorkerState.Stopped };
+    }
+
+    private bool IsExpected(Exception error) => error is OperationCanceledException || isExpected(error);
+
+    /// <summary>A worker with its status, which only the worker's loop replaces.</summary>
+    private sealed class Entry(IWorker worker)
+    {
+        private volatile WorkerStatus _status = new(worker.Name);
+
+        public IWorker Worker => worker;
+
+        public WorkerStatus Status
+        {
+            get => _status;
+            set => _status = value;
+        }
+
+        /// <summary>Changes the state, except that a worker stays failing until a step succeeds.</summary>
+        public void Enter(WorkerState state)
+        {
+            if (Status.State != WorkerState.Failing)
+                Status = Status with { State = state };
+        }
+
+        public void Succeed(DateTimeOffset now) =>
+            Status = Status with { State = WorkerState.Idle, LastSuccess = now, ConsecutiveFailures = 0 };
+
+        public void Fail(string message, DateTimeOffset now) => Status = Status with
+        {
+            State = WorkerState.Failing,
+            LastFailure = now,
+            LastError = message,
+            ConsecutiveFailures = Status.ConsecutiveFailures + 1,
+            Failures = Status.Failures + 1,
+        };
+    }
+}

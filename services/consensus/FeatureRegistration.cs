@@ -1,0 +1,48 @@
+using Cluster.Consensus.Copies;
+using Cluster.Consensus.Events;
+using Cluster.Consensus.Figures;
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Search;
+using Cluster.Consensus.Status;
+using Cluster.Consensus.Undo;
+using Cluster.Consensus.Users;
+using Libp2p;
+
+namespace Cluster.Consensus;
+
+/// <summary>Adds all features to a container.</summary>
+public static class FeatureRegistration
+{
+    /// <summary>Adds the features with their workers, peer handlers and gRPC services.</summary>
+    /// <remarks>
+    /// The container must also provide <see cref="IConsensus"/>, <see cref="Metrics.MetricCache"/>, <see cref="IPeerTransport"/>,
+    /// <see cref="INetworkView"/>, <see cref="IClosureWatcher"/>, <see cref="Clients.IRemotePeers"/>, <see cref="Clients.IPinTracker"/>,
+    /// <see cref="Clients.IIpfsConnector"/>, the channels to the other services, <see cref="TimeProvider"/>, <see cref="Random"/>,
+    /// <see cref="ILogger"/>, <see cref="ILoggerFactory"/> and <see cref="IHostApplicationLifetime"/>.
+    /// </remarks>
+    public static void AddFeatures(this IServiceCollection services, Identity identity, ClusterOptions options)
+    {
+        // A constructor parameter of the type PeerId receives the local peer.
+        services.Add(new ServiceDescriptor(typeof(PeerId), identity.Id));
+        services.AddSingleton(options);
+        services.AddSingleton(static provider => provider.GetRequiredService<IConsensus>().State);
+        services.AddSingleton<Readiness>();
+        services.AddSingleton<KnownMembers>();
+        services.AddPeerCalls();
+
+        services.AddStatus();
+        services.AddCopies(options);
+        services.AddPins();
+        services.AddMoves();
+        services.AddMembers(options);
+        services.AddSearch();
+        services.AddFigures();
+        services.AddUndo();
+        services.AddEvents(identity);
+        services.AddUsers(options);
+    }
+}

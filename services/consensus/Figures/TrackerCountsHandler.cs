@@ -1,0 +1,25 @@
+using Cluster.Consensus.PeerCalls;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Figures;
+
+/// <summary>Returns the counts of the local tracker to a peer that collects the figures of the cluster. Thread-safe.</summary>
+public sealed class TrackerCountsHandler(V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs)
+{
+    public static PeerMethod<V1.Empty, V1.TrackerCounts> Method { get; } = new()
+    {
+        Protocol = "/cluster-micro/counts/1.0.0",
+        Request = FrameCodec.Of(V1.Empty.Parser),
+        Response = FrameCodec.Of(V1.TrackerCounts.Parser),
+        MaxStreamsPerPeer = 16,
+        Refusal = new(
+            "it does not trust the contacted peer", static _ => new(), static counts => counts.Queue is null || counts.Scrub is null),
+    };
+
+    public async Task<V1.TrackerCounts> HandleAsync(PeerId caller, V1.Empty request, CancellationToken cancellationToken) => new()
+    {
+        Queue = await tracker.QueueSizeAsync(request, cancellationToken: cancellationToken),
+        Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
+    };
+}

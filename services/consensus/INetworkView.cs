@@ -1,0 +1,20 @@
+using Cluster.Consensus.Replication;
+using Libp2p;
+
+namespace Cluster.Consensus;
+
+/// <summary>What the features need to know about the libp2p network. Thread-safe.</summary>
+public interface INetworkView
+{
+    /// <summary>The addresses at which the local peer can be reached now, each with <c>/p2p/</c>.</summary>
+    IReadOnlyList<Multiaddr> Addresses { get; }
+
+    /// <summary>How far the local clock is ahead of the clocks of most other peers.</summary>
+    TimeSpan ClockLead { get; }
+
+    /// <summary>Completes during the start with whether the peerstore or the configuration names other peers.</summary>
+    Task<bool> NamesPeers { get; }
+
+    /// <summary>Returns whether a peer has announced that it understands a kind of operation. The local peer understands all.</summary>
+    bool HasAnnounced(PeerId peer, StateOperationKind kind);
+}

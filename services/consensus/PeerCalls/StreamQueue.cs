@@ -1,0 +1,79 @@
+using Cluster.Hosting.Workers;
+using Libp2p;
+
+namespace Cluster.Consensus.PeerCalls;
+
+/// <summary>Makes callers wait for their turn, so that another peer need not reject streams above its limit. Thread-safe.</summary>
+internal sealed class StreamQueue(TimeProvider time)
+{
+    /// <summary>The number of calls of one method that may wait for one peer.</summary>
+    internal const int MaxWaiting = 4096;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(PeerId Peer, string Protocol), Lane> _lanes = [];
+
+    /// <summary>
+    /// Returns the number of calls that run at a time. The other peer counts a stream slightly longer than the caller does, so a quarter
+    /// of its limit stays free.
+    /// </summary>
+    public static int GetConcurrency(PeerMethod method) => Math.Max(1, method.MaxStreamsPerPeer * 3 / 4);
+
+    /// <summary>Waits for a turn, which lasts until the result is disposed.</summary>
+    /// <exception cref="ClusterException">The queue is full, or the turn did not come within the method's time limit.</exception>
+    public async Task<IDisposable> EnterAsync(PeerId peer, PeerMethod method, CancellationToken cancellationToken)
+    {
+        var key = (peer, method.Protocol);
+        var lane = Join(key, GetConcurrency(method));
+        try
+        {
+            using var deadline = new Deadline(method.Timeout, time, cancellationToken);
+            await lane.Turns.WaitAsync(deadline.Token);
+            return new Turn(this, key, lane);
+        }
+        catch (OperationCanceledException)
+        {
+            Leave(key, lane);
+            cancellationToken.ThrowIfCancellationRequested();
+            throw PeerError.Busy.ToException();
+        }
+    }
+
+    private Lane Join((PeerId, string) key, int concurrency)
+    {
+        lock (_lock)
+        {
+            if (!_lanes.TryGetValue(key, out var lane))
+                _lanes[key] = lane = new Lane(new SemaphoreSlim(concurrency));
+            if (lane.Calls >= concurrency + MaxWaiting)
+                throw PeerError.Busy.ToException();
+            lane.Calls++;
+            return lane;
+        }
+    }
+
+    private void Leave((PeerId, string) key, Lane lane)
+    {
+        lock (_lock)
+        {
+            if (--lane.Calls == 0)
+                _lanes.Remove(key);
+        }
+    }
+
+    private sealed class Lane(SemaphoreSlim turns)
+    {
+        public SemaphoreSlim Turns => turns;
+
+        /// <summary>The calls that run or wait.</summary>
+        public int Calls { get; set; }
+    }
+
+    private sealed class Turn(StreamQueue queue, (PeerId, string) key, Lane lane) : IDisposable
+    {
+        public void Dispose()
+        {
+            lane.Turns.Release();
+            queue.Leave(key, lane);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+using System.Text;
+using Cluster.Consensus.Copies;
+using Cluster.Consensus.Figures;
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Consensus.Undo;
+using Google.Protobuf;
+using Grpc.Core;
+using Libp2p;
+using Microsoft.Extensions.DependencyInjection;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.PeerCalls;
+
+/// <summary>The bytes of the seven protocols, which released versions send and expect. They must never change.</summary>
+public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests.Server>
+{
+    private const string Cid = "0155000401000000";
+
+    /// <summary>Each message is in hexadecimal with its length prefix. Text between quotes stands for its bytes.</summary>
+    private static readonly Dictionary<string, (string Request, string Accepted, string Untrusted)> Exchanges = new()
+    {
+        ["copies"] = ($"0e 0a0c 0a08{Cid} 1001", "0a 0a020801 1204'ipfs'", "1f 0a1d 121b'it does not trust this peer'"),
+        ["census"] = ($"0a 0a08{Cid}", "0a 0a08 0801 1a04'ipfs' 02 1801", "2b 0a27 0804 1223'it does not trust the counting peer' 1801"),
+        ["coordinator"] = ("00", "01 03", "01 ff"),
+        ["scrub"] = ("02 1001", "02 0807", "26 3a24'it does not trust the contacted peer'"),
+        ["block"] = ($"14 0a08{Cid} 1208{Cid}", "06 0a04'data'", "00"),
+        ["counts"] = ("00", "08 0a020805 12020807", "00"),
+        ["purge"] = ($"0a 0a08{Cid}", "02 0801", "26 1224'it does not trust the contacted peer'"),
+    };
+
+    public static TheoryData<string> Protocols => [.. Exchanges.Keys];
+
+    [Theory]
+    [MemberData(nameof(Protocols))]
+    public async Task A_trusted_peer_gets_the_response_and_another_one_the_refusal(string name)
+    {
+        var (request, accepted, untrusted) = Exchanges[name];
+        Assert.Equal(Parse(accepted), await server.ExchangeAsync(server.Trusted, name, Parse(request)));
+        Assert.Equal(Parse(untrusted), await server.ExchangeAsync(server.Untrusted, name, Parse(request)));
+    }
+
+    [Fact]
+    public async Task A_caller_sends_these_bytes_and_recognizes_refusals_and_old_peers()
+    {
+        await using var peers = new TestCluster(await RpcTestPeer.ClusterAsync(2));
+        var cid = ByteString.CopyFrom(Parse(Cid));
+        var copy = new V1.ConfirmCopiesRequest.Types.Copy { Cid = cid, Direct = true };
+        await CheckAsync("copies", ConfirmationHandler.Method, new() { Copies = { copy } }, PeerFailure.NotTrusted);
+        await CheckAsync("census", CopyReportHandler.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
+        await CheckAsync("coordinator", RankHandler.Method, [], null);
+        await CheckAsync("scrub", ScrubHandler.Method, new() { Start = true }, PeerFailure.NotTrusted);
+        await CheckAsync("block", BlockHandler.Method, new() { Cid = cid, Pin = cid }, null);
+        await CheckAsync("counts", TrackerCountsHandler.Method, new(), PeerFailure.NotTrusted);
+        await CheckAsync("purge", PinPurger.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
+
+        async Task CheckAsync<TRequest, TResponse>(
+            string name, PeerMethod<TRequest, TResponse> method, TRequest request, PeerFailure? refusal)
+            where TRequest : class
+            where TResponse : class
+        {
+            var calls = peers[0].CreateCalls();
+            Assert.Equal(PeerFailure.Unsupported, (await calls.CallAsync(peers[1].Id, method, request, default)).Error?.Kind);
+
+            var expected = Parse(Exchanges[name].Request);
+            var received = new byte[expected.Length];
+            var response = Exchanges[name].Accepted;
+            peers[1].Host.Handle(GetProtocol(name), async (stream, token) =>
+            {
+                await stream.AsStream().ReadExactlyAsync(received, token);
+                await stream.Output.WriteAsync(Parse(response), token);
+            });
+            Assert.Null((await calls.CallAsync(peers[1].Id, method, request, default)).Error);
+            Assert.Equal(expected, received);
+            response = Exchanges[name].Untrusted;
+            Assert.Equal(refusal, (await calls.CallAsync(peers[1].Id, method, request, default)).Error?.Kind);
+        }
+    }
+
+    private static string GetProtocol(string name) => $"/cluster-micro/{name}/1.0.0";
+
+    private static byte[] Parse(string text) =>
+    [
+        .. text.Split('\'')
+            .SelectMany((part, i) => i % 2 == 1 ? Encoding.UTF8.GetBytes(part) : Convert.FromHexString(part.Replace(" ", ""))),
+    ];
+
+    /// <summary>The registered service with fixed responses of its tracker and connector, and two bare hosts that call it.</summary>
+    public sealed class Server : IAsyncLifetime
+    {
+        private RegisteredPeer _peer = null!;
+
+        public Libp2pHost Trusted { get; } = new(new HostOptions { Key = PrivateKey.GenerateEd25519() });
+
+        public Libp2pHost Untrusted { get; } = new(new HostOptions { Key = PrivateKey.GenerateEd25519() });
+
+        public async Task InitializeAsync()
+        {
+            var local = new FixedResponses();
+            _peer = await RegisteredPeer.StartAsync(
+                variables: new() { ["CLUSTER_CRDT_TRUSTEDPEERS"] = Trusted.Id.ToString(), ["CLUSTER_DISABLEREPINNING"] = "false" },
+                substitute: services => services
+                    .AddSingleton(new V1.CopyService.CopyServiceClient(local))
+                    .AddSingleton(new V1.CopyReportService.CopyReportServiceClient(local))
+                    .AddSingleton(new V1.ScrubService.ScrubServiceClient(local))
+                    .AddSingleton(new V1.HealingService.HealingServiceClient(local))
+                    .AddSingleton(new V1.Tracker.TrackerClient(local))
+                    .AddSingleton(new V1.GraceService.GraceServiceClient(local)));
+            _peer.Get<Readiness>().SetReady();
+        }
+
+        public async Task DisposeAsync()
+        {
+            await Trusted.DisposeAsync();
+            await Untrusted.DisposeAsync();
+            await _peer.DisposeAsync();
+        }
+
+        public async Task<byte[]> ExchangeAsync(Libp2pHost caller, string name, byte[] request)
+        {
+            var host = _peer.Get<Libp2pHost>();
+            await caller.DialAsync(host.Id, host.ListenAddresses);
+            await using var stream = await caller.NewStreamAsync(host.Id, GetProtocol(name));
+            await stream.Output.WriteAsync(request);
+            var response = new MemoryStream();
+            await stream.Input.CopyToAsync(response);
+            return response.ToArray();
+        }
+    }
+
+    /// <summary>Responds to each call with the messages of its response type.</summary>
+    private sealed class FixedResponses : CallInvoker
+    {
+        private readonly IMessage[] _responses =
+        [
+            new V1.ConfirmCopiesResponse { Confirmations = { new V1.Confirmation { Confirmed = true } }, IpfsPeerId = "ipfs" },
+            new V1.ReportCopiesResponse { Header = new() { Presence = V1.PeerPresence.Present, IpfsPeerId = "ipfs" } },
+            new V1.ReportCopiesResponse { Complete = true },
+            new V1.ScrubResponse { Copies = 7 },
+            new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },
+            new V1.QueueSizeResponse { PinQueued = 5 },
+            new V1.EndGraceResponse { Ended = 1 },
+        ];
+
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => new(
+            Task.FromResult(_responses.OfType<TResponse>().Single()), Task.FromResult(Metadata.Empty), () => default, () => [], () => { });
+
+        public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => new(
+            new Reader<TResponse>(_responses), Task.FromResult(Metadata.Empty), () => default, () => [], () => { });
+
+        public override TResponse BlockingUnaryCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => throw new NotSupportedException();
+
+        public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options) => throw new NotSupportedException();
+
+        public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options) => throw new NotSupportedException();
+
+        private sealed class Reader<T>(IMessage[] responses) : IAsyncStreamReader<T>
+        {
+            private readonly Queue<T> _messages = new(responses.OfType<T>());
+            private T? _current;
+
+            public T Current => _current!;
+
+            public Task<bool> MoveNext(CancellationToken cancellationToken) => Task.FromResult(_messages.TryDequeue(out _current));
+        }
+    }
+}
