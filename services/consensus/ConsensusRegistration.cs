@@ -46,6 +46,7 @@ internal static class ConsensusRegistration
         var parts = service.Services;
         parts.AddSingleton(logger);
         parts.AddSingleton(Random.Shared);
+        parts.AddSingleton<IErrorTranslator, ErrorTranslator>();
         parts.AddSingleton(consensus);
         parts.AddSingleton(metrics);
         parts.AddSingleton<IPinTracker>(new PinTrackerClient(service.Context.Channels.For(ServiceName.Tracker)));

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Peering;
+using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Tests.Peering;
@@ -13,6 +13,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
 
@@ -60,7 +61,13 @@ internal sealed class GrpcTestPeer : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.ConfigureKestrel(k => k.ListenUnixSocket(socket, l => l.Protocols = HttpProtocols.Http2));
         builder.Services.AddSingleton(TimeProvider.System).AddSingleton(peer.Settings);
-        builder.Services.AddGrpc(options => configure?.Invoke(options));
+        builder.Services.AddSingleton(new ExceptionInterceptor(NullLogger<ExceptionInterceptor>.Instance, new ErrorTranslator(NullLogger.Instance)));
+        builder.Services.AddSingleton<ILogger>(NullLogger.Instance);
+        builder.Services.AddGrpc(options =>
+        {
+            options.Interceptors.Add<ExceptionInterceptor>();
+            configure?.Invoke(options);
+        });
         builder.Services.AddSingleton(peer.Parts).AddSingleton(peering).AddSingleton<IConsensus>(peer.Consensus).AddSingleton(peer.SelfPeer)
             .AddSingleton<IPinTracker>(peer.Tracker).AddSingleton<IIpfsConnector>(peer.Daemon).AddSingleton<IRemotePeers>(peer.Remote);
         builder.Services.AddSingleton<ClusterService>().AddSingleton<StateService>().AddSingleton<PeerNetworkService>();

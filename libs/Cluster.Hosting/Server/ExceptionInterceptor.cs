@@ -6,9 +6,9 @@ namespace Cluster.Hosting.Server;
 
 /// <summary>
 /// Maps exceptions of handlers to a status: an <see cref="RpcException"/> passes, cancellation of the call is CANCELLED. Anything else is a bug: it is logged with
-/// its stack trace and returned as INTERNAL with its message.
+/// its stack trace and returned as INTERNAL with its message. A service with an <see cref="IErrorTranslator"/> decides that itself.
 /// </summary>
-internal sealed class ExceptionInterceptor(ILogger<ExceptionInterceptor> logger) : Interceptor
+internal sealed class ExceptionInterceptor(ILogger<ExceptionInterceptor> logger, IErrorTranslator? translator = null) : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
@@ -67,6 +67,8 @@ internal sealed class ExceptionInterceptor(ILogger<ExceptionInterceptor> logger)
 
     private RpcException Status(Exception error, ServerCallContext context)
     {
+        if (translator is not null && error is not RpcException)
+            error = new RpcException(translator.Translate(error));
         switch (error)
         {
             case RpcException rpc:

@@ -23,18 +23,18 @@ internal static class ClusterRpcApi
     internal static IEnumerable<RpcMethod> Of(PeerRpcDependencies parts) =>
     [
         new UnaryMethod<bool, V1.PeerInfo>(
-            Id("ID"), RpcPolicy.Open, RpcMethodTable.ReadEmpty, WritePeer, ZeroPeer, (_, _, token) => parts.Self.DescribeAsync(token), CallDeadline),
+            Id("ID"), RpcPolicy.Open, EmptyCodec.Read, WritePeer, ZeroPeer, (_, _, token) => parts.Self.DescribeAsync(token), CallDeadline),
         new ServerStreamingMethod<bool, V1.PeerInfo>(
             Id("IDStream"), RpcPolicy.Open, null, WritePeer, (_, _, token) => OneAsync(parts.Self, token)),
         new UnaryMethod<bool, string>(
-            Id("Version"), RpcPolicy.Open, RpcMethodTable.ReadEmpty, PeerCodec.WriteVersion, static output => PeerCodec.WriteVersion(output, string.Empty),
+            Id("Version"), RpcPolicy.Open, EmptyCodec.Read, PeerCodec.WriteVersion, static output => PeerCodec.WriteVersion(output, string.Empty),
             (_, _, _) => new(LocalPeer.Version), CallDeadline),
         new UnaryMethod<PeerId, V1.PeerInfo>(
             Id("PeerAdd"), RpcPolicy.Open, ReadPeerId, WritePeer, ZeroPeer, (_, peer, token) => new(parts.Membership.AddAsync(peer, token)), CallDeadline),
         new ServerStreamingMethod<bool, V1.PeerInfo>(
             Id("Peers"), RpcPolicy.Trusted, null, WritePeer, (_, _, token) => parts.Membership.DescribeAllAsync(token)),
         new UnaryMethod<PeerId, bool>(
-            Id("PeerRemove"), RpcPolicy.Trusted, ReadPeerId, static (output, _) => RpcMethodTable.Empty(output), RpcMethodTable.Empty,
+            Id("PeerRemove"), RpcPolicy.Trusted, ReadPeerId, static (output, _) => EmptyCodec.Write(output), EmptyCodec.Write,
             async (_, peer, token) =>
             {
                 await parts.Membership.RemoveAsync(peer, token);
@@ -48,7 +48,7 @@ internal static class ClusterRpcApi
             Id("RecoverLocal"), RpcPolicy.Trusted, PinTrackerRpcApi.ReadCid, PinTrackerRpcApi.WriteRow(parts), PinTrackerRpcApi.ZeroRow,
             async (_, cid, token) => PinTrackerRpcApi.WithGlobalFields(await parts.Status.RecoverAsync(PinScope.All, PinTrackerRpcApi.Defined(cid), local: true, token)), CallDeadline),
         new UnaryMethod<bool, RepoGc>(
-            Id("RepoGCLocal"), parts.Options.RepoGcClosed ? RpcPolicy.Closed : RpcPolicy.Trusted, RpcMethodTable.ReadEmpty, IpfsCodec.Write, static output => IpfsCodec.Write(output, new RepoGc()),
+            Id("RepoGCLocal"), parts.Options.RepoGcClosed ? RpcPolicy.Closed : RpcPolicy.Trusted, EmptyCodec.Read, IpfsCodec.Write, static output => IpfsCodec.Write(output, new RepoGc()),
             async (_, _, token) => new RepoGc
             {
                 Peer = parts.Self.Id,

@@ -25,7 +25,7 @@ internal static class ConsensusRpcApi
     private static ServiceId Id(string method) => new("Consensus", method);
 
     private static UnaryMethod<Pin, bool> Write(string method, PeerRpcDependencies parts, Func<Pin, StateOperation> operation) => new(
-        Id(method), RpcPolicy.Trusted, ReadPin, static (output, _) => RpcMethodTable.Empty(output), RpcMethodTable.Empty,
+        Id(method), RpcPolicy.Trusted, ReadPin, static (output, _) => EmptyCodec.Write(output), EmptyCodec.Write,
         async (_, pin, token) =>
         {
             await parts.Operations.WriteAsync(PinScope.All, pin.Cid, [operation(pin)], token);
@@ -34,7 +34,7 @@ internal static class ConsensusRpcApi
         CallDeadline);
 
     private static UnaryMethod<PeerId, bool> Change(string method, Func<PeerId, CancellationToken, Task> change) => new(
-        Id(method), RpcPolicy.Trusted, static (ref MsgpackReader reader) => reader.Peer(), static (output, _) => RpcMethodTable.Empty(output), RpcMethodTable.Empty,
+        Id(method), RpcPolicy.Trusted, static (ref MsgpackReader reader) => reader.Peer(), static (output, _) => EmptyCodec.Write(output), EmptyCodec.Write,
         async (_, peer, token) =>
         {
             await change(peer, token);

@@ -19,11 +19,11 @@ internal static class IpfsConnectorRpcApi
     internal static IEnumerable<RpcMethod> Of(PeerRpcDependencies parts) =>
     [
         new DuplexStreamingMethod<NodeWithMeta, bool>(
-            Id("BlockStream"), RpcPolicy.Trusted, ReadBlock, static (output, _) => RpcMethodTable.Empty(output),
+            Id("BlockStream"), RpcPolicy.Trusted, ReadBlock, static (output, _) => EmptyCodec.Write(output),
             (_, blocks, token) => StoreAsync(parts, blocks, token)),
         new UnaryMethod<ByteString, bool>(
             Id("AbortUpload"), RpcPolicy.Trusted, static (ref MsgpackReader reader) => ByteString.CopyFrom(reader.Raw()),
-            static (output, _) => RpcMethodTable.Empty(output), RpcMethodTable.Empty,
+            static (output, _) => EmptyCodec.Write(output), EmptyCodec.Write,
             async (_, uploadId, token) =>
             {
                 await parts.Daemon.AbortUploadAsync(uploadId, token);
@@ -31,7 +31,7 @@ internal static class IpfsConnectorRpcApi
             },
             CallDeadline),
         new UnaryMethod<bool, IpfsRepoStat>(
-            Id("RepoStat"), RpcPolicy.Trusted, RpcMethodTable.ReadEmpty, IpfsCodec.Write, static output => IpfsCodec.Write(output, default(IpfsRepoStat)),
+            Id("RepoStat"), RpcPolicy.Trusted, EmptyCodec.Read, IpfsCodec.Write, static output => IpfsCodec.Write(output, default(IpfsRepoStat)),
             async (_, _, token) =>
             {
                 var stat = await parts.Daemon.RepoStatAsync(token);
@@ -39,7 +39,7 @@ internal static class IpfsConnectorRpcApi
             },
             CallDeadline),
         new UnaryMethod<bool, IReadOnlyList<PeerId>>(
-            Id("SwarmPeers"), RpcPolicy.Trusted, RpcMethodTable.ReadEmpty, static (output, peers) => output.List(peers, static (to, peer) => to.Peer(peer)),
+            Id("SwarmPeers"), RpcPolicy.Trusted, EmptyCodec.Read, static (output, peers) => output.List(peers, static (to, peer) => to.Peer(peer)),
             static output => output.Nil(),
             async (_, _, token) => ToPeers(await parts.Daemon.SwarmPeersAsync(token)), CallDeadline),
     ];

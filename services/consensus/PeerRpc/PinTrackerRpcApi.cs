@@ -12,12 +12,6 @@ namespace Cluster.Consensus.PeerRpc;
 /// <summary>The methods of <c>PinTracker</c> that others may call.</summary>
 internal static class PinTrackerRpcApi
 {
-    /// <summary>
-    /// The list of all statuses in the order of the CIDs' bytes. v1.1.6 lacks it, and its <c>StatusAll</c> has another order, so that its lists must be sorted
-    /// before they are merged.
-    /// </summary>
-    internal static readonly ServiceId SortedStatusAll = new("PinTracker", "StatusAllSorted");
-
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
 
     internal static IEnumerable<RpcMethod> Of(PeerRpcDependencies parts) =>
@@ -32,7 +26,7 @@ internal static class PinTrackerRpcApi
             Id("Recover"), RpcPolicy.Trusted, ReadCid, WriteRow(parts), ZeroRow,
             (_, cid, token) => parts.Tracker.RecoverAsync(Defined(cid), parts.Consensus.State.LastChangeOf(cid), token), CallDeadline),
         StatusAll(Id("StatusAll"), parts),
-        StatusAll(SortedStatusAll, parts),
+        StatusAll(RemotePinTracker.SortedStatusAll, parts),
     ];
 
     /// <summary>Writes the rows of a tracker's pages, for one call.</summary>

@@ -80,7 +80,7 @@ public sealed class RemotePeers : IRemotePeers
 
     /// <inheritdoc/>
     public async Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken) => await _calls.CallAsync(
-        peer, new ServiceId("Cluster", "PeerRemove"), writer => writer.Peer(removed), RpcMethodTable.ReadEmpty, null, cancellationToken);
+        peer, new ServiceId("Cluster", "PeerRemove"), writer => writer.Peer(removed), EmptyCodec.Read, null, cancellationToken);
 
     /// <inheritdoc/>
     public IPinTracker TrackerOf(PeerId peer) => PeerOf(peer).Tracker;

@@ -12,6 +12,12 @@ namespace Cluster.Consensus.PeerRpc;
 /// <summary>The tracker of another peer. Sequence numbers mean nothing there and are not sent.</summary>
 internal sealed class RemotePinTracker(PeerId peer, PeerRpcClient calls, TimeProvider clock) : IPinTracker
 {
+    /// <summary>
+    /// The list of all statuses in the order of the CIDs' bytes. v1.1.6 lacks it, and its <c>StatusAll</c> has another order, so that its lists must be sorted
+    /// before they are merged.
+    /// </summary>
+    internal static readonly ServiceId SortedStatusAll = new("PinTracker", "StatusAllSorted");
+
     /// <summary>Time for which a peer counts as v1.1.6 after it rejected a method that v1.1.6 does not have. It may have been upgraded by then.</summary>
     private static readonly TimeSpan GoPeerTtl = TimeSpan.FromMinutes(10);
 
@@ -53,7 +59,7 @@ internal sealed class RemotePinTracker(PeerId peer, PeerRpcClient calls, TimePro
     {
         if (!IsGoPeer())
         {
-            await using var sorted = PagesAsync(PinTrackerRpcApi.SortedStatusAll, writer => writer.Signed(statusMask), null, cancellationToken)
+            await using var sorted = PagesAsync(SortedStatusAll, writer => writer.Signed(statusMask), null, cancellationToken)
                 .GetAsyncEnumerator(cancellationToken);
             if (await MoveNextAsync(sorted) is { } any)
             {

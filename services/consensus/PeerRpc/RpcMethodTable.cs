@@ -1,5 +1,4 @@
 using Cluster.Consensus.PeerRpc.Calls;
-using Cluster.Consensus.PeerRpc.Msgpack;
 
 namespace Cluster.Consensus.PeerRpc;
 
@@ -28,16 +27,4 @@ public static class RpcMethodTable
             .Concat(IpfsConnectorRpcApi.Of(parts))
             .Concat(ConsensusRpcApi.Of(parts))
             .Concat(Closed.SelectMany(service => service.Methods.Select(method => new ClosedMethod(new ServiceId(service.Service, method)))));
-
-    /// <summary>Reads an empty argument.</summary>
-    internal static bool ReadEmpty(ref MsgpackReader reader)
-    {
-        var fields = reader.Struct([]);
-        while (fields.Next(ref reader, out _))
-            reader.Skip();
-        return true;
-    }
-
-    /// <summary>Writes an empty reply.</summary>
-    internal static void Empty(MsgpackWriter output) => output.MapHeader(0);
 }

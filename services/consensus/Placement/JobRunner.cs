@@ -128,7 +128,7 @@ public sealed class JobRunner : IAsyncDisposable
 
                 if (_timeProvider.GetElapsedTime(reported) >= ReportInterval)
                 {
-                    PlacementLog.Progress(_logger, job, progress.Examined, progress.Changed, progress.Failed);
+                    JobLog.Progress(_logger, job, progress.Examined, progress.Changed, progress.Failed);
                     reported = _timeProvider.GetTimestamp();
                 }
             }
@@ -138,7 +138,7 @@ public sealed class JobRunner : IAsyncDisposable
             }
             catch (Exception e)
             {
-                PlacementLog.StepFailed(_logger, job, e.Message);
+                JobLog.StepFailed(_logger, Failures.IsExpected(e) ? null : e, job, e.Message);
                 interrupted = true;
                 await PauseAsync(RetryDelay, cancellationToken);
             }

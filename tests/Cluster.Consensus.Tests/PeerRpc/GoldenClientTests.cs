@@ -119,7 +119,7 @@ public sealed class GoldenClientTests
     /// <summary>A peer with recorded responses; methods that v1.1.6 lacks are missing here too.</summary>
     private sealed class RecordedGoPeer : IAsyncDisposable
     {
-        private static readonly ServiceId[] UnknownMethods = [PinTrackerRpcApi.SortedStatusAll];
+        private static readonly ServiceId[] UnknownMethods = [RemotePinTracker.SortedStatusAll];
 
         private readonly Libp2pHost _host;
         private readonly byte[] _answer;
