@@ -196,6 +196,19 @@ public readonly struct Cid : IEquatable<Cid>, IComparable<Cid>
     /// <summary>The same content as version 1; itself when it is.</summary>
     public Cid ToV1() => IsDefined && Version == 0 ? CreateV1(Multicodec.DagPb, Multihash) : this;
 
+    /// <summary>Converts between versions 0 and 1. Only DAG-PB with a whole SHA2-256 hash has both.</summary>
+    /// <returns>Whether the content has a CID of the other version.</returns>
+    public bool TryGetOtherVersion(out Cid other)
+    {
+        other = Bytes switch
+        {
+            [0x12, 32, ..] when Version == 0 => ToV1(),
+            [1, 0x70, 0x12, 32, ..] => CreateV0(Multihash),
+            _ => default,
+        };
+        return other.IsDefined;
+    }
+
     /// <summary>Returns the canonical text: base58 for version 0, multibase base32 for version 1; <c>b</c> (as go-cid does) when undefined.</summary>
     public override string ToString() => _bytes switch
     {

@@ -20,6 +20,24 @@ public sealed partial class KuboClient
     public Task ReadCarAsync(Cid root, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
         ReadPartsAsync($"dag/export?arg={root}&progress=false", onRead, cancellationToken);
 
+    /// <summary>Passes on the parts of a file or directory as a tar archive, each valid until its task completes.</summary>
+    public Task ReadTarAsync(Cid root, string path, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken) =>
+        ReadPartsAsync($"get?arg={EscapePath(root, path)}&archive=true", onRead, cancellationToken);
+
+    /// <summary>Describes a file or directory below a root. The sizes are those that its own root states.</summary>
+    public async Task<(Cid Cid, bool IsDirectory, ulong Size, ulong DagSize)> StatFileAsync(
+        Cid root, string path, CancellationToken cancellationToken)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostAsync($"files/stat?arg={EscapePath(root, path)}", timeout);
+        using var document = await response.ReadDocumentAsync();
+        var entry = document.RootElement;
+        var isDirectory = JsonFields.Text(entry, "Type") == "directory";
+        return Cid.TryParse(JsonFields.Text(entry, "Hash"), out var cid, out var error)
+            ? (cid, isDirectory, JsonFields.Size(entry, "Size"), JsonFields.Size(entry, "CumulativeSize"))
+            : throw new InvalidKuboResponseException(error);
+    }
+
     /// <summary>Lists a directory below a root, with the types as UnixFS numbers them. A file has no entries.</summary>
     public async IAsyncEnumerable<(string Name, Cid Cid, uint Type, ulong Size)> ListFilesAsync(
         Cid root, string path, [EnumeratorCancellation] CancellationToken cancellationToken)

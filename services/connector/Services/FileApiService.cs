@@ -12,10 +12,10 @@ public sealed class FileApiService(KuboClient kubo, IHostApplicationLifetime app
     /// <inheritdoc/>
     public override Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<ReadFileResponse> responseStream, ServerCallContext context) =>
-        RunAsync(context, ended =>
+        RunAsync(context, request.Path, ended =>
         {
-            return request.Car
-                ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
+            return request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
+                : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
                 : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended);
 
             Task SendAsync(ReadOnlyMemory<byte> part) =>
@@ -25,21 +25,46 @@ public sealed class FileApiService(KuboClient kubo, IHostApplicationLifetime app
     /// <inheritdoc/>
     public override Task ListFiles(
         ListFilesRequest request, IServerStreamWriter<ListFilesResponse> responseStream, ServerCallContext context) =>
-        RunAsync(context, async ended =>
+        RunAsync(context, request.Path, async ended =>
         {
             await foreach (var (name, cid, type, size) in kubo.ListFilesAsync(request.Cid.ToCid(), request.Path, ended))
                 await responseStream.WriteAsync(new() { Name = name, Cid = cid.ToByteString(), Type = type, Size = size }, ended);
         });
 
-    // Kubo tells its errors apart by their texts only.
-    private static Status? ToStatus(string message) => message switch
+    /// <inheritdoc/>
+    public override async Task<StatFileResponse> StatFile(StatFileRequest request, ServerCallContext context)
     {
-        _ when message.Contains("no link named", StringComparison.Ordinal) => new(StatusCode.NotFound, message),
-        "this dag node is a directory" => new(StatusCode.FailedPrecondition, "this is a directory: list it, or read it as a CAR"),
+        var response = new StatFileResponse();
+        await RunAsync(context, request.Path, async ended =>
+        {
+            try
+            {
+                var (cid, isDirectory, size, dagSize) = await kubo.StatFileAsync(request.Cid.ToCid(), request.Path, ended);
+                response = new() { Cid = cid.ToByteString(), Directory = isDirectory, Size = size, DagSize = dagSize };
+            }
+            catch (KuboResponseException error) when (request.Path.Length == 0 && IsOtherData(error.DaemonMessage ?? ""))
+            {
+                // The empty response says so.
+            }
+        });
+        return response;
+    }
+
+    // Kubo tells its errors apart by their texts only. The second text is that of a path that leads into a file.
+    private static Status? ToStatus(string message, string path) => message switch
+    {
+        _ when message.Contains("no link named", StringComparison.Ordinal) || message.Contains("wrong kind", StringComparison.Ordinal) =>
+            new(StatusCode.NotFound, $"the pin has no file or directory \"{path}\""),
+        "this dag node is a directory" =>
+            new(StatusCode.FailedPrecondition, "this is a directory: list it, name a file in it, or read it as an archive"),
+        _ when IsOtherData(message) => new(StatusCode.FailedPrecondition, "this is neither a file nor a directory: read the pin as a CAR"),
         _ => null,
     };
 
-    private async Task RunAsync(ServerCallContext context, Func<CancellationToken, Task> read) =>
+    private static bool IsOtherData(string message) =>
+        message.Contains("not unixfs node", StringComparison.Ordinal) || message.Contains("unknown node type", StringComparison.Ordinal);
+
+    private async Task RunAsync(ServerCallContext context, string path, Func<CancellationToken, Task> read) =>
         await GrpcErrors.MapAsync(context, application, async ended =>
         {
             try
@@ -47,9 +72,14 @@ public sealed class FileApiService(KuboClient kubo, IHostApplicationLifetime app
                 await read(ended);
                 return true;
             }
-            catch (KuboResponseException error) when (ToStatus(error.DaemonMessage ?? "") is { } status)
+            catch (KuboResponseException error) when (ToStatus(error.DaemonMessage ?? "", path) is { } status)
             {
                 throw new RpcException(status);
+            }
+            catch (KuboUnreachableException error)
+            {
+                var message = $"the IPFS daemon of this peer does not answer; start it, or read through another peer: {error.Message}";
+                throw new RpcException(new(StatusCode.Unavailable, message));
             }
         });
 }

@@ -8,9 +8,15 @@ internal static partial class QuerySecrets
     // Of "ipfs --api-auth", which sends its options in the query, too.
     private const string Name = "api-auth=";
 
-    /// <summary>Returns a request target without the values of its credentials.</summary>
-    public static string Remove(string target) => target.Contains(Name, StringComparison.Ordinal) ? Values().Replace(target, "***") : target;
+    // Of the links with which browsers read content.
+    private const string LinkName = "secret=";
 
-    [GeneratedRegex($"(?<=[?&]{Name})[^&]*")]
+    /// <summary>Returns a request target without the values of its credentials.</summary>
+    public static string Remove(string target) =>
+        target.Contains(Name, StringComparison.Ordinal) || target.Contains(LinkName, StringComparison.Ordinal)
+            ? Values().Replace(target, "***")
+            : target;
+
+    [GeneratedRegex($"(?<=[?&](?:{Name}|{LinkName}))[^&]*")]
     private static partial Regex Values();
 }

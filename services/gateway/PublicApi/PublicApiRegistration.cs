@@ -9,15 +9,20 @@ namespace Cluster.Gateway.PublicApi;
 /// <summary>The services of <c>ipfscluster.api.v1</c>.</summary>
 internal static class PublicApiRegistration
 {
-    public static void Add(ServiceBuilder service) => service.Services.AddSingleton(provider => new PublicApiRouter(
-        () => CreateServices(provider),
-        CreatePlainRoutes,
-        provider.GetRequiredService<IHostApplicationLifetime>(),
-        provider.GetRequiredService<TimeProvider>(),
-        service.Logger("restapi")));
+    public static void Add(ServiceBuilder service)
+    {
+        service.Services.AddSingleton(provider => new Content.ContentLinks(provider.GetRequiredService<TimeProvider>()));
+        service.Services.AddSingleton(provider => new PublicApiRouter(
+            () => CreateServices(provider),
+            () => CreatePlainRoutes(provider),
+            provider.GetRequiredService<IHostApplicationLifetime>(),
+            provider.GetRequiredService<TimeProvider>(),
+            service.Logger("restapi")));
+    }
 
     private static ApiService[] CreateServices(IServiceProvider provider)
     {
+        var links = provider.GetRequiredService<Content.ContentLinks>();
         var peer = provider.GetRequiredService<ServiceClients>();
         var stopping = provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var directory = new Operations.PeerDirectory(peer, stopping);
@@ -32,7 +37,7 @@ internal static class PublicApiRegistration
             {
                 GetPinningServiceUrl = () => pinningService?.Url,
             }.Service,
-            new Content.ContentApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
+            new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
             new Events.WebhookApi(peer).Service,
             new Users.UserApi(peer, provider.GetRequiredService<KeyRing>()).Service,
@@ -40,6 +45,13 @@ internal static class PublicApiRegistration
         ];
     }
 
-    /// <summary>Returns the routes under <c>/api/v1/</c> that are no methods.</summary>
-    private static Route[] CreatePlainRoutes() => [.. OpenApiEndpoint.Routes];
+    /// <summary>Returns the routes under <c>/api/v1/</c> that are no methods, or that replace the route of a method.</summary>
+    private static Route[] CreatePlainRoutes(IServiceProvider provider) =>
+    [
+        .. OpenApiEndpoint.Routes,
+        .. new Content.ContentRoutes(
+            provider.GetRequiredService<ServiceClients>(),
+            provider.GetRequiredService<Content.ContentLinks>(),
+            provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping).Routes,
+    ];
 }

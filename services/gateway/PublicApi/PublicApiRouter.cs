@@ -21,7 +21,8 @@ internal sealed class PublicApiRouter : IApiExtension, IDisposable
         ILogger logger)
     {
         var services = new Lazy<ApiService[]>(createServices);
-        _json = new(() => new Router([.. createPlainRoutes(), .. JsonRoutes.Create(Bind(services.Value), timeProvider)]));
+        _json = new(() => new Router(
+            createPlainRoutes().UnionBy(JsonRoutes.Create(Bind(services.Value), timeProvider), route => (route.Method, route.Pattern))));
         _grpc = new(() => new GrpcRoutes(Bind(StandardServices.AddTo(services.Value, lifetime))));
 
         ApiMethod[] Bind(ApiService[] all) =>

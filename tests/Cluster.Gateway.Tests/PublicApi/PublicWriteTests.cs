@@ -18,7 +18,7 @@ public sealed class PublicWriteTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _peer = await FakePeer.StartAsync();
-        var content = new ContentApi(_peer.Client, _peer.Log.CreateLogger("adder"));
+        var content = new ContentApi(_peer.Client, new(TimeProvider.System), _peer.Log.CreateLogger("adder"));
         _api = await PublicApiFixture.StartAsync([new PinApi(_peer.Client).Service, content.Service]);
     }
 

@@ -29,6 +29,7 @@ async function callPins(call, each) {
   for (let left = 300; left > 0 && !(await call('PlanPin', { minCopies: 1, maxCopies: 1 })).possible; left--) await setTimeout(200);
   const [{ cid }] = (await call('Add', { options: { pin: options, wait }, path: 'notes/a.txt', data: btoa('text') })).roots;
   await call('ReadContent', { cid, path: 'a.txt' });
+  await each('GetContentInfo CreateContentLink', { cid, path: 'a.txt' });
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
   await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins', { cids: [cid] });

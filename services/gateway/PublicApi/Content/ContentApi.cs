@@ -4,25 +4,26 @@ using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Pins;
-using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
 using AddResponse = Cluster.Contracts.Api.V1.AddResponse;
-using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Content;
 
 /// <summary>The handlers of <see cref="ContentService"/>.</summary>
-internal sealed class ContentApi(ServiceClients peer, ILogger logger) : ContentService.ContentServiceBase
+internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogger logger) : ContentService.ContentServiceBase
 {
-    private const int FirstCopyTimeoutSeconds = 10;
+    private readonly ContentReader _reader = new(peer);
 
     public ApiService Service => new(ContentService.Descriptor, binder => ContentService.BindService(binder, this), new()
     {
         [nameof(Add)] = Permission.WritePins,
         [nameof(ReadContent)] = Permission.ReadOwnPins,
         [nameof(ListDirectory)] = Permission.ReadOwnPins,
+        [nameof(GetContentInfo)] = Permission.ReadOwnPins,
+        [nameof(CreateContentLink)] = Permission.ReadOwnPins,
     });
 
     public override async Task<AddResponse> Add(IAsyncStreamReader<AddRequest> requestStream, ServerCallContext context)
@@ -46,44 +47,42 @@ internal sealed class ContentApi(ServiceClients peer, ILogger logger) : ContentS
     public override async Task ReadContent(
         ReadContentRequest request, IServerStreamWriter<ReadContentResponse> responseStream, ServerCallContext context)
     {
-        if (request.Offset < 0 || request.Length < 0)
-            throw ApiStatus.InvalidArgument(request.Offset < 0 ? "offset" : "length", "it cannot be negative");
-        if (request.Car && request is not { Path: "", Offset: 0, Length: 0 })
-            throw ApiStatus.InvalidArgument("car", "a CAR holds the whole pin: leave out path, offset and length");
-        var read = new V1.ReadFileRequest
-        {
-            Path = string.Join('/', EntryPaths.Split(request.Path)),
-            Cid = await FindPinAsync(request.Cid, context.CancellationToken),
-            Offset = request.Offset,
-            Length = request.Length,
-            Car = request.Car,
-        };
-        await RelayAsync(call => peer.Files.ReadFile(read, call), part => new() { Data = part.Data }, responseStream, context);
+        ContentReader.Validate(request);
+        var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
+        await context.GetRequest().BeginUploadAsync();
+        await foreach (var part in _reader.ReadAsync(target, request, context.CancellationToken))
+            await responseStream.WriteAsync(new() { Data = part.Data }, context.CancellationToken);
     }
 
     public override async Task ListDirectory(
         ListDirectoryRequest request, IServerStreamWriter<ContentEntry> responseStream, ServerCallContext context)
     {
-        var list = new V1.ListFilesRequest
-        {
-            Path = string.Join('/', EntryPaths.Split(request.Path)),
-            Cid = await FindPinAsync(request.Cid, context.CancellationToken),
-        };
-        await RelayAsync(call => peer.Files.ListFiles(list, call), ToEntry, responseStream, context);
+        var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
+        await context.GetRequest().BeginUploadAsync();
+        await foreach (var entry in _reader.ListAsync(target, context.CancellationToken))
+            await responseStream.WriteAsync(entry, context.CancellationToken);
     }
 
-    private static ContentEntry ToEntry(V1.ListFilesResponse entry) => new()
+    public override async Task<ContentInfo> GetContentInfo(GetContentInfoRequest request, ServerCallContext context)
     {
-        Name = entry.Name,
-        Cid = ApiFields.FormatCid(entry.Cid),
-        SizeBytes = (long)entry.Size,
-        Type = (UnixFsType)entry.Type switch
+        var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
+        return await _reader.DescribeAsync(target, context.CancellationToken);
+    }
+
+    public override async Task<ContentLink> CreateContentLink(CreateContentLinkRequest request, ServerCallContext context)
+    {
+        var target = await _reader.FindAsync(request.Cid, request.Path, context.CancellationToken);
+        var info = await _reader.DescribeAsync(target, context.CancellationToken);
+        var read = new ReadContentRequest
         {
-            UnixFsType.Directory or UnixFsType.HamtShard => EntryType.Directory,
-            UnixFsType.Symlink => EntryType.Symlink,
-            _ => EntryType.File,
-        },
-    };
+            Cid = target.Root.ToString(),
+            Path = target.Path,
+            Tar = info.Type == EntryType.Directory,
+            Car = info.Type == EntryType.Unspecified,
+        };
+        var (secret, expires) = links.Add(read, CurrentCaller.Value, context.GetRequest().Revocation.Token);
+        return new() { Url = ContentRoutes.GetLinkUrl(target, secret), ExpireTime = expires.ToTimestamp(), Info = info };
+    }
 
     private static AddParameters ToParameters(AddOptions options)
     {
@@ -131,36 +130,6 @@ internal sealed class ContentApi(ServiceClients peer, ILogger logger) : ContentS
 
         AddedRoot ToRoot(Cid cid, ImportOutput entry) =>
             new() { Path = parameters.Wrap ? "" : entry.Name, Cid = cid.ToString(), SizeBytes = (long)entry.Size };
-    }
-
-    /// <summary>Requires a pin that the caller may see. Otherwise the API would be an open IPFS gateway.</summary>
-    private async Task<ByteString> FindPinAsync(string cid, CancellationToken cancellationToken)
-    {
-        var result = await peer.CallAsync(new() { Allocation = new() { Cid = ApiFields.ParseCid(cid, "cid") } }, cancellationToken);
-
-        // A read fetches what the cluster lacks, and no quota would count that.
-        if (CurrentCaller.Owner is not null)
-        {
-            var wait = new PinWait { Copies = 1, Timeout = new() { Seconds = FirstCopyTimeoutSeconds } };
-            await new PinStatusReader(peer).ReadAsync(cid, wait, cancellationToken);
-        }
-
-        return result.Pin.Cid;
-    }
-
-    private async Task RelayAsync<TSource, T>(
-        Func<CallOptions, AsyncServerStreamingCall<TSource>> open,
-        Func<TSource, T> convert,
-        IServerStreamWriter<T> responses,
-        ServerCallContext context)
-    {
-        await context.GetRequest().BeginUploadAsync();
-        var (call, hasMessage) = await peer.OpenAsync(context.Method, open, ServiceClients.ListDeadline, context.CancellationToken);
-        using (call)
-        {
-            for (; hasMessage; hasMessage = await call.ResponseStream.MoveNext(context.CancellationToken))
-                await responses.WriteAsync(convert(call.ResponseStream.Current), context.CancellationToken);
-        }
     }
 
     /// <summary>Keeps the last output of each top-level entry, which is that of its root.</summary>

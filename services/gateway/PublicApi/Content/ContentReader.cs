@@ -1,0 +1,146 @@
+using System.Runtime.CompilerServices;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.PublicApi.Pins;
+using Grpc.Core;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Gateway.PublicApi.Content;
+
+/// <summary>Reads pinned content through the local IPFS daemon, which fetches the blocks that it lacks from other peers.</summary>
+internal sealed class ContentReader(ServiceClients peer)
+{
+    // Together with one count of the copies, this stays below the ten seconds that the API promises.
+    private const int FirstCopyTimeoutSeconds = 6;
+
+    private readonly PinStatusReader _statuses = new(peer);
+
+    /// <summary>Rejects a request whose fields contradict each other.</summary>
+    public static void Validate(ReadContentRequest request)
+    {
+        if (request.Offset < 0 || request.Length < 0)
+            throw ApiStatus.InvalidArgument(request.Offset < 0 ? "offset" : "length", "it cannot be negative");
+        if (request.Car && request is not { Path: "", Offset: 0, Length: 0, Tar: false })
+            throw ApiStatus.InvalidArgument("car", "a CAR holds the whole pin: leave out path, offset, length and tar");
+        if (request.Tar && request is not { Offset: 0, Length: 0 })
+            throw ApiStatus.InvalidArgument("tar", "an archive is read whole: leave out offset and length");
+    }
+
+    /// <summary>Requires a pin that the caller may see. Otherwise the API would be an open IPFS gateway.</summary>
+    public async Task<ContentTarget> FindAsync(string cid, string path, CancellationToken cancellationToken)
+    {
+        var names = EntryPaths.Split(path);
+        var given = ApiFields.ParseCid(cid, "cid").ToCid();
+        var pin = await FindPinAsync(given, cancellationToken)
+            ?? (given.TryGetOtherVersion(out var other) ? await FindPinAsync(other, cancellationToken) : null)
+            ?? throw ApiStatus.Create(
+                StatusCode.NotFound,
+                "NOT_FOUND",
+                $"{cid} is not pinned: pin it first. To read a file in a pinned directory, name the CID of that directory and the path.");
+        var root = pin.Cid.ToCid();
+
+        // A read fetches what the cluster lacks, and no quota would count that.
+        if (CurrentCaller.Owner is not null)
+        {
+            var wait = new PinWait { Copies = 1, Timeout = new() { Seconds = FirstCopyTimeoutSeconds } };
+            var status = (await _statuses.ReadAsync([root.ToString()], wait, cancellationToken)).Values.Single();
+            if (PinStatusReader.GetError(status, wait) is { } error)
+                throw error.StatusCode == StatusCode.DeadlineExceeded ? StallWatcher.CreateNoCopyError(status) : error;
+        }
+
+        return new(root, string.Join('/', names), names is [.., var last] ? last : pin.Options?.Name ?? "");
+    }
+
+    public async Task<ContentInfo> DescribeAsync(ContentTarget target, CancellationToken cancellationToken)
+    {
+        var request = new V1.StatFileRequest { Cid = target.Root.ToByteString(), Path = target.Path };
+        using var watcher = Watch(target, cancellationToken);
+        var entry = await watcher.WaitAsync(
+            peer.UnaryAsync("StatFile", call => peer.Files.StatFileAsync(request, call), ServiceClients.ListDeadline, watcher.Token));
+        var type = entry.Cid.IsEmpty ? EntryType.Unspecified : entry.Directory ? EntryType.Directory : EntryType.File;
+        return new()
+        {
+            Name = target.Name,
+            Cid = entry.Cid.IsEmpty ? target.Root.ToString() : ApiFields.FormatCid(entry.Cid),
+            Type = type,
+            SizeBytes = long.CreateSaturating(entry.Size),
+            DagSizeBytes = long.CreateSaturating(entry.DagSize),
+            MediaType = type == EntryType.File ? MediaTypes.FindByName(target.Name) ?? await GuessTypeAsync(target, cancellationToken) : "",
+        };
+    }
+
+    /// <summary>Streams the target in the form and range of a request that has passed <see cref="Validate"/>.</summary>
+    public IAsyncEnumerable<V1.ReadFileResponse> ReadAsync(
+        ContentTarget target, ReadContentRequest form, CancellationToken cancellationToken)
+    {
+        var request = new V1.ReadFileRequest
+        {
+            Cid = target.Root.ToByteString(),
+            Path = target.Path,
+            Offset = form.Offset,
+            Length = form.Length,
+            Car = form.Car,
+            Tar = form.Tar,
+        };
+        return StreamAsync("ReadFile", call => peer.Files.ReadFile(request, call), target, cancellationToken);
+    }
+
+    public IAsyncEnumerable<ContentEntry> ListAsync(ContentTarget target, CancellationToken cancellationToken)
+    {
+        var request = new V1.ListFilesRequest { Cid = target.Root.ToByteString(), Path = target.Path };
+        return StreamAsync("ListFiles", call => peer.Files.ListFiles(request, call), target, cancellationToken).Select(ToEntry);
+    }
+
+    private static ContentEntry ToEntry(V1.ListFilesResponse entry) => new()
+    {
+        Name = entry.Name,
+        Cid = ApiFields.FormatCid(entry.Cid),
+        SizeBytes = long.CreateSaturating(entry.Size),
+        Type = (UnixFsType)entry.Type switch
+        {
+            UnixFsType.Directory or UnixFsType.HamtShard => EntryType.Directory,
+            UnixFsType.Symlink => EntryType.Symlink,
+            _ => EntryType.File,
+        },
+    };
+
+    private StallWatcher Watch(ContentTarget target, CancellationToken cancellationToken) =>
+        new(token => _statuses.ReadAsync(target.Root.ToString(), null, token), peer.Time, cancellationToken);
+
+    private async Task<V1.Pin?> FindPinAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await peer.CallAsync(new() { Allocation = new() { Cid = cid.ToByteString() } }, cancellationToken)).Pin;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    private async Task<string> GuessTypeAsync(ContentTarget target, CancellationToken cancellationToken)
+    {
+        var start = new List<byte>();
+        await foreach (var part in ReadAsync(target, new() { Length = MediaTypes.SampleLength }, cancellationToken))
+            start.AddRange(part.Data.Span);
+        return MediaTypes.Guess([.. start]);
+    }
+
+    private async IAsyncEnumerable<T> StreamAsync<T>(
+        string name,
+        Func<CallOptions, AsyncServerStreamingCall<T>> open,
+        ContentTarget target,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var watcher = Watch(target, cancellationToken);
+        var (call, hasMessage) = await watcher.WaitAsync(peer.OpenAsync(name, open, ServiceClients.ListDeadline, watcher.Token));
+        using (call)
+        {
+            for (; hasMessage; hasMessage = await watcher.WaitAsync(call.ResponseStream.MoveNext(watcher.Token)))
+                yield return call.ResponseStream.Current;
+        }
+    }
+}

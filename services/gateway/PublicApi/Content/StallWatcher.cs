@@ -1,0 +1,81 @@
+using Cluster.Contracts.Api.V1;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi.Content;
+
+/// <summary>
+/// Ends a read that gets no data. An IPFS daemon searches for minutes for a block that nobody has, so while it is silent this class
+/// counts the copies of the pin. A read that makes progress costs no count. Not thread-safe.
+/// </summary>
+internal sealed class StallWatcher(
+    Func<CancellationToken, Task<PinStatus>> countCopiesAsync, TimeProvider timeProvider, CancellationToken cancellationToken)
+    : IDisposable
+{
+    // A busy peer can miss one count.
+    private const int MaxCountsWithoutCopy = 2;
+
+    private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+
+    /// <summary>The token for the calls of the read. It is cancelled on disposal, which stops the search of the IPFS daemon.</summary>
+    public CancellationToken Token => _ended.Token;
+
+    public static RpcException CreateNoCopyError(PinStatus status)
+    {
+        var holders = string.Join(", ", status.Copies.Select(copy => $"{GetName(copy)} {Describe(copy.State)}"));
+        var reason = holders.Length > 0 ? $": {holders}" : status.Error.Length > 0 ? $": {status.Error}" : "";
+        var message = $"no reachable peer has a whole copy of {status.Cid}{reason}. Try again when a peer has one.";
+        return ApiStatus.Create(StatusCode.Unavailable, "NO_COPY_AVAILABLE", message);
+    }
+
+    /// <summary>Waits for the next step of the read.</summary>
+    /// <exception cref="RpcException">No peer has a copy, or none has sent data for a minute.</exception>
+    public async ValueTask<T> WaitAsync<T>(Task<T> step)
+    {
+        var (started, countsWithoutCopy) = (timeProvider.GetTimestamp(), 0);
+        while (!step.IsCompleted)
+        {
+            await ((Task)step).WaitAsync(CountInterval, timeProvider, Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (step.IsCompleted)
+                break;
+            Token.ThrowIfCancellationRequested();
+            var counting = countCopiesAsync(Token);
+            if (await Task.WhenAny(step, counting) == step)
+                break;
+            var status = await counting;
+            countsWithoutCopy = status.GoodCopies > 0 ? 0 : countsWithoutCopy + 1;
+            if (countsWithoutCopy == MaxCountsWithoutCopy)
+                throw CreateNoCopyError(status);
+            if (timeProvider.GetElapsedTime(started) >= StallTimeout)
+                throw CreateStallError(status);
+        }
+
+        return await step;
+    }
+
+    public void Dispose()
+    {
+        _ended.Cancel();
+        _ended.Dispose();
+    }
+
+    private static RpcException CreateStallError(PinStatus status) => ApiStatus.Create(
+        StatusCode.DeadlineExceeded,
+        "DEADLINE_EXCEEDED",
+        $"the cluster has a copy of {status.Cid}, but the IPFS daemon of this peer received no data for a minute. "
+        + "Read through a peer that has the copy, and check that the IPFS daemons can connect to each other.");
+
+    private static string GetName(PinCopy copy) => $"peer \"{(copy.PeerName.Length > 0 ? copy.PeerName : copy.Peer)}\"";
+
+    private static string Describe(PinCopyState state) => state switch
+    {
+        PinCopyState.Queued or PinCopyState.Pinning => "has not fetched it yet",
+        PinCopyState.Failed => "failed to fetch it",
+        PinCopyState.Damaged => "has a damaged copy",
+        PinCopyState.Unreachable => "is offline",
+        PinCopyState.Pinned or PinCopyState.Retained => "has a copy that does not count",
+        _ => "did not report its copy",
+    };
+}
