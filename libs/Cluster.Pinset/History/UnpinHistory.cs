@@ -38,17 +38,16 @@ public sealed class UnpinHistory
             ? [.. GetTimeKey(time.UtcTicks, cid.Bytes), 0]
             : GetTimeKey(Math.Max(OldestTicks, NowTicks - maxAge.Ticks), []);
         var end = GetTimeKey(NowTicks + 1, []);
-        for (var start = first; start is not null && start.AsSpan().SequenceCompareTo(end) < 0;)
-        {
-            var page = new List<RemovedPin>();
-            start = VisitPage(start, end, (key, row) =>
-            {
-                if (row is not null && !_store.Contains(Cid.FromBytes(key.AsSpan(TimeKeyLength))))
-                    page.Add(Read(row));
-            });
-            yield return page;
-        }
+        return ListPages(first, end, newestFirst: false);
     }
+
+    /// <summary>Lists the removals like <see cref="List"/>, but the newest first.</summary>
+    /// <param name="maxAge">Maximum age of the removals.</param>
+    /// <param name="after">The last removal of an earlier list, which this one continues with older ones.</param>
+    public IEnumerable<IReadOnlyList<RemovedPin>> ListNewest(TimeSpan maxAge, (DateTimeOffset Time, Cid Cid)? after = null) => ListPages(
+        GetTimeKey(Math.Max(OldestTicks, NowTicks - maxAge.Ticks), []),
+        after is var (time, cid) ? GetTimeKey(time.UtcTicks, cid.Bytes) : GetTimeKey(NowTicks + 1, []),
+        newestFirst: true);
 
     /// <summary>Drops the records of some CIDs, durably.</summary>
     public void Forget(IEnumerable<Cid> cids)
@@ -70,7 +69,7 @@ public sealed class UnpinHistory
             // A CID must not be removed again between the read of its row and the deletion.
             lock (_store.WriteLock)
             {
-                start = VisitPage(start, end, (key, row) =>
+                start = VisitPage(start, end, newestFirst: false, (key, row) =>
                 {
                     batch.Delete(key);
                     if (row is not null)
@@ -106,12 +105,29 @@ public sealed class UnpinHistory
 
     private static RemovedPin Read(byte[] row) => new(PinRecord.Read(row.AsSpan(sizeof(long))), new(ReadTicks(row), TimeSpan.Zero));
 
+    private IEnumerable<IReadOnlyList<RemovedPin>> ListPages(byte[] start, byte[] end, bool newestFirst)
+    {
+        while (start.AsSpan().SequenceCompareTo(end) < 0)
+        {
+            var page = new List<RemovedPin>();
+            var next = VisitPage(start, end, newestFirst, (key, row) =>
+            {
+                if (row is not null && !_store.Contains(Cid.FromBytes(key.AsSpan(TimeKeyLength))))
+                    page.Add(Read(row));
+            });
+            yield return page;
+            if (next is null)
+                yield break;
+            (start, end) = newestFirst ? (start, (byte[])[.. next, 0]) : (next, end);
+        }
+    }
+
     /// <summary>Visits time keys with their rows. The row is null if it was forgotten, or replaced by another removal.</summary>
-    /// <returns>The start of the next page; null at the end.</returns>
-    private byte[]? VisitPage(byte[] start, byte[] end, Action<byte[], byte[]?> visit)
+    /// <returns>The first key of the next page; null at the end.</returns>
+    private byte[]? VisitPage(byte[] start, byte[] end, bool newestFirst, Action<byte[], byte[]?> visit)
     {
         using var cursor = _store.Database.CreateCursor(CursorRange.FromRange(start, end), fillCache: false);
-        for (var (rows, bytes) = (0, 0); cursor.MoveNext(); rows++)
+        for (var (rows, bytes) = (0, 0); newestFirst ? cursor.MovePrevious() : cursor.MoveNext(); rows++)
         {
             var key = cursor.Key.ToArray();
             if (rows == MaxPageRows || bytes >= MaxPageBytes)

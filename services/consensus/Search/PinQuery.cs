@@ -15,6 +15,8 @@ namespace Cluster.Consensus.Search;
 /// <summary>The filters, order and position of a search. A page token is the order, the direction and a position. Does no I/O.</summary>
 internal sealed class PinQuery
 {
+    private const byte ReverseFlag = 0x80;
+
     private readonly V1.SearchPinsRequest _request;
     private readonly PinOrder _order;
     private readonly PeerId _peer;
@@ -35,6 +37,7 @@ internal sealed class PinQuery
         Cid = request.Cid.ToOptionalCid();
         if (!Cid.IsDefined && Cid.TryParse(RemoveLink(_text), out var cid, out _))
             (Cid, _text) = (cid, "");
+        CidStart = PartialCid.Parse(_text);
         _textEntry = _text.Split('=', 2, StringSplitOptions.TrimEntries);
         _textEntryBytes = [.. _textEntry.Select(Encoding.UTF8.GetBytes)];
         string[] required = [.. request.Metadata.Values, .. request.Metadata.Keys, request.Author];
@@ -52,10 +55,10 @@ internal sealed class PinQuery
             _ => throw new ClusterException(ClusterErrorKind.InvalidArgument, "order: unknown value"),
         };
         var token = request.PageToken.Span;
-        if (!token.IsEmpty && (token is not [_, 0 or 1, ..] || token[0] != (byte)_order))
+        if (!token.IsEmpty && (token is not [_, 0 or 1, ..] || token[0] != OrderByte))
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "page_token: it belongs to another search; begin without it");
         IsBackward = token is [_, 1, ..];
-        range = range with { IsDescending = IsBackward != (_order == PinOrder.Newest) };
+        range = range with { IsDescending = IsBackward ^ request.Reverse ^ (_order == PinOrder.Newest) };
         Range = token.IsEmpty ? range : range.From([.. token[2..]]);
         States = [.. request.States.Select(state => (CopyState)state), .. request.Fetching ? [CopyState.Waiting] : (CopyState[])[]];
     }
@@ -68,8 +71,11 @@ internal sealed class PinQuery
     /// <summary>Whether the page before the token is wanted.</summary>
     public bool IsBackward { get; }
 
-    /// <summary>The only CID that can match, if it is defined.</summary>
+    /// <summary>The only CID that can match, in either version, if it is defined.</summary>
     public Cid Cid { get; }
+
+    /// <summary>The text of the search as the start of a CID; null if it cannot be one.</summary>
+    public PartialCid? CidStart { get; }
 
     /// <summary>The keys of the name index that can match; null for all pins.</summary>
     public IndexRange? Names { get; }
@@ -77,10 +83,19 @@ internal sealed class PinQuery
     /// <summary>The states of which a match has one; empty if copies do not matter.</summary>
     public CopyState[] States { get; }
 
+    /// <summary>Whether a match depends on its copies, which only a census knows.</summary>
+    public bool NeedsCensus => States.Length + _request.Health.Count > 0;
+
+    /// <summary>Whether every match has a copy that is not good. Peers list such copies much faster than they look up every pin.</summary>
+    public bool WantsExceptions => (States.Length > 0 && !States.Contains(CopyState.Good))
+        || (_request.Health.Count > 0 && !_request.Health.Contains(V1.PinHealth.Healthy));
+
     public int PageSize => _request.PageSize <= 0 ? 100 : Math.Min(_request.PageSize, 1000);
 
+    private byte OrderByte => (byte)((byte)_order | (_request.Reverse ? ReverseFlag : 0));
+
     public ByteString CreateToken(IndexRange range, bool isBackward) =>
-        ByteString.CopyFrom([(byte)_order, (byte)(isBackward ? 1 : 0), .. range.Position]);
+        ByteString.CopyFrom([OrderByte, (byte)(isBackward ? 1 : 0), .. range.Position]);
 
     /// <summary>Returns false for most records that do not match, without the cost of decoding them. Not thread-safe.</summary>
     public bool MayMatch(ReadOnlySpan<byte> record)
@@ -90,7 +105,8 @@ internal sealed class PinQuery
         var pin = new PinRecordView(record);
         return (!_peer.IsDefined || States.Length > 0 || pin.ShouldBePinnedBy(_peer))
             && (_request.Types_.Count == 0 || _request.Types_.Contains(pin.Type.ToMessage()))
-            && (_text.Length == 0 || ContainsText(pin.Name) || (_textEntry.Length == 2 && ContainsAll(record, _textEntryBytes)));
+            && (_text.Length == 0 || ContainsText(pin.Name) || CidStart?.MayMatch(pin.Cid) == true
+                || (_textEntry.Length == 2 && ContainsAll(record, _textEntryBytes)));
     }
 
     public bool Matches(Pin pin)
@@ -104,13 +120,16 @@ internal sealed class PinQuery
 
         return (_request.Name.Length == 0 || name == _request.Name)
             && name.StartsWith(_request.NamePrefix, StringComparison.Ordinal)
-            && (name.Contains(_text, StringComparison.OrdinalIgnoreCase) || (_textEntry is [var k, var v] && HasEntry(pin, k, v)))
+            && (name.Contains(_text, StringComparison.OrdinalIgnoreCase) || (_textEntry is [var k, var v] && HasEntry(pin, k, v))
+                || CidStart?.Matches(pin.Cid) == true)
             && (_request.Author.Length == 0 || pin.Author == _request.Author)
             && (_request.Types_.Count == 0 || _request.Types_.Contains(pin.Type.ToMessage()))
             && (!_peer.IsDefined || States.Length > 0 || (pin.Type != PinType.Meta && !pin.IsRemoteFor(_peer)))
             && pin.Timestamp.UnixSeconds >= _start
             && pin.Timestamp.UnixSeconds < _end;
     }
+
+    public bool Matches(CopyCount count) => _request.Health.Count == 0 || _request.Health.Contains((V1.PinHealth)count.Health);
 
     public bool Matches(PeerCopy copy) => (!_peer.IsDefined || copy.Peer == _peer)
         && (copy is { State: CopyState.Waiting, Fetch: not null } ? _request.Fetching : _request.States.Contains((V1.CopyState)copy.State));

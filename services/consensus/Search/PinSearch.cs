@@ -31,10 +31,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     public async Task<V1.SearchPinsResponse> RunAsync(CancellationToken cancellationToken)
     {
         var rest = await ScanAsync(cancellationToken);
-
-        // Peers list their exceptions much faster than they look up every pin.
-        var wantsExceptions = _query.States.Length > 0 && !_query.States.Contains(CopyState.Good);
-        if (rest is not null && _found.Count < _query.PageSize && wantsExceptions && !HasOwner)
+        if (rest is not null && _found.Count < _query.PageSize && _query.WantsExceptions && !HasOwner)
             rest = await SearchExceptionsAsync(rest, cancellationToken);
         return CreatePage(rest);
     }
@@ -44,7 +41,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     /// <returns>The range that remains; null at the end.</returns>
     private async Task<IndexRange?> ScanAsync(CancellationToken cancellationToken)
     {
-        var matches = _query.States.Length > 0 ? [] : _found;
+        var matches = _query.NeedsCensus ? [] : _found;
         IndexRange? rest = null;
         foreach (var pin in ListCandidates())
         {
@@ -70,7 +67,16 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     private IEnumerable<Pin> ListCandidates()
     {
         if (_query.Cid.IsDefined)
-            return Sort(Find(_query.Cid) is { } pin ? [pin] : []);
+            return Sort((Find(_query.Cid) ?? (_query.Cid.TryGetOtherVersion(out var other) ? Find(other) : null)) is { } pin ? [pin] : []);
+
+        // Somebody who types the start of a pin's CID wants that pin, and need not wait for a scan of all names.
+        if (_query.CidStart is { } start
+            && start.Ranges.SelectMany(range => Scan(PinIndex.ByCid, range, null)).Take(MaxSortedPins + 1).ToList()
+                is { Count: > 0 and <= MaxSortedPins } few)
+        {
+            return Sort(few);
+        }
+
         var named = _query.Names is { } names && _query.Index != PinIndex.ByName ? Scan(PinIndex.ByName, names, null) : null;
         return named is not null && !named.Skip(MaxSortedPins).Any() ? Sort(named) : Scan(_query.Index, _query.Range, NeedsDecoding);
     }
@@ -110,13 +116,15 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     }
 
     /// <summary>A request that has failed, or whose content an administrator has unpinned, has no copy that could match.</summary>
-    private bool IsWantedFailure(Cid cid) => HasOwner && request.Peer.IsEmpty && _query.States.Contains(CopyState.Failed)
+    private bool IsWantedFailure(Cid cid) => HasOwner && request.Peer.IsEmpty
+        && (_query.States.Length == 0 || _query.States.Contains(CopyState.Failed))
+        && (request.Health.Count == 0 || request.Health.Contains(V1.PinHealth.Unavailable))
         && snapshot.Find(snapshot.Owned.FindNewest(request.Owner, cid)!.HeldCid) is null;
 
     private async Task<IndexRange?> SearchExceptionsAsync(IndexRange range, CancellationToken cancellationToken)
     {
         var first = new FirstPins(_query.Index, range, _query.PageSize);
-        await VisitAsync(new() { States = _query.States }, Add, cancellationToken);
+        await VisitAsync(new() { States = _query.States.Length > 0 ? _query.States : null }, Add, cancellationToken);
         var sorted = first.ToList();
         _found.AddRange(sorted);
         return sorted.Count == _query.PageSize ? range.After(sorted[^1].Key) : null;
@@ -130,9 +138,9 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     }
 
     private Task<CensusSummary> VisitAsync(CensusQuery query, Action<Pin> onMatch, CancellationToken cancellationToken) =>
-        census.TakeAsync(query, pin =>
+        census.TakeAsync(query with { Filter = _query.Matches }, pin =>
         {
-            if (pin.Copies.Any(_query.Matches))
+            if (_query.States.Length == 0 || pin.Copies.Any(_query.Matches))
                 onMatch(pin.Pin);
             return new(true);
         }, cancellationToken);

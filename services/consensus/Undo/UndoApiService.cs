@@ -20,11 +20,7 @@ public sealed class UndoApiService(
         _logger.WithErrorHandlingAsync(async () =>
         {
             await consensus.SynchronizeAsync(context.CancellationToken);
-            var pages = request.HasCid
-                ? [[reader.Get(request.Cid.ToCid())]]
-                : consensus.State.History.List(
-                    request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue,
-                    request.AfterTime is { } time ? (time.ToDateTimeOffset(), request.AfterCid.ToCid()) : null);
+            var pages = request.HasCid ? [[reader.Get(request.Cid.ToCid())]] : ListPages(request);
             foreach (var page in pages)
                 await SendAsync(responseStream, page, string.Empty, context.CancellationToken);
         });
@@ -65,6 +61,13 @@ public sealed class UndoApiService(
             UndoLog.Purging(_logger, cid);
             return await purger.PurgeAsync(cid, context.CancellationToken);
         });
+
+    private IEnumerable<IReadOnlyList<RemovedPin>> ListPages(V1.RemovedSelection request)
+    {
+        var maxAge = request.HasSinceNanos ? GetMaxAge(request) : TimeSpan.MaxValue;
+        (DateTimeOffset, Ipld.Cid)? after = request.AfterTime is { } time ? (time.ToDateTimeOffset(), request.AfterCid.ToCid()) : null;
+        return request.NewestFirst ? consensus.State.History.ListNewest(maxAge, after) : consensus.State.History.List(maxAge, after);
+    }
 
     private static TimeSpan GetMaxAge(V1.RemovedSelection request) => request.SinceNanos > 0
         ? new GoDuration(request.SinceNanos).ToTimeSpan()

@@ -36,6 +36,7 @@ internal static class PublicApiRegistration
             new Monitoring.OverviewApi(peer, directory, provider.GetRequiredService<ServiceContext>().Configuration, stopping)
             {
                 GetPinningServiceUrl = () => pinningService?.Url,
+                SupervisedNetwork = provider.GetRequiredService<ServiceContext>().Options?.Variable(ServiceOptions.IpfsNetworkVariable),
             }.Service,
             new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,

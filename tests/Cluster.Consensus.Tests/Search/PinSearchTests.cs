@@ -57,6 +57,7 @@ public sealed class PinSearchTests : IAsyncLifetime
             (new() { States = { V1.CopyState.Failed } }, i => i is 2 or 31 or 58),
             (new() { States = { V1.CopyState.Failed }, Peer = TestPeer.Id(1).ToByteString() }, i => i == 31),
             (new() { Fetching = true }, i => i == 35),
+            (new() { Query = TestPeer.Cid(7).ToString()[..^2] }, i => HasStart(i, TestPeer.Cid(7).ToString()[..^2])),
         ];
         await RequestAllAsync();
         var owned = filters.Where(filter => filter.Item1.Author == "")
@@ -74,6 +75,52 @@ public sealed class PinSearchTests : IAsyncLifetime
             for (pages = [pages[^1]]; !pages[0].PreviousPageToken.IsEmpty;)
                 pages.Insert(0, await SearchAsync(request, pages[0].PreviousPageToken));
             Assert.Equal(expected, pages.SelectMany(page => page.Pins).Select(found => found.Pin.Cid.ToCid()));
+
+            request.Reverse = true;
+            for (pages = [await SearchAsync(request)]; !pages[^1].NextPageToken.IsEmpty;)
+                pages.Add(await SearchAsync(request, pages[^1].NextPageToken));
+            Assert.Equal(expected.Reverse(), pages.SelectMany(page => page.Pins).Select(found => found.Pin.Cid.ToCid()));
+        }
+
+        static bool HasStart(int number, string start) => TestPeer.Cid(number).ToString().StartsWith(start, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_health_filter_finds_its_pins_in_the_scan_and_among_the_exceptions()
+    {
+        int[] failed = [2, 31, 58];
+        foreach (var peer in (int[])[0, 1])
+        {
+            var held = Enumerable.Range(1, 60).Where(number => number % 2 == peer);
+            _reports.Set(peer, [.. held.Select(number => (number, failed.Contains(number) ? CopyState.Failed : CopyState.Good))]);
+        }
+
+        V1.PinHealth[] unhealthy = [V1.PinHealth.Degraded, V1.PinHealth.Unavailable, V1.PinHealth.Pending];
+        var faulty = await SearchAsync(new() { Health = { unhealthy }, Order = (int)PinOrder.Cid });
+        var healthy = await SearchAsync(new() { Health = { V1.PinHealth.Healthy }, Order = (int)PinOrder.Cid, PageSize = 2 });
+
+        Assert.Equal(failed.Select(number => TestPeer.Cid(number)), faulty.Pins.Select(found => found.Pin.Cid.ToCid()));
+        Assert.Equal([TestPeer.Cid(1), TestPeer.Cid(3)], healthy.Pins.Select(found => found.Pin.Cid.ToCid()));
+    }
+
+    [Fact]
+    public async Task Either_version_of_a_CID_and_its_start_find_the_pin_without_a_scan()
+    {
+        var cid = Ipld.Cid.Parse("QmZLRFWaz9Kypt2ACNMDzA5uzACDRiCqwdkNSP1UZsu56D");
+        await _peer.ForceAsync(Pins[0] with { Cid = cid });
+        V1.SearchPinsRequest[] requests =
+        [
+            new() { Cid = cid.ToV1().ToByteString() },
+            new() { Query = cid.ToV1().ToString() },
+            new() { Query = cid.ToV1().ToString()[..14] },
+            new() { Query = "QmZLRF" },
+            new() { Query = "QmZLRFWa…Zsu56D" },
+        ];
+
+        foreach (var request in requests)
+        {
+            var page = await SearchAsync(request);
+            Assert.Equal((cid, 1, true), (Assert.Single(page.Pins).Pin.Cid.ToCid(), page.SearchedCount, page.NextPageToken.IsEmpty));
         }
     }
 

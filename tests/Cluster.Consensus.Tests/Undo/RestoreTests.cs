@@ -31,6 +31,23 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public async Task Removals_of_many_pages_are_listed_from_the_newest_and_continued()
+    {
+        await using var peer = new TestPeer();
+        await PinAndUnpinAsync(peer, Named(0, "old"));
+        peer.Clock.Advance(Hour * 2);
+        await PinAndUnpinAsync(peer, [.. Enumerable.Range(1, 2100).Select(number => Named(number, "recent"))]);
+        var history = peer.State.History;
+
+        var newest = history.ListNewest(TimeSpan.MaxValue).SelectMany(page => page).ToArray();
+        var rest = history.ListNewest(Hour, (newest[9].RemovedAt, newest[9].Pin.Cid)).SelectMany(page => page);
+
+        var oldest = history.List(TimeSpan.MaxValue).SelectMany(page => page);
+        Assert.Equal(oldest.Reverse().Select(removed => removed.Pin.Cid), newest.Select(removed => removed.Pin.Cid));
+        Assert.Equal(newest[10..^1].Select(removed => removed.Pin.Cid), rest.Select(removed => removed.Pin.Cid));
+    }
+
+    [Fact]
     public async Task Old_records_are_deleted_but_not_a_later_removal_of_their_CID()
     {
         await using var peer = new TestPeer();

@@ -12,6 +12,24 @@ namespace Cluster.Gateway.Tests.PublicApi;
 public sealed class OverviewTests
 {
     [Theory]
+    [InlineData(new[] { 100, 100, 100 }, 1, 1, 300)]
+    [InlineData(new[] { 100, 100, 100 }, 2, 2, 150)]
+    [InlineData(new[] { 10, 20, 900 }, 2, 2, 30)]
+    [InlineData(new[] { 10, 20, 900 }, -1, -1, 10)]
+    [InlineData(new[] { 0, 20, 900 }, -1, -1, 0)]
+    [InlineData(new[] { 0, 20, 900 }, 2, 3, 20)]
+    [InlineData(new[] { 0, 20, 900 }, 3, 3, 0)]
+    [InlineData(new int[0], -1, -1, 0)]
+    public void Usable_space_is_what_fits_with_the_default_copies(int[] free, int min, int max, long expected)
+    {
+        var peers = free.Select((bytes, i) =>
+            new Peer { IpfsId = $"{i}", State = PeerState.Present, Space = new() { UsedBytes = 5, CapacityBytes = bytes + 5 } }).ToList();
+        Peer away = new() { IpfsId = "away", State = PeerState.Unreachable, Space = new() { CapacityBytes = 5000 } };
+
+        Assert.Equal(expected, UsableSpace.Estimate([.. peers, .. peers, away], min, max));
+    }
+
+    [Theory]
     [InlineData("", "Unknown")]
     [InlineData("'pins':{'pending':1,'misplaced':1}", "Healthy")]
     [InlineData("'pins':{'degraded':2,'unavailable':1}", "Critical PinsUnavailable:1 PinsDegraded:2")]

@@ -23,10 +23,14 @@ internal sealed class PublicApiFixture(TestApiServer server, PublicApiRouter rou
     public ClusterClient Client => new([new RestEndpoint("http", server.Endpoint.ToString(), ConnectAsync)], new ClusterClientOptions());
 
     public static async Task<PublicApiFixture> StartAsync(
-        ApiService[] services, Func<ApiServerOptions, ApiServerOptions>? change = null, TimeProvider? timeProvider = null)
+        ApiService[] services,
+        Func<ApiServerOptions, ApiServerOptions>? change = null,
+        TimeProvider? timeProvider = null,
+        Route[]? plainRoutes = null)
     {
         var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        var router = new PublicApiRouter(() => services, () => [], lifetime, timeProvider ?? TimeProvider.System, NullLogger.Instance);
+        var router = new PublicApiRouter(
+            () => services, () => plainRoutes ?? [], lifetime, timeProvider ?? TimeProvider.System, NullLogger.Instance);
         var server = await TestApiServer.StartAsync(options => (change?.Invoke(options) ?? options) with { Extension = router });
         return new PublicApiFixture(server, router, lifetime);
     }

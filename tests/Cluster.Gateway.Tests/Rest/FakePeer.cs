@@ -43,6 +43,8 @@ internal sealed class FakePeer : IAsyncDisposable
 
     public FakeNetwork Network { get; } = new();
 
+    public PublicApi.FakeFileService Files { get; } = new();
+
     /// <summary>The gRPC calls that have arrived, such as "Cluster/Id", with their callers.</summary>
     public ConcurrentQueue<(string Method, string? User)> Callers { get; } = new();
 
@@ -87,6 +89,7 @@ internal sealed class FakePeer : IAsyncDisposable
         builder.Services.AddSingleton(Cluster);
         builder.Services.AddSingleton(Connector);
         builder.Services.AddSingleton(Network);
+        builder.Services.AddSingleton(Files);
         services = builder.Build();
         services.Use(next => http =>
         {
@@ -98,6 +101,7 @@ internal sealed class FakePeer : IAsyncDisposable
         services.MapGrpcService<FakeCluster>();
         services.MapGrpcService<FakeConnector>();
         services.MapGrpcService<FakeNetwork>();
+        services.MapGrpcService<PublicApi.FakeFileService>();
         await services.StartAsync();
     }
 

@@ -32,7 +32,7 @@ async function callPins(call, each) {
   await each('GetContentInfo CreateContentLink', { cid, path: 'a.txt' });
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
-  await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins', { cids: [cid] });
+  await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins BatchRestorePins BatchDeletePins', { cids: [cid] });
   await each('ListRemovedPins RestorePins', { maxAge: '600s' });
   await call('BatchDeletePins', { cids: (await call('ListPins')).pins.map((pin) => pin.cid), wait: {} });
   await call('PurgePin', { cid });
@@ -49,7 +49,7 @@ async function callCopies(call, each, cid, peer) {
   await each('ListCopies StreamCopies', { stoppingPeers: [peer] });
   await each('StartRebalance GetRebalance CancelRebalance StartRepair GetRepair CancelRepair');
   await each('StartDrain GetDrain', { peer });
-  await each('GetOverview CountCopies ListFailures GetSeries');
+  await each('GetOverview CountCopies ListFailures GetSeries GetIpfsNetwork');
   await call('CancelDrain', { peer });
 }
 

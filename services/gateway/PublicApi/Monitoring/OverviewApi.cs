@@ -21,10 +21,14 @@ internal sealed class OverviewApi(
 
     public Func<string?>? GetPinningServiceUrl { get; init; }
 
+    /// <summary>One of <see cref="IpfsNetworks"/> if the peer runs its own IPFS daemon; otherwise null.</summary>
+    public string? SupervisedNetwork { get; init; }
+
     public ApiService Service => new(OverviewService.Descriptor, binder => OverviewService.BindService(binder, this), new()
     {
         [nameof(GetOverview)] = Permission.Authenticated,
         [nameof(PlanPin)] = Permission.Authenticated,
+        [nameof(GetIpfsNetwork)] = Permission.Authenticated,
         [nameof(ListFailures)] = Permission.ReadPins,
         [nameof(FindProviders)] = Permission.ReadPins,
         [nameof(GetSeries)] = Permission.ReadCluster,
@@ -45,6 +49,8 @@ internal sealed class OverviewApi(
         overview.Release = Hosting.Release.Description;
         overview.Follower = configuration.Cluster.FollowerMode;
         (overview.MinCopies, overview.MaxCopies) = configuration.Cluster.Replication;
+        overview.UsableBytes = UsableSpace.Estimate(overview.Peers, overview.MinCopies, overview.MaxCopies);
+        overview.AutomaticRepair = !configuration.Cluster.DisableRepinning;
         return overview;
     }
 
@@ -88,6 +94,18 @@ internal sealed class OverviewApi(
             Peer = peers.FirstOrDefault(peer => peer.IpfsPeerId == node.Id)?.Peer.ToApi(),
         });
         return new() { Providers = { providers } };
+    }
+
+    public override async Task<IpfsNetwork> GetIpfsNetwork(GetIpfsNetworkRequest request, ServerCallContext context)
+    {
+        if (SupervisedNetwork is { Length: > 0 })
+            return new() { IsPublic = SupervisedNetwork == IpfsNetworks.Public };
+
+        // The API of an IPFS daemon does not reveal a swarm key, but a private network cannot use the public bootstrap nodes.
+        var key = new V1.ConfigKeyRequest { Path = "Bootstrap" };
+        var nodes = (await clients.SendAsync(clients.Connector.ConfigKeyAsync, key, context.CancellationToken)).Json;
+        var usesDefaults = nodes.Contains("\"auto\"", StringComparison.Ordinal);
+        return new() { IsPublic = usesDefaults || nodes.Contains("/bootstrap.libp2p.io/", StringComparison.Ordinal) };
     }
 
     public override async Task<GetSeriesResponse> GetSeries(GetSeriesRequest request, ServerCallContext context)

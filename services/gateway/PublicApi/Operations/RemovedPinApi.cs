@@ -13,11 +13,17 @@ namespace Cluster.Gateway.PublicApi.Operations;
 /// <summary>The handlers of <see cref="RemovedPinService"/>.</summary>
 internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.RemovedPinServiceBase
 {
+    private const int MaxBatchSize = 1000;
+
+    // Restores that run at the same time share a commit.
+    private const int MaxConcurrentRestores = 64;
+
     public ApiService Service => new(RemovedPinService.Descriptor, binder => RemovedPinService.BindService(binder, this), new()
     {
         [nameof(ListRemovedPins)] = Permission.ReadPins,
         [nameof(GetRemovedPin)] = Permission.ReadPins,
         [nameof(RestorePin)] = Permission.Admin,
+        [nameof(BatchRestorePins)] = Permission.Admin,
         [nameof(RestorePins)] = Permission.Admin,
         [nameof(PurgePin)] = Permission.Admin,
     });
@@ -27,8 +33,11 @@ internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.
         var selection = request.PageToken.Length > 0 ? ParseToken(request.PageToken) : new();
         if (request.MaxAge is not null)
             selection.SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age");
+        selection.NewestFirst = request.NewestFirst;
         await context.GetRequest().BeginListAsync();
-        var pins = clients.ReadAsync(clients.Undo.ListRemoved, selection, context.CancellationToken).SelectMany(ToMessages);
+        var query = request.Query.Trim();
+        var pins = clients.ReadAsync(clients.Undo.ListRemoved, selection, context.CancellationToken)
+            .SelectMany(ToMessages).Where(removed => Matches(removed.Pin, query));
         var response = new ListRemovedPinsResponse();
         response.NextPageToken = await StreamPages.FillAsync(response.RemovedPins, request.PageSize, pins, FormatToken);
         return response;
@@ -42,6 +51,26 @@ internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.
     public override async Task<RemovedPin> RestorePin(RestorePinRequest request, ServerCallContext context) =>
         await clients.ReadAsync(clients.Undo.Restore, Select(request.Cid), context.CancellationToken)
             .SelectMany(ToMessages).LastAsync(context.CancellationToken);
+
+    public override async Task<BatchPinsResponse> BatchRestorePins(BatchRestorePinsRequest request, ServerCallContext context)
+    {
+        if (request.Cids.Count > MaxBatchSize)
+            throw ApiStatus.InvalidArgument("cids", $"a request has at most {MaxBatchSize} items, this one {request.Cids.Count}");
+        PinResult[] results = [.. request.Cids.Select(cid => new PinResult { Cid = cid })];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentRestores, CancellationToken = context.CancellationToken };
+        await Parallel.ForEachAsync(results, options, async (result, _) =>
+        {
+            try
+            {
+                await RestorePin(new() { Cid = result.Cid }, context);
+            }
+            catch (RpcException error)
+            {
+                result.Error = PinApi.ToError(error);
+            }
+        });
+        return new() { Results = { results } };
+    }
 
     public override async Task RestorePins(
         RestorePinsRequest request, IServerStreamWriter<RestorePinsResponse> responseStream, ServerCallContext context)
@@ -60,6 +89,9 @@ internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.
             new PeerPurge { Peer = ApiFields.FormatPeer(item.Peer), Purged = item.Result.Ended > 0, Error = item.Result.Error });
         return new() { Peers = { peers } };
     }
+
+    private static bool Matches(Pin pin, string query) =>
+        pin.Name.Contains(query, StringComparison.OrdinalIgnoreCase) || pin.Cid.StartsWith(query, StringComparison.Ordinal);
 
     private static V1.RemovedSelection Select(string cid) => new() { Cid = ApiFields.ParseCid(cid, "cid") };
 

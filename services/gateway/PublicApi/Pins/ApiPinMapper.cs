@@ -77,6 +77,8 @@ internal static class ApiPinMapper
         Author = request.Author,
         StartTime = ToMessage(request.StartTime, "start_time"),
         EndTime = ToMessage(request.EndTime, "end_time"),
+        Reverse = request.Reverse,
+        Health = { request.Health.Distinct().Select(ToMessage) },
     };
 
     private static PinCopy ToApi(V1.CountedPin.Types.Holder holder) => new()
@@ -101,6 +103,10 @@ internal static class ApiPinMapper
     private static V1.CopyState ToMessage(PinCopyState state) => state is >= PinCopyState.Pinned and <= PinCopyState.Unknown
         ? (V1.CopyState)state
         : throw ApiStatus.InvalidArgument("states", "unknown value");
+
+    private static V1.PinHealth ToMessage(PinHealth health) => health != PinHealth.Unspecified && System.Enum.IsDefined(health)
+        ? (V1.PinHealth)health
+        : throw ApiStatus.InvalidArgument("health", "unknown value");
 
     private static V1.Time? ToMessage(Timestamp? time, string field)
     {

@@ -159,7 +159,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     private static V1.Call? CreateUnpinCall(string text) =>
         IsPath(text) ? null : new() { Unpin = new() { Cid = ApiFields.ParseCid(text, "cid") } };
 
-    private static PinError ToError(RpcException error)
+    internal static PinError ToError(RpcException error)
     {
         error = ApiStatus.WithDetails(error);
         return new() { Status = ApiStatus.GetName(error.StatusCode), Message = error.Status.Detail, Reason = ApiStatus.GetReason(error) };
