@@ -20,6 +20,9 @@ public static class EventTypes
     /// <summary>A pin is below its minimum because a copy is lost, damaged or away.</summary>
     public const string PinDegraded = "pin.degraded";
 
+    /// <summary>A peer has replaced the missing or corrupt blocks of its copy.</summary>
+    public const string PinHealed = "pin.healed";
+
     /// <summary>A peer or its IPFS daemon has stopped responding.</summary>
     public const string PeerAway = "peer.away";
 
@@ -43,7 +46,7 @@ public static class EventTypes
 
     private static readonly string[] All =
     [
-        PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PeerAway, PeerBack, JobEnded,
+        PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PinHealed, PeerAway, PeerBack, JobEnded,
         RequestAdded, RequestRemoved, RequestFailed, Reset,
     ];
 

@@ -41,6 +41,9 @@ public sealed record ClusterOptions
     /// <summary>Allocate to peers that are not trusted only.</summary>
     public bool PinOnlyOnUntrustedPeers { get; init; }
 
+    /// <summary>The addresses of other peers that <c>--bootstrap</c> and <c>peer_addresses</c> tell this peer to join.</summary>
+    public IReadOnlyList<string> JoinAddresses { get; init; } = [];
+
     /// <summary>Interval of the check for expired pins.</summary>
     public TimeSpan StateSyncInterval { get; init; } = TimeSpan.FromMinutes(5);
 

@@ -35,6 +35,7 @@ internal static class ConsensusRegistration
         var logger = service.Logger("cluster");
         var metrics = new MetricCache(TimeProvider.System);
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
+        settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id) };
         var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers);
         var mode = PinsetDatabase.WithRecoveryAdvice(configuration, () => configuration.Consensus == "raft"
             ? new RaftMode(service, network, peering)

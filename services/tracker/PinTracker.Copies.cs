@@ -33,10 +33,10 @@ public sealed partial class PinTracker
     });
 
     /// <inheritdoc cref="OperationTracker.ConfirmCopy"/>
-    internal CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset ipfsUpSince)
+    internal CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset ipfsUpSince, StopTerms? stop = null)
     {
         var status = CopyStatus.NotPinned;
-        ApplyInput(now => status = _core.ConfirmCopy(cid, direct, ipfsUpSince, now));
+        ApplyInput(now => status = _core.ConfirmCopy(cid, direct, ipfsUpSince, now, stop));
         return status;
     }
 

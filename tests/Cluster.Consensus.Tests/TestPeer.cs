@@ -46,7 +46,9 @@ internal sealed class TestPeer : IAsyncDisposable
         Listing = new GlobalStatusListing(Consensus, Tracker, Remote, SelfPeer, reports, Settings);
         Responsibility = new ClosestPeerSelector(self, Consensus);
         Copies = new FakeCopies(State);
-        Placement = new PlacementContext(self, Consensus, Copies, allocator, Metrics, Copies, Operations, new(Consensus), Settings, Clock, logger);
+        Placement = new PlacementContext(
+            self, Consensus, Copies, allocator, Metrics, Copies, Copies, Operations, new(Consensus), new(Consensus, Clock), Settings, Clock,
+            logger);
         Faults = new FaultClock(Settings, Clock);
         Guard = new DepartureGuard(Placement, new MoveSurvey(Placement));
         Repinner = new PeerRepinner(Placement);

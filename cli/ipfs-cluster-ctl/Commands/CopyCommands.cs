@@ -11,6 +11,11 @@ internal static class CopyCommands
     private const string Counting = "checking copies";
     private const string Stopping = "checking the stop";
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The time for which a stop waits although no further copy gets verified. One large file can take that long.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(10);
+
     public static Command Copies { get; } = new("copies", "Count the copies of all pins, or show those of one")
     {
         Description = """
@@ -22,7 +27,7 @@ internal static class CopyCommands
               misplaced    they do, but one is being moved or all share a region
               degraded     there are fewer
               unavailable  there is none
-              pending      there is none yet, and the peers are fetching
+              pending      there has never been one, and the peers are fetching
 
             Exits with 1 if a pin is degraded or unavailable.
 
@@ -39,16 +44,20 @@ internal static class CopyCommands
     {
         Description = """
 
-            Exits with 0 if every pin of the given peers has a good copy on another peer,
-            and with 1 if not. This is advice and reserves nothing: name all peers that
-            will be down together in one command.
+            Exits with 0 if every pin of the given peers has a reliable copy on another
+            peer, and with 1 if not. Copies on peers that are draining or in maintenance
+            do not count. The other peers hash their copies unless they did so within a
+            day, and the command waits for that.
+
+            This is advice and reserves nothing: name all peers that will be down together
+            in one command.
 
             Example:
               ipfs-cluster-ctl peers ok-to-stop peer2 peer3
 
             """,
         Arguments = "<peer name or ID>...",
-        Options = [Option.Boolean("list the pins that have no good copy elsewhere", "list")],
+        Options = [Option.Boolean("list the pins that have no reliable copy elsewhere", "list")],
         Action = CtlContext.Command(CheckStopAsync),
     };
 
@@ -87,25 +96,48 @@ internal static class CopyCommands
     {
         var peers = await PeerNames.ResolveAsync(context, invocation.Arguments.DefaultIfEmpty(string.Empty), cancellationToken);
         var request = new CheckStopRequest { Peers = { peers.Select(peer => peer.ToString()) } };
-        long last;
-        if (invocation.Boolean("list"))
+        var summary = await WaitForVerificationAsync(invocation, context, request, cancellationToken);
+        var last = summary.LastCopies;
+        if (!invocation.Boolean("list"))
+            await PrintAsync(invocation, context, summary, CopyOutput.FormatStop);
+        else if (last > 0)
+            await ListAsync(invocation, context, request.Peers, static _ => true, cancellationToken);
+
+        if (IsOnlyVerifying(summary))
+            throw new CommandException(Stopping, $"{FormatSubject(last)} no verified copy on another peer yet. Repeat the command");
+        if (last > 0)
         {
-            last = await ListAsync(invocation, context, request.Peers, static _ => true, cancellationToken);
+            var certain = FormatSubject(last - summary.Verifying);
+            throw new CommandException(
+                Stopping, $"{certain} no reliable copy on another peer. --list shows which, and \"peers drain\" moves them");
         }
-        else
+    }
+
+    /// <summary>Repeats the check as long as nothing but running verifications stands against the stop.</summary>
+    private static async Task<CheckStopResponse> WaitForVerificationAsync(
+        Invocation invocation, CtlContext context, CheckStopRequest request, CancellationToken cancellationToken)
+    {
+        var fewest = long.MaxValue;
+        var progressAt = context.Clock.GetTimestamp();
+        while (true)
         {
             var summary = await context.Client.CallAsync<CheckStopResponse>(request, cancellationToken);
             RequireCounts(summary.Ok || summary.LastCopies > 0);
-            await PrintAsync(invocation, context, summary, CopyOutput.FormatStop);
-            last = summary.LastCopies;
-        }
+            if (!IsOnlyVerifying(summary))
+                return summary;
+            if (summary.Verifying < fewest)
+            {
+                (fewest, progressAt) = (summary.Verifying, context.Clock.GetTimestamp());
+                await invocation.Error.WriteAsync($"waiting for other peers to hash their copies: {fewest} left\n");
+            }
 
-        if (last > 0)
-        {
-            throw new CommandException(
-                Stopping, $"{FormatSubject(last)} no good copy on another peer. --list shows which, and \"peers drain\" moves them");
+            if (context.Clock.GetElapsedTime(progressAt) >= StallTimeout)
+                return summary;
+            await Task.Delay(PollInterval, context.Clock, cancellationToken);
         }
     }
+
+    private static bool IsOnlyVerifying(CheckStopResponse summary) => summary.Verifying > 0 && summary.Verifying == summary.LastCopies;
 
     private static string FormatSubject(long pins) => pins == 1 ? "1 pin has" : $"{pins} pins have";
 

@@ -95,7 +95,13 @@ internal static class ScrubCommand
         if (IsUnchecked(peer))
             return $"not checked: {(HasFailed(peer) ? peer.Error : "it is no longer among the peers")}";
         var damaged = peer.Damaged;
-        var line = $"{peer.Copies} checked ({HumanReadable.Bytes((ulong)peer.SizeBytes)}), {damaged} damaged";
+        var line = $"{peer.Copies} checked ({HumanReadable.Bytes((ulong)peer.SizeBytes)}), ";
+        line += (peer.Healed, damaged) switch
+        {
+            (0, _) => $"{damaged} damaged",
+            (_, 0) => $"{peer.Healed} damaged and healed",
+            _ => $"{peer.Healed} healed, {damaged} still damaged",
+        };
         return damaged == 0 ? line
             : peer.Damage is { Length: > 0 } damage ? $"{line}: {damage}"
             : $"{line}; see 'status --filter pin_error'";

@@ -105,6 +105,19 @@ public readonly ref struct PinRecordView
         return false;
     }
 
+    /// <summary>Whether a move in progress is to take the pin off a peer.</summary>
+    public bool IsLeaving(in PeerId peer)
+    {
+        var reader = new ProtobufReader(_record, PinRecord.Name);
+        while (HasLeavingPeers && reader.Next())
+        {
+            if (reader.Field == 8 && reader.Content.SequenceEqual(peer.Bytes))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Walks the named peers.</summary>
     public ref struct AllocationEnumerator
     {

@@ -15,6 +15,12 @@ public sealed record CensusQuery
     /// <summary>Peers that are about to stop or leave; see <see cref="CopyCount.GoodElsewhere"/>.</summary>
     public IReadOnlyCollection<PeerId> Leaving { get; init; } = [];
 
+    /// <summary>Whether the IPFS daemons of the leaving peers go with them, so that a peer which shares one has no copy left.</summary>
+    public bool LosesIpfsDaemons { get; init; } = true;
+
+    /// <summary>Peers that were just found not to respond. The census does not wait for them, and their copies are absent.</summary>
+    public IReadOnlyCollection<PeerId> Silent { get; init; } = [];
+
     /// <summary>Selects the pins to visit; null for all. The others are counted without being decoded.</summary>
     public Func<CopyCount, bool>? Filter { get; init; }
 

@@ -6,7 +6,11 @@ namespace Cluster.Consensus.Census;
 /// <param name="Pins">Number of pins for each state.</param>
 /// <param name="LastCopies">Number of pins with <see cref="CopyCount.LosesLastCopy"/>.</param>
 /// <param name="Peers">The members, and the other peers that pins are allocated to.</param>
-public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, long LastCopies, IReadOnlyList<PeerCensus> Peers);
+public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, long LastCopies, IReadOnlyList<PeerCensus> Peers)
+{
+    /// <summary>After a <see cref="StopCheck"/>, the number of last copies for which another copy is still being verified.</summary>
+    public long Verifying { get; init; }
+}
 
 /// <summary>The part of one peer in a census.</summary>
 /// <param name="Peer">The peer.</param>
@@ -24,7 +28,7 @@ public enum PeerPresence
     /// <summary>It has listed its statuses. Its version, such as v1.1.6, neither scrubs nor retains.</summary>
     Legacy,
 
-    /// <summary>Its pinset differs from the local one, or its tracker is behind.</summary>
+    /// <summary>Its pinset differs from the local one, its tracker is behind, or it is too busy to report in time.</summary>
     Lagging,
 
     /// <summary>It does not trust the local peer.</summary>

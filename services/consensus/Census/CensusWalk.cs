@@ -1,68 +1,76 @@
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.Records;
-using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Census;
 
-/// <summary>Leads pins past a counter, reads the pages that it needs, and visits the selected pins.</summary>
+/// <summary>
+/// Walks the pins and the reports of all peers side by side, in the order of the CIDs. For each pin it reads on in the reports that have
+/// not reached it yet, counts its copies, and visits it if the query selects it.
+/// </summary>
 internal sealed class CensusWalk(
-    CopyCounter counter, ReportStreams streams, CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit)
+    CopyCounter counter, ReportStreams streams, CensusQuery query, Standing standing, Func<PinCensus, ValueTask<bool>>? visit)
 {
-    /// <summary>Counts the pins of the second snapshot against reports of exceptions.</summary>
-    public async Task<CensusSummary> CountAllAsync(
-        StateSnapshot before, StateSnapshot after, Cid start, CancellationToken cancellationToken)
+    private static readonly Func<PeerId, bool> NoPeer = static _ => false;
+
+    /// <summary>Counts all pins, against reports that list only the copies that are not good.</summary>
+    /// <param name="before">The pinset before the reports were requested. Every reporting peer knows these allocations.</param>
+    /// <param name="after">The pinset after they have begun. Its pins are the ones that are counted.</param>
+    /// <param name="cancellationToken">Cancels the walk.</param>
+    public async Task<CensusSummary> CountAllAsync(StateSnapshot before, StateSnapshot after, CancellationToken cancellationToken)
     {
         var isSameEpoch = before.Totals.Epoch.Span.SequenceEqual(after.Totals.Epoch.Span);
-        var isUnchanged = isSameEpoch && before.Totals.Sequence == after.Totals.Sequence;
-        using var pins = after.List(new PinFilter { After = start });
+        var isPinsetUnchanged = isSameEpoch && before.Totals.Sequence == after.Totals.Sequence;
+        using var pins = after.List(new PinFilter { After = query.After });
         while (pins.MoveNext())
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var isCovered = isUnchanged || (isSameEpoch && pins.Sequence <= before.Totals.Sequence)
-                ? null
-                : GetAllocationTest(before, pins.Current);
-            PinCensus? selected;
-            while (Count(pins.Record, isCovered, out selected) is { } report)
+            while (FindReportBehind(pins.Record) is { } report)
                 await streams.ReadAsync(report);
-            if (selected is not null && !await visit!(selected))
+
+            // A peer's silence about a pin means "good" only if it knew of the allocation when it reported.
+            var isPinUnchanged = isPinsetUnchanged || (isSameEpoch && pins.Sequence <= before.Totals.Sequence);
+            var knewAllocation = isPinUnchanged ? null : GetEarlierAllocations(before, pins.Current);
+            if (CountAndSelect(pins.Record, knewAllocation) is { } selected && !await visit!(selected))
                 break;
         }
 
         return counter.Summarize();
     }
 
-    /// <summary>Counts pins against reports that list good copies too.</summary>
+    /// <summary>Counts the given pins, against reports that list good copies too.</summary>
     public async Task<CensusSummary> CountAsync(IEnumerable<Pin> pins)
     {
-        foreach (var pin in pins)
+        foreach (var record in pins.Select(static pin => PinRecord.ToBytes(pin)))
         {
-            PinCensus? selected;
-            while (Count(PinRecord.ToBytes(pin), static _ => false, out selected) is { } report)
+            while (FindReportBehind(record) is { } report)
                 await streams.ReadAsync(report);
-            if (selected is not null && !await visit!(selected))
+            if (CountAndSelect(record, NoPeer) is { } selected && !await visit!(selected))
                 break;
         }
 
         return counter.Summarize();
     }
 
-    private static Func<PeerId, bool> GetAllocationTest(StateSnapshot before, Pin pin) =>
-        before.Find(pin.Cid) is { } old && old.MaxDepth == pin.MaxDepth ? peer => !old.IsRemoteFor(peer) : static _ => false;
+    /// <summary>Returns a test of whether a peer was already allocated a pin, to the same depth, in an earlier snapshot.</summary>
+    private static Func<PeerId, bool> GetEarlierAllocations(StateSnapshot before, Pin pin) =>
+        before.Find(pin.Cid) is { } old && old.MaxDepth == pin.MaxDepth ? peer => !old.IsRemoteFor(peer) : NoPeer;
 
-    /// <returns>A report that needs its next page first; null when the pin is counted.</returns>
-    private PeerReport? Count(ReadOnlySpan<byte> record, Func<PeerId, bool>? isCovered, out PinCensus? selected)
+    /// <summary>Moves all reports to a pin. Returns one that needs its next page for that; null when all are there.</summary>
+    private PeerReport? FindReportBehind(ReadOnlySpan<byte> record) => counter.Seek(new PinRecordView(record).Cid);
+
+    /// <summary>Counts a pin. Returns it with its copies if it is to be visited; only then is its record decoded.</summary>
+    private PinCensus? CountAndSelect(ReadOnlySpan<byte> record, Func<PeerId, bool>? knewAllocation)
     {
-        selected = null;
         var pin = new PinRecordView(record);
         if (pin.Type == PinType.Meta)
             return null;
-        if (counter.Seek(pin.Cid) is { } report)
-            return report;
-        var count = counter.Count(pin, isCovered);
-        if (visit is not null && query.Filter?.Invoke(count) != false && (query.States is null || counter.HasCopy(query.States)))
-            selected = new PinCensus(PinRecord.Read(record), count, counter.GetCopies());
-        return null;
+        var count = counter.Count(pin, knewAllocation);
+        var isSelected = visit is not null
+            && (query.Filter is null || query.Filter(count))
+            && (query.States is null || counter.HasCopy(query.States));
+        return isSelected ? new PinCensus(PinRecord.Read(record), count, counter.GetCopies()) { Standing = standing } : null;
     }
 }

@@ -3,6 +3,7 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -14,8 +15,16 @@ namespace Cluster.Consensus.Census;
 /// first, and the second includes it. A copy that is not listed is good only if both snapshots allocate it.
 /// </summary>
 public sealed class CopyCensus(
-    IConsensus consensus, ICopyReportSource source, MetricCache metrics, ClusterOptions options, TimeProvider timeProvider) : ICopyCensus
+    IConsensus consensus, ICopyReportSource source, KnownMembers knownMembers, MetricCache metrics, ClusterOptions options,
+    TimeProvider timeProvider) : ICopyCensus
 {
+    /// <summary>A peer may have gone on accepting content for this long after its last ping.</summary>
+    private static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
+
+    private readonly SharedReportSource _source = new(source);
+    private readonly TrustPolicy _trust = new(consensus, options);
+    private readonly DateTimeOffset _startedAt = timeProvider.GetUtcNow();
+
     /// <inheritdoc/>
     public async Task<CensusSummary> TakeAsync(
         CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken)
@@ -25,6 +34,7 @@ public sealed class CopyCensus(
         if (cids is [])
             return new CopyCounter([]).Summarize();
         var members = await consensus.PeersAsync(cancellationToken);
+        var quorum = await knownMembers.GetQuorumAsync(cancellationToken);
         using var before = consensus.State.CreateSnapshot();
         var request = new V1.ReportCopiesRequest
         {
@@ -33,18 +43,44 @@ public sealed class CopyCensus(
             Refresh = query.Refresh,
             Position = cids is null ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty,
         };
-        var reports = CreateReports(members.Union(before.GetAllocatedPeers()), members, query);
-        await using var streams = new ReportStreams(source, reports, request, cancellationToken);
-        await Task.WhenAll(reports.Select(report => OpenAsync(streams, report, cancellationToken)));
+        var reports = CreateReports(members.Union(before.GetAllocatedPeers()).Union(query.Leaving), members, query);
+        foreach (var report in reports.Where(report => query.Silent.Contains(report.Peer)))
+            report.Fail(PeerPresence.Unreachable, "it does not respond");
+        var asked = Array.FindAll(reports, report => !query.Silent.Contains(report.Peer));
+        await using var streams = new ReportStreams(_source, asked, request, SendsPings, cancellationToken);
+        await Task.WhenAll(asked.Select(report => OpenAsync(streams, report, cancellationToken)));
 
         using var after = consensus.State.CreateSnapshot();
         var newcomers = CreateReports(after.GetAllocatedPeers().Except(reports.Select(report => report.Peer)), members, query);
         foreach (var report in newcomers)
             report.Fail(PeerPresence.Lagging, "it joined during the count");
-        var walk = new CensusWalk(new CopyCounter([.. reports, .. newcomers]), streams, query, visit);
+        var counter = new CopyCounter([.. reports, .. newcomers])
+        {
+            LosesIpfsDaemons = query.LosesIpfsDaemons,
+            UnknownUntil = GetUnknownUntil(reports, quorum),
+        };
+        var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer);
+        var walk = new CensusWalk(counter, streams, query, knownMembers.GetStanding(quorum, answered), visit);
         return cids is null
-            ? await walk.CountAllAsync(before, after, query.After, cancellationToken)
+            ? await walk.CountAllAsync(before, after, cancellationToken)
             : await walk.CountAsync(cids.Select(after.Find).OfType<Pin>());
+    }
+
+    private bool SendsPings(PeerId peer) => metrics.Latest("ping").Any(ping => ping.Peer == peer);
+
+    /// <summary>Returns the time, in Unix seconds, up to which a peer that cannot report now may have accepted content.</summary>
+    private long GetUnknownUntil(PeerReport[] reports, Quorum quorum)
+    {
+        var draining = consensus.State.Marks.GetPeers(MarkType.Drain, timeProvider.GetUtcNow());
+        var expected = reports.Select(static report => report.Peer).Concat(quorum.Members).Concat(draining).Where(_trust.CountsCopiesOf);
+        var reachable = reports.Where(static report => report.Presence is not (PeerPresence.Unreachable or PeerPresence.IpfsDown));
+        var silent = expected.Except(reachable.Select(static report => report.Peer)).ToList();
+        if (silent.Count == 0)
+            return long.MinValue;
+
+        // A peer that has sent no ping to this process was last seen before its start.
+        var lastSeen = metrics.GetLastSeen();
+        return (silent.Max(peer => lastSeen.GetValueOrDefault(peer, _startedAt)) + SilenceMargin).ToUnixTimeSeconds();
     }
 
     private async Task OpenAsync(ReportStreams streams, PeerReport report, CancellationToken cancellationToken)
@@ -68,9 +104,9 @@ public sealed class CopyCensus(
             {
                 IsMember = members.Contains(peer),
                 IsLeaving = query.Leaving.Contains(peer),
-                IsReliable = consensus.IsTrusted(peer) || options.PinOnlyOnUntrustedPeers,
-                IsCandidate = members.Contains(peer) && latest.Has(peer)
-                    && !(consensus.IsTrusted(peer) ? options.PinOnlyOnUntrustedPeers : options.PinOnlyOnTrustedPeers),
+                IsClosed = consensus.State.Marks.IsClosed(peer, timeProvider),
+                IsTrusted = _trust.CountsCopiesOf(peer),
+                IsCandidate = members.Contains(peer) && latest.Has(peer) && _trust.MayReceive(peer),
                 Region = latest.GetRegion(peer),
             }),
         ];

@@ -4,13 +4,16 @@ namespace Cluster.Consensus.Census;
 /// <param name="Health">The resulting state.</param>
 /// <param name="Good">Good copies, retained ones included.</param>
 /// <param name="Needed">The minimum; for replication factor -1, the number of members.</param>
-/// <param name="GoodElsewhere">Good copies on reliable peers other than <see cref="CensusQuery.Leaving"/>.</param>
+/// <param name="GoodElsewhere">Copies that can be relied on if the peers in <see cref="CensusQuery.Leaving"/> go.</param>
 /// <param name="IsOnLeaving">Whether a leaving peer is allocated or retains a copy.</param>
 /// <param name="HasFault">Whether a copy is failed, damaged or absent, which a healthy pin above its minimum may have.</param>
 public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, int GoodElsewhere, bool IsOnLeaving, bool HasFault)
 {
-    /// <summary>Whether a leaving peer has or may have the content, and no other peer has a good copy.</summary>
+    /// <summary>Whether a leaving peer has or may have the content, and no other copy can be relied on.</summary>
     public bool LosesLastCopy { get; init; }
+
+    /// <summary>Whether a leaving peer that is not allocated may retain a copy, because its report is missing or incomplete.</summary>
+    public bool MayBeRetained { get; init; }
 }
 
 /// <summary>States of a pin, numbered as in <c>census.proto</c>.</summary>
@@ -28,6 +31,6 @@ public enum PinHealth
     /// <summary>There is none, and waiting is not enough.</summary>
     Unavailable,
 
-    /// <summary>There is none yet, and the allocated peers are fetching.</summary>
+    /// <summary>There has never been one, and the allocated peers are fetching.</summary>
     Pending,
 }

@@ -8,26 +8,37 @@ namespace Cluster.Consensus.Census;
 public sealed class CopyCounter
 {
     private readonly Holder[] _holders;
-    private readonly long[] _pins = new long[(int)PinHealth.Pending + 1];
+    private readonly long[] _pinsByHealth = new long[(int)PinHealth.Pending + 1];
     private readonly int _memberDaemons;
-    private long _lastCopies;
-    private long _round;
 
-    /// <param name="reports">One for each member and each allocated peer, after its first page.</param>
+    /// <summary>The holders that are allocated the current pin or retain it.</summary>
+    private readonly List<Holder> _involved = [];
+
+    private long _lastCopies;
+
+    /// <param name="reports">One for each member, allocated peer and leaving peer, after its first page.</param>
     public CopyCounter(IReadOnlyList<PeerReport> reports)
     {
         var daemons = reports.Select(report => report.IpfsId).Where(id => id.Length > 0).Distinct()
-            .ToDictionary(id => id, _ => new Daemon());
+            .ToDictionary(id => id, _ => new IpfsDaemon());
         var regions = reports.Where(report => report.IsCandidate).Select(report => report.Region).OfType<string>().ToHashSet();
         _holders =
         [
-            .. reports.Select(report => new Holder(report, daemons.GetValueOrDefault(report.IpfsId) ?? new Daemon())
+            .. reports.Select(report => new Holder(report, daemons.GetValueOrDefault(report.IpfsId) ?? new IpfsDaemon())
             {
                 CanLeaveRegion = report.Region is not null && regions.Any(region => region != report.Region),
             }),
         ];
+        foreach (var holder in _holders)
+            holder.Daemon.ServesLeavingPeer |= holder.Report.IsLeaving;
         _memberDaemons = _holders.Where(holder => holder.Report.IsMember).Select(holder => holder.Daemon).Distinct().Count();
     }
+
+    /// <inheritdoc cref="CensusQuery.LosesIpfsDaemons"/>
+    public bool LosesIpfsDaemons { get; init; } = true;
+
+    /// <summary>Pins made up to this time, in Unix seconds, may have their only copy on a peer that does not answer now.</summary>
+    public long UnknownUntil { get; init; } = long.MinValue;
 
     /// <summary>Moves all reports to a CID. Returns one that needs its next page first; null when all are there.</summary>
     public PeerReport? Seek(ReadOnlySpan<byte> cid)
@@ -46,46 +57,25 @@ public sealed class CopyCounter
     /// <param name="isCovered">Returns whether a peer that does not list the pin has a good copy; null if that holds for all.</param>
     public CopyCount Count(in PinRecordView pin, Func<PeerId, bool>? isCovered)
     {
-        _round++;
-        var isOnAll = pin.Replication.IsAllPeers;
-        var isInOneRegion = !isOnAll && MarkAllocations(pin);
-        int good = 0, elsewhere = 0, allocated = 0, others = 0, leaving = 0;
-        var mayBeRetained = false;
-        foreach (var holder in _holders)
-        {
-            var (report, daemon) = (holder.Report, holder.Daemon);
-            var isAllocated = isOnAll ? report.IsMember : holder.AllocatedIn == _round;
-            var state = holder.State = report.GetState(isAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
-            if (state == CopyState.None)
-            {
-                mayBeRetained |= report is { IsLeaving: true, MayRetainMore: true };
-                continue;
-            }
-
-            holder.Copies[(int)state]++;
-            (isAllocated ? ref allocated : ref others) |= Bit(state);
-            if (report.IsLeaving)
-                leaving |= Bit(state);
-            if (state is not (CopyState.Good or CopyState.Retained))
-                continue;
-            if (daemon.GoodIn != _round)
-                (daemon.GoodIn, good) = (_round, good + 1);
-            if (report is { IsLeaving: false, IsReliable: true } && daemon.ElsewhereIn != _round)
-                (daemon.ElsewhereIn, elsewhere) = (_round, elsewhere + 1);
-        }
-
-        var needed = Math.Max(1, isOnAll ? _memberDaemons : pin.Replication.Minimum);
-        var health = good >= needed ? others != 0 || isInOneRegion ? PinHealth.Misplaced : PinHealth.Healthy
-            : good > 0 ? PinHealth.Degraded
-            : ((allocated | others) & ~Bit(CopyState.Failed)) == Bit(CopyState.Waiting) ? PinHealth.Pending
-            : PinHealth.Unavailable;
-        var hasFault = (allocated & (Bit(CopyState.Failed) | Bit(CopyState.Damaged) | Bit(CopyState.Absent))) != 0;
+        MarkAllocations(pin);
+        var mayBeRetained = ReadCopies(pin, isCovered);
+        var good = CountDaemons(static holder => holder.State is CopyState.Good or CopyState.Retained);
+        var reliable = CountDaemons(static holder => holder.IsReliable);
+        var needed = Math.Max(1, pin.Replication.IsAllPeers ? _memberDaemons : pin.Replication.Minimum);
+        var health = GetHealth(pin, good, needed);
+        var isOnLeaving = _involved.Exists(static holder => holder.Report.IsLeaving);
+        var hasFault = _involved.Exists(static holder => holder.IsAllocated && holder.IsFaulty);
 
         // A waiting copy may be an acknowledged add that the tracker has not seen yet.
-        var losesLastCopy = elsewhere == 0 && (mayBeRetained || (leaving & ~Bit(CopyState.Failed)) != 0);
-        _pins[(int)health]++;
+        var losesLastCopy = reliable == 0
+            && (mayBeRetained || _involved.Exists(static holder => holder.Report.IsLeaving && holder.State != CopyState.Failed));
+        _pinsByHealth[(int)health]++;
         _lastCopies += losesLastCopy ? 1 : 0;
-        return new CopyCount(health, good, needed, elsewhere, leaving != 0, hasFault) { LosesLastCopy = losesLastCopy };
+        return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
+        {
+            LosesLastCopy = losesLastCopy,
+            MayBeRetained = mayBeRetained,
+        };
     }
 
     /// <summary>Returns whether the pin that was counted last has a copy in one of these states.</summary>
@@ -103,8 +93,10 @@ public sealed class CopyCounter
     /// <summary>Returns the copies of the pin that was counted last.</summary>
     public IReadOnlyList<PeerCopy> GetCopies() =>
     [
-        .. _holders.Where(holder => holder.State != CopyState.None).Select(holder => new PeerCopy(holder.Report.Peer, holder.State)
+        .. _involved.Select(holder => new PeerCopy(holder.Report.Peer, holder.State)
         {
+            IsReliable = holder.IsReliable,
+            IsLegacy = holder.Report.Presence == PeerPresence.Legacy,
             Error = holder.Report.Current?.Error ?? holder.Report.Error,
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.Report.Current?.Size ?? 0,
@@ -122,57 +114,136 @@ public sealed class CopyCounter
         var peers = _holders.Select(holder => new PeerCensus(
             holder.Report.Peer, holder.Report.Presence, holder.Report.Error,
             Enum.GetValues<CopyState>().Skip(1).ToDictionary(state => state, state => holder.Copies[(int)state])));
-        return new(Enum.GetValues<PinHealth>().ToDictionary(health => health, health => _pins[(int)health]), _lastCopies, [.. peers]);
+        var pins = Enum.GetValues<PinHealth>().ToDictionary(health => health, health => _pinsByHealth[(int)health]);
+        return new(pins, _lastCopies, [.. peers]);
     }
-
-    private static int Bit(CopyState state) => 1 << (int)state;
 
     // Another peer may send any number.
     private static DateTimeOffset? ToTime(Contracts.V1.Time? time) =>
         time is { Seconds: > 0 and < 100_000_000_000 } ? time.ToDateTimeOffset() : null;
 
-    /// <returns>Whether several copies are in one region although another one has room, and no user chose so.</returns>
-    private bool MarkAllocations(in PinRecordView pin)
+    private void MarkAllocations(in PinRecordView pin)
     {
-        Holder? first = null;
-        var (count, isInOneRegion) = (0, true);
+        // In CRDT mode a leaving peer that has fallen silent is no member any more, but it still has the pins that are on all peers.
+        foreach (var holder in _holders)
+            holder.IsAllocated = pin.Replication.IsAllPeers && (holder.Report.IsMember || holder.Report.IsLeaving);
+        if (pin.Replication.IsAllPeers)
+            return;
         foreach (var peer in pin.Allocations)
         {
             foreach (var holder in _holders)
-            {
-                if (holder.AllocatedIn == _round || !peer.SequenceEqual(holder.Report.Peer.Bytes))
-                    continue;
-                holder.AllocatedIn = _round;
-                first ??= holder;
-                count++;
-                isInOneRegion &= holder.CanLeaveRegion && holder.Report.Region == first.Report.Region;
-                break;
-            }
+                holder.IsAllocated |= peer.SequenceEqual(holder.Report.Peer.Bytes);
         }
-
-        return count > 1 && isInOneRegion && !pin.HasUserAllocations;
     }
 
-    private sealed class Holder(PeerReport report, Daemon daemon)
+    /// <summary>Reads each holder's copy from its report. Returns whether a leaving peer may retain one that it does not report.</summary>
+    private bool ReadCopies(in PinRecordView pin, Func<PeerId, bool>? isCovered)
+    {
+        var mayBeRetained = false;
+        _involved.Clear();
+        foreach (var holder in _holders)
+        {
+            var report = holder.Report;
+            holder.State = report.GetState(holder.IsAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
+            if (holder.State == CopyState.None)
+            {
+                mayBeRetained |= report.IsLeaving && report.MayRetainMore;
+                continue;
+            }
+
+            holder.IsReliable = RelianceRule.Accepts(new CopyEvidence(holder.State)
+            {
+                IsUntrusted = !report.IsTrusted,
+                IsLeaving = report.IsLeaving || report.IsClosed || pin.IsLeaving(report.Peer),
+                SharesIpfsDaemon = LosesIpfsDaemons && holder.Daemon.ServesLeavingPeer,
+            });
+            holder.Copies[(int)holder.State]++;
+            _involved.Add(holder);
+        }
+
+        return mayBeRetained;
+    }
+
+    /// <summary>Counts the IPFS daemons of the selected holders, because peers that share one have only one copy.</summary>
+    private int CountDaemons(Predicate<Holder> isSelected)
+    {
+        foreach (var holder in _involved)
+            holder.Daemon.IsCounted = false;
+        var count = 0;
+        foreach (var holder in _involved)
+        {
+            if (holder.Daemon.IsCounted || !isSelected(holder))
+                continue;
+            holder.Daemon.IsCounted = true;
+            count++;
+        }
+
+        return count;
+    }
+
+    private PinHealth GetHealth(in PinRecordView pin, int good, int needed)
+    {
+        if (good == 0)
+            return IsFirstFetch(pin) ? PinHealth.Pending : PinHealth.Unavailable;
+        if (good < needed)
+            return PinHealth.Degraded;
+        var isRetained = _involved.Exists(static holder => !holder.IsAllocated);
+        return isRetained || IsNeedlesslyInOneRegion(pin) ? PinHealth.Misplaced : PinHealth.Healthy;
+    }
+
+    /// <summary>Returns whether a pin without a copy is being fetched, and nothing suggests that it ever had one.</summary>
+    private bool IsFirstFetch(in PinRecordView pin) => pin.Created > UnknownUntil
+        && _involved.TrueForAll(static holder => holder.State is CopyState.Waiting or CopyState.Failed && !holder.MayBeLost)
+        && _involved.Exists(static holder => holder.State == CopyState.Waiting && !holder.IsRetryingInVain);
+
+    /// <summary>Returns whether several copies are in one region although another one has room, and no user chose so.</summary>
+    private bool IsNeedlesslyInOneRegion(in PinRecordView pin)
+    {
+        if (pin.Replication.IsAllPeers || pin.HasUserAllocations || _involved.Count < 2)
+            return false;
+        foreach (var holder in _involved)
+        {
+            if (!holder.CanLeaveRegion || holder.Report.Region != _involved[0].Report.Region)
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>A peer with its sums. The settable properties describe its copy of the current pin.</summary>
+    private sealed class Holder(PeerReport report, IpfsDaemon daemon)
     {
         public PeerReport Report => report;
 
-        public Daemon Daemon => daemon;
+        public IpfsDaemon Daemon => daemon;
 
         public bool CanLeaveRegion { get; init; }
 
         public long[] Copies { get; } = new long[(int)CopyState.Unknown + 1];
 
-        public long AllocatedIn { get; set; }
+        public bool IsAllocated { get; set; }
 
         public CopyState State { get; set; }
+
+        public bool IsReliable { get; set; }
+
+        public bool IsFaulty => State is CopyState.Failed or CopyState.Damaged or CopyState.Absent;
+
+        public bool MayBeLost => report.Current is { MayBeLost: true };
+
+        /// <summary>Whether an earlier attempt to fetch has failed, and the running one, if any, has received nothing.</summary>
+        public bool IsRetryingInVain => report.Current switch
+        {
+            null => false,
+            { Fetch: null } queued => queued.Attempts > 0,
+            var running => running.Attempts > 1 && running.Fetch is { Blocks: 0, Bytes: 0 },
+        };
     }
 
-    /// <summary>The rounds in which an IPFS daemon was last counted.</summary>
-    private sealed class Daemon
+    private sealed class IpfsDaemon
     {
-        public long GoodIn { get; set; }
+        public bool ServesLeavingPeer { get; set; }
 
-        public long ElsewhereIn { get; set; }
+        public bool IsCounted { get; set; }
     }
 }

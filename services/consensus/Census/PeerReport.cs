@@ -17,10 +17,14 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>Whether pins with replication factor -1 need a copy on the peer.</summary>
     public bool IsMember { get; init; } = true;
 
+    /// <summary>Whether the peer is one of <see cref="CensusQuery.Leaving"/>.</summary>
     public bool IsLeaving { get; init; }
 
-    /// <summary>Whether another peer may stop because this one claims a copy.</summary>
-    public bool IsReliable { get; init; } = true;
+    /// <summary>Whether the peer is being drained or is in maintenance.</summary>
+    public bool IsClosed { get; init; }
+
+    /// <summary>Whether the peer is believed when it claims a copy.</summary>
+    public bool IsTrusted { get; init; } = true;
 
     /// <summary>Whether new copies can be allocated to the peer.</summary>
     public bool IsCandidate { get; init; }
@@ -34,8 +38,11 @@ public sealed class PeerReport(PeerId peer)
 
     public string IpfsId { get; private set; } = string.Empty;
 
-    /// <summary>Whether the peer responds, but may retain copies that it does not report.</summary>
-    public bool MayRetainMore => _mayRetainMore || Presence == PeerPresence.Lagging;
+    /// <summary>Whether the peer itself has sent anything, if only an error. It is then on this side of any partition.</summary>
+    public bool HasAnswered { get; private set; }
+
+    /// <summary>Whether the peer may retain copies that it does not report, as any peer without a complete report may.</summary>
+    public bool MayRetainMore => _mayRetainMore || Presence is not (PeerPresence.Present or PeerPresence.Legacy);
 
     /// <summary>The entry for the CID of the last <see cref="TrySeek"/>, if the report has one.</summary>
     public V1.ReportedCopy? Current { get; private set; }
@@ -43,6 +50,7 @@ public sealed class PeerReport(PeerId peer)
     /// <summary>Takes the first page, or the next one after <see cref="TrySeek"/> returned false.</summary>
     public void Add(V1.ReportCopiesResponse page)
     {
+        HasAnswered = true;
         if (page.Header is { } header)
         {
             (Presence, Error, IpfsId) = ((PeerPresence)header.Presence, header.Error, header.IpfsPeerId);

@@ -1,14 +1,25 @@
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Libp2p;
 
 namespace Cluster.Consensus.Census;
 
 /// <summary>A pin with its copies: one for each allocated peer, and one for each other peer that retains it.</summary>
-public sealed record PinCensus(Pin Pin, CopyCount Count, IReadOnlyList<PeerCopy> Copies);
+public sealed record PinCensus(Pin Pin, CopyCount Count, IReadOnlyList<PeerCopy> Copies)
+{
+    /// <summary>The share of the known members that answered this census.</summary>
+    public Standing Standing { get; init; } = Standing.Majority;
+}
 
 /// <summary>The copy of a pin on one peer.</summary>
 public sealed record PeerCopy(PeerId Peer, CopyState State)
 {
+    /// <summary>Whether <see cref="RelianceRule"/> accepts the copy.</summary>
+    public bool IsReliable { get; init; }
+
+    /// <summary>Whether the peer runs a version that cannot hash its copies, such as v1.1.6.</summary>
+    public bool IsLegacy { get; init; }
+
     /// <summary>The reason why the copy is not good.</summary>
     public string Error { get; init; } = string.Empty;
 
@@ -58,6 +69,6 @@ public enum CopyState
     /// <summary>The peer or its IPFS daemon does not respond.</summary>
     Absent,
 
-    /// <summary>The peer responds, but lags or rejects the request.</summary>
+    /// <summary>The peer is up, but lags, is busy or rejects the request.</summary>
     Unknown,
 }

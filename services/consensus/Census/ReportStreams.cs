@@ -1,11 +1,13 @@
+using Cluster.Consensus.PeerCalls;
+using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Census;
 
 /// <summary>The open streams of one census. Different reports may be read at the same time.</summary>
 internal sealed class ReportStreams(
-    ICopyReportSource source, IEnumerable<PeerReport> reports, V1.ReportCopiesRequest request, CancellationToken cancellationToken)
-    : IAsyncDisposable
+    ICopyReportSource source, IEnumerable<PeerReport> reports, V1.ReportCopiesRequest request, Func<PeerId, bool> sendsPings,
+    CancellationToken cancellationToken) : IAsyncDisposable
 {
     private readonly Dictionary<PeerReport, IAsyncEnumerator<V1.ReportCopiesResponse>> _streams = reports.ToDictionary(
         report => report, report => source.ReadAsync(report.Peer, request, cancellationToken).GetAsyncEnumerator(cancellationToken));
@@ -27,11 +29,19 @@ internal sealed class ReportStreams(
         }
         catch (ClusterException error)
         {
-            report.Fail(error.Kind == ClusterErrorKind.NotTrusted ? PeerPresence.Rejecting : PeerPresence.Unreachable, error.Message);
+            report.Fail(GetPresence(report.Peer, error), error.Message);
         }
 
         return null;
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_streams.Values.Select(stream => stream.DisposeAsync().AsTask()));
+
+    /// <summary>A peer that is busy or slow has not lost anything, so its copies are unknown and not absent as long as it pings.</summary>
+    private PeerPresence GetPresence(PeerId peer, ClusterException error) => error switch
+    {
+        { Kind: ClusterErrorKind.NotTrusted } => PeerPresence.Rejecting,
+        { PeerError.Kind: PeerFailure.Busy or PeerFailure.TimedOut } when sendsPings(peer) => PeerPresence.Lagging,
+        _ => PeerPresence.Unreachable,
+    };
 }

@@ -13,23 +13,25 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>CensusService</c>.</summary>
-public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, LocalPeer local, MetricCache metrics, ILoggerFactory loggers)
-    : V1.CensusService.CensusServiceBase
+public sealed class CensusApiService(
+    ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
+    TimeProvider timeProvider, ILoggerFactory loggers) : V1.CensusService.CensusServiceBase
 {
     private const int MaxPageBytes = 64 << 10;
 
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
+    private readonly SharedCount _refreshedCount = new(census, new CensusQuery { Refresh = true });
 
     /// <inheritdoc/>
     public override Task<V1.CountCopiesResponse> CountCopies(V1.CountCopiesRequest request, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(async () =>
         {
-            var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
-            var summary = await census.TakeAsync(query with { Refresh = !request.WithoutRefresh }, null, context.CancellationToken);
+            var summary = await CountAsync(request, context.CancellationToken);
             return new V1.CountCopiesResponse
             {
                 Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
                 LastCopies = summary.LastCopies,
+                Verifying = summary.Verifying,
                 Peers = { summary.Peers.Select(ToMessage) },
             };
         });
@@ -44,9 +46,15 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
             if (!request.After.IsEmpty)
                 query = query with { After = request.After.ToCid(), Refresh = false };
             if ((PinHealth)request.Health is not 0 and var health)
-                query = query with { Filter = count => count.Health == health && (request.Stopping.Count == 0 || count.LosesLastCopy) };
-            await census.TakeAsync(query, AddAsync, context.CancellationToken);
+                query = query with { Filter = count => count.Health == health };
+            if (request.Stopping.Count == 0)
+                await census.TakeAsync(query, AddAsync, context.CancellationToken);
+            else
+                await CreateStopCheck().WalkAsync(query, AddIfAtRiskAsync, context.CancellationToken);
             await responseStream.WriteAsync(page, context.CancellationToken);
+
+            async ValueTask<bool> AddIfAtRiskAsync(PinCensus pin, StopRisk risk) =>
+                risk is StopRisk.None or StopRisk.NothingStored || await AddAsync(pin);
 
             async ValueTask<bool> AddAsync(PinCensus pin)
             {
@@ -85,15 +93,32 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
         _logger.WithErrorHandlingAsync(async () =>
             new V1.ListPeerNamesResponse { Peers = { (await GetPeersAsync(context.CancellationToken)).Select(ToMessage) } });
 
+    private StopCheck CreateStopCheck() => new(census, confirmer, new StopCheckOptions(), timeProvider);
+
+    private async Task<CensusSummary> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+    {
+        if (request is { Stopping.Count: 0, Silent.Count: 0, WithoutRefresh: false })
+            return await _refreshedCount.TakeAsync(cancellationToken);
+        var query = await CreateQueryAsync(request.Stopping, cancellationToken) with
+        {
+            Refresh = !request.WithoutRefresh,
+            Silent = [.. request.Silent.Select(static peer => peer.ToPeerId())],
+        };
+        return request.Stopping.Count > 0
+            ? await CreateStopCheck().CountAsync(query, cancellationToken)
+            : await census.TakeAsync(query, null, cancellationToken);
+    }
+
     private async Task<PeerId[]> GetPeersAsync(CancellationToken cancellationToken)
     {
         var members = await consensus.PeersAsync(cancellationToken);
+        var known = await knownMembers.GetQuorumAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
 
         // A drained peer that has stopped is neither a member nor allocated, but its order is still to be cancelled.
         var ordered = consensus.State.Marks.All.Where(mark => mark.Type is MarkType.Drain or MarkType.Maintenance)
             .Select(mark => mark.Peer);
-        return [.. members.Union(snapshot.GetAllocatedPeers()).Union(ordered)];
+        return [.. members.Union(known.Members).Union(snapshot.GetAllocatedPeers()).Union(ordered)];
     }
 
     private async Task<CensusQuery> CreateQueryAsync(IEnumerable<ByteString> stopping, CancellationToken cancellationToken)
@@ -107,7 +132,7 @@ public sealed class CensusApiService(ICopyCensus census, IConsensus consensus, L
         {
             Leaving = peers,
             Refresh = true,
-            Filter = count => peers.Length > 0 ? count.LosesLastCopy : count.Health != PinHealth.Healthy,
+            Filter = peers.Length > 0 ? null : static count => count.Health != PinHealth.Healthy,
         };
     }
 

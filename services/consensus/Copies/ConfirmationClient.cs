@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Contracts;
@@ -9,17 +10,43 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Requests confirmations of copies from a peer, which may be the local one. Thread-safe.</summary>
-public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, TimeProvider timeProvider)
+public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, TimeProvider timeProvider) : ICopyConfirmer
 {
     private const int MaxConcurrentStatuses = 8;
 
     /// <summary>Returns the response for each pin. An error is the obstacle of all pins that have no response.</summary>
-    public async Task<PeerConfirmation[]> RequestAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
+    public Task<PeerConfirmation[]> RequestAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken) =>
+        RequestAsync(peer, pins, null, cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<bool>> ConfirmForStopAsync(
+        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop terms, CancellationToken cancellationToken) =>
+        Array.ConvertAll(await RequestAsync(peer, pins, terms, cancellationToken), static each => each.Obstacle is null);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<bool?>> ProbeAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(pins);
+        var request = CreateRequest(pins);
+        request.Probe = true;
+        var result = await calls.CallAsync(peer, ConfirmationHandler.Method, request, cancellationToken);
+        if (result.Value is not { } response || response.Confirmations.Count != pins.Count)
+            return new bool?[pins.Count];
+        return [.. response.Confirmations.Select(static each => each.HasPinned ? each.Pinned : (bool?)null)];
+    }
+
+    private static V1.ConfirmCopiesRequest CreateRequest(IEnumerable<Pin> pins)
+    {
         var request = new V1.ConfirmCopiesRequest();
         foreach (var pin in pins)
             request.Copies.Add(new V1.ConfirmCopiesRequest.Types.Copy { Cid = pin.Cid.ToByteString(), Direct = pin.MaxDepth == 0 });
+        return request;
+    }
+
+    private async Task<PeerConfirmation[]> RequestAsync(
+        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop? stop, CancellationToken cancellationToken)
+    {
+        var request = CreateRequest(pins);
+        request.Stop = stop;
         var result = await calls.CallAsync(peer, ConfirmationHandler.Method, request, cancellationToken);
         if (result.Error?.Kind == PeerFailure.Unsupported)
             return await RequestStatusesAsync(peer, pins, cancellationToken);

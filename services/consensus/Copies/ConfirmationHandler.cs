@@ -33,7 +33,7 @@ public sealed class ConfirmationHandler(V1.CopyService.CopyServiceClient tracker
             var response = await tracker.ConfirmCopiesAsync(request, cancellationToken: cancellationToken);
 
             // The caller holds what is still missing here.
-            if (response.Confirmations.Any(confirmation => !confirmation.Confirmed))
+            if (!request.Probe && response.Confirmations.Any(confirmation => !confirmation.Confirmed))
                 links.Enqueue(caller);
             return response;
         }

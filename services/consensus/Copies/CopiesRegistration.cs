@@ -38,6 +38,7 @@ internal static class CopiesRegistration
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.CopyService.CopyServiceClient(channel));
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.Connector.ConnectorClient(channel));
         services.AddSingleton<ConfirmationClient>();
+        services.AddSingleton<ICopyConfirmer>(static provider => provider.GetRequiredService<ConfirmationClient>());
         services.AddSingleton<ConfirmationHandler>();
         services.AddPeerHandler(
             ConfirmationHandler.Method, static provider => provider.GetRequiredService<ConfirmationHandler>().HandleAsync);

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
@@ -12,8 +13,8 @@ namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>ReleaseService</c>.</summary>
 public sealed class ReleaseApiService(
-    IPeerCalls calls, IConsensus consensus, ClusterOptions options, IIpfsConnector ipfs, ConfirmationClient client, IpfsLinkWorker links)
-    : V1.ReleaseService.ReleaseServiceBase
+    IPeerCalls calls, IConsensus consensus, ClusterOptions options, IIpfsConnector ipfs, ConfirmationClient client, IpfsLinkWorker links,
+    TimeProvider timeProvider) : V1.ReleaseService.ReleaseServiceBase
 {
     /// <inheritdoc/>
     public override async Task<V1.CheckReleasesResponse> CheckReleases(V1.CheckReleasesRequest request, ServerCallContext context)
@@ -48,8 +49,14 @@ public sealed class ReleaseApiService(
 
     private async Task<Dictionary<Cid, PeerConfirmation>> RequestAsync(PeerId peer, Pin[] pins, CancellationToken cancellationToken)
     {
-        if (!consensus.IsTrusted(peer) && !options.PinOnlyOnUntrustedPeers)
-            return pins.ToDictionary(pin => pin.Cid, _ => new PeerConfirmation(string.Empty, "it is not trusted"));
+        // A peer is not asked if even its good copies could not be relied on.
+        var doubt = RelianceRule.FindDoubt(new CopyEvidence(CopyState.Good)
+        {
+            IsUntrusted = !new TrustPolicy(consensus, options).CountsCopiesOf(peer),
+            IsLeaving = consensus.State.Marks.IsClosed(peer, timeProvider),
+        });
+        if (doubt is not null)
+            return pins.ToDictionary(pin => pin.Cid, _ => new PeerConfirmation(string.Empty, doubt));
         var confirmations = await client.RequestAsync(peer, pins, cancellationToken);
         if (confirmations.Any(confirmation => confirmation is { Obstacle: not null, IpfsId.Length: > 0 }))
             links.Enqueue(peer);

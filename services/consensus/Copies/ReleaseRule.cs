@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Model;
 using Libp2p;
 
@@ -29,10 +30,19 @@ public static class ReleaseRule
         foreach (var peer in allocations.Distinct())
         {
             var (ipfsId, obstacle) = getConfirmation(peer);
-            if (obstacle is null && (ipfsId.Length == 0 || daemons.Add(ipfsId)))
-                confirmed++;
-            else
-                reason = $"{peer}: {obstacle ?? "it shares its IPFS daemon with another peer"}";
+            obstacle ??= RelianceRule.FindDoubt(new CopyEvidence(CopyState.Good)
+            {
+                IsLeaving = pin.LeavingPeers.Contains(peer),
+                SharesIpfsDaemon = ipfsId.Length > 0 && daemons.Contains(ipfsId),
+            });
+            if (obstacle is not null)
+            {
+                reason = $"{peer}: {obstacle}";
+                continue;
+            }
+
+            daemons.Add(ipfsId);
+            confirmed++;
         }
 
         var needed = Math.Max(1, pin.Options.Replication.Minimum);

@@ -18,7 +18,8 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
     private const int MaxClockSkewSeconds = 5;
 
     /// <summary>Whether the reader wants events for which copies must be counted.</summary>
-    public bool NeedsCopies => Types.Overlaps([EventTypes.PinReplicated, EventTypes.PinFailed, EventTypes.PinDegraded]);
+    public bool NeedsCopies =>
+        Types.Overlaps([EventTypes.PinReplicated, EventTypes.PinFailed, EventTypes.PinDegraded, EventTypes.PinHealed]);
 
     /// <summary>Returns the event of an entry; null if it is not for this reader.</summary>
     public Event? Apply(in JournalEntry entry, PinStore state)

@@ -16,6 +16,11 @@ internal static class EventsRegistration
         services.AddSingleton<EventFeed>();
         services.AddSingleton<WatchRunner>();
         services.AddWorker<CopyObserver>();
+        services.AddSingleton(static provider => new HealingObserver(
+            provider.GetRequiredService<PlacementContext>(),
+            provider.GetRequiredService<CopyDemand>(),
+            provider.GetRequiredService<ClusterScrubApiService>().ScrubAsync));
+        services.AddWorker<HealingObserver>();
         services.AddWorker(static provider =>
         {
             var peers = new PeerObserver(provider.GetRequiredService<PlacementContext>());
@@ -25,7 +30,8 @@ internal static class EventsRegistration
         services.AddWorker(static provider =>
         {
             var scrubs = provider.GetRequiredService<ClusterScrubApiService>();
-            var jobs = new JobObserver(provider.GetRequiredService<PlacementContext>(), scrubs.ScrubAsync);
+            var healings = provider.GetRequiredService<HealingObserver>();
+            var jobs = new JobObserver(provider.GetRequiredService<PlacementContext>(), healings.FollowScrubAsync);
             scrubs.Started += jobs.OnScrubStarted;
             provider.GetRequiredService<JobRunner>().Completed += jobs.OnCompleted;
             provider.GetRequiredService<PlacementContext>().Marks.Removed += jobs.OnMarkRemoved;

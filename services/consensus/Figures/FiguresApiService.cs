@@ -22,6 +22,7 @@ public sealed class FiguresApiService(
             Peers = { await reader.ReadAsync(context.CancellationToken) },
             Pins = placement.Consensus.State.Totals.Count,
             Consensus = placement.Consensus.Kind,
+            UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(context.CancellationToken) },
         });
 
     /// <inheritdoc/>

@@ -15,6 +15,7 @@ public sealed class PeerFiguresReader(
     PlacementContext placement, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote)
 {
     private const string TagPrefix = "tag:";
+    private const int MaxListedAddresses = 3;
     private const int MaxTextLength = 500;
 
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(2);
@@ -54,6 +55,14 @@ public sealed class PeerFiguresReader(
         return all;
     }
 
+    /// <summary>Returns some addresses of the cluster that the local peer was told to join, unless it has met another peer.</summary>
+    public async Task<IEnumerable<string>> GetUnjoinedAddressesAsync(CancellationToken cancellationToken)
+    {
+        var known = await placement.Members.GetQuorumAsync(cancellationToken);
+        var met = placement.Metrics.GetLastSeen().Keys.Concat(known.Members);
+        return met.Any(peer => peer != local.Id) ? [] : placement.Options.JoinAddresses.Take(MaxListedAddresses);
+    }
+
     // The texts of one peer must not make the response too large for all.
     private static string Cut(string text) => text.Length > MaxTextLength ? text[..MaxTextLength] : text;
 
@@ -65,8 +74,9 @@ public sealed class PeerFiguresReader(
         var recent = lastSeen.Where(seen => placement.Time.GetUtcNow() - seen.Value < AbsenceTtl).Select(seen => seen.Key)
             .Where(peer => consensus.IsMember(peer) && consensus.IsTrusted(peer) && placement.FindMark(MarkType.Drain, peer) is null);
         var members = await consensus.PeersAsync(cancellationToken);
+        var known = await placement.Members.GetQuorumAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
-        return [local.Id, .. members, .. snapshot.GetAllocatedPeers(), .. recent];
+        return [local.Id, .. members, .. known.Members, .. snapshot.GetAllocatedPeers(), .. recent];
     }
 
     private async Task FillAsync(PeerId peer, V1.PeerFigures figures, CancellationToken cancellationToken)

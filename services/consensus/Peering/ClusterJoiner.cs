@@ -57,6 +57,10 @@ public sealed class ClusterJoiner(
         }
 
         await consensus.AddPeerAsync(peer, cancellationToken);
+
+        // A peer that is killed now and started without --bootstrap must find its cluster again.
+        await known.NamesPeers.WaitAsync(cancellationToken); // The lines of the old file are imported first.
+        await known.SaveAsync(cancellationToken);
         metrics.AddTemporaryPing(peer, settings.PingLife);
         metrics.Repeat();
         keeper.Wake();

@@ -52,6 +52,19 @@ public sealed record PeeringOptions
         };
     }
 
+    /// <summary>
+    /// Returns the addresses that certainly belong to another peer. A host name without a peer ID is left out, because it may stand for
+    /// all peers of a container network, and this one may be the only one.
+    /// </summary>
+    public IReadOnlyList<string> GetJoinAddresses(PeerId localPeer) =>
+    [
+        .. Bootstrap.Concat(Cluster.PeerAddresses)
+            .Where(address => address.PeerId is { } peer
+                ? peer != localPeer
+                : address.ToString().StartsWith("/dnsaddr/", StringComparison.Ordinal))
+            .Select(static address => address.ToString()).Distinct(),
+    ];
+
     private static List<Multiaddr> ParseBootstrap(string list)
     {
         var addresses = new List<Multiaddr>();

@@ -26,6 +26,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
     // Addresses without a peer id (/dnsaddr/…). They are resolved for dialling, and written to the file unresolved.
     private readonly List<Multiaddr> _names = [];
     private readonly TaskCompletionSource<bool> _hasPeers = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _saving = Task.CompletedTask;
     private string? _saved;
     private bool _isUnreadable;
 
@@ -150,6 +151,21 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
 
     /// <summary>Writes the file, if there is anything new to write. It is replaced as a whole or not at all.</summary>
     public async Task SaveAsync(CancellationToken cancellationToken)
+    {
+        // A join and the regular save share the draft file, so each waits for the one before.
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await Interlocked.Exchange(ref _saving, done.Task);
+            await WriteFileAsync(cancellationToken);
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    private async Task WriteFileAsync(CancellationToken cancellationToken)
     {
         var text = PeerstoreFile.Format(ToKeep());
 

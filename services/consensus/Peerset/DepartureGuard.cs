@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
@@ -13,6 +14,9 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Time for which a removal waits although no further copy gets verified.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
+
     private bool Drains => context.Options is { DisableRepinning: false, FollowerMode: false };
 
     /// <summary>Drains a live member if repinning is on. If that cannot save every last copy, nothing is moved.</summary>
@@ -26,7 +30,7 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
         await consensus.SynchronizeAsync(cancellationToken);
         if (Drains && context.Metrics.IsServing(peer))
         {
-            var report = await survey.SurveyDrainAsync(peer, cancellationToken);
+            var report = await survey.SurveyDepartureAsync(peer, cancellationToken);
             ThrowIfAny(peer, report.BlockedLastCopies);
             if (!IsMoved(report))
             {
@@ -37,7 +41,7 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
             }
         }
 
-        ThrowIfAny(peer, await context.CountLastCopiesAsync([peer], cancellationToken));
+        await VerifyOtherCopiesAsync(peer, cancellationToken);
 
         static bool IsMoved(V1.MoveReport report) => report is { Queued: 0, Fetching: 0, Confirming: 0 };
     }
@@ -54,7 +58,7 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
         try
         {
             await context.Consensus.SynchronizeAsync(ended.Token);
-            if (Drains && !IsFetched(await survey.SurveyDrainAsync(local, ended.Token)))
+            if (Drains && !IsFetched(await survey.SurveyDepartureAsync(local, ended.Token)))
             {
                 // It expires, so that a peer that is killed now does not come back drained.
                 if (context.FindMark(MarkType.Drain, local) is null)
@@ -67,7 +71,7 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
             PlacementLog.DrainIncomplete(context.Logger, LeaveTimeout.TotalSeconds);
         }
 
-        var lastCopies = await context.CountLastCopiesAsync([local], cancellationToken);
+        var lastCopies = (await CheckStopAsync(local, TimeSpan.Zero, cancellationToken)).LastCopies;
         if (context.Marks.All.Any(mark => mark is { Type: MarkType.Drain, Until: not null } && mark.Peer == local))
             await context.RemoveMarkAsync(MarkType.Drain, local, cancellationToken);
         return lastCopies;
@@ -93,12 +97,40 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
         }
     }
 
+    /// <summary>A departure ends the cluster peer, but not an IPFS daemon that it shares with another one.</summary>
+    private Task<CensusSummary> CheckStopAsync(PeerId peer, TimeSpan waited, CancellationToken cancellationToken) =>
+        context.CreateStopCheck(new StopCheckOptions { Waited = waited })
+            .CountAsync(new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false, Refresh = true }, cancellationToken);
+
+    /// <summary>Waits until every pin of the peer has a confirmed copy elsewhere, for as long as the others make progress.</summary>
+    private async Task VerifyOtherCopiesAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var began = context.Time.GetTimestamp();
+        var (fewest, progressAt) = (long.MaxValue, began);
+        while (true)
+        {
+            var check = await CheckStopAsync(peer, context.Time.GetElapsedTime(began), cancellationToken);
+            ThrowIfAny(peer, check.LastCopies - check.Verifying);
+            if (check.Verifying == 0)
+                return;
+            if (check.Verifying < fewest)
+                (fewest, progressAt) = (check.Verifying, context.Time.GetTimestamp());
+            if (context.Time.GetElapsedTime(progressAt) >= StallTimeout)
+            {
+                throw new ClusterException(
+                    ClusterErrorKind.FailedPrecondition,
+                    $"{peer} may hold the last copy of {check.Verifying} pins, whose other copies are still being hashed; "
+                    + "repeat the command, or skip the check with --force");
+            }
+        }
+    }
+
     private async Task<V1.MoveReport> WaitAsync(PeerId peer, Func<V1.MoveReport, bool> isEnough, CancellationToken cancellationToken)
     {
         while (true)
         {
             var started = context.Time.GetTimestamp();
-            var report = await survey.SurveyDrainAsync(peer, cancellationToken);
+            var report = await survey.SurveyDepartureAsync(peer, cancellationToken);
             if (isEnough(report))
                 return report;
             await Task.Delay(MinPollInterval + (context.Time.GetElapsedTime(started) * 4), context.Time, cancellationToken);

@@ -83,8 +83,7 @@ public sealed class MetricAllocator(
     }
 
     /// <inheritdoc/>
-    public bool IsEligible(PeerId peer) => consensus.IsMember(peer)
-        && (settings.PinOnlyOnTrustedPeers ? consensus.IsTrusted(peer) : !settings.PinOnlyOnUntrustedPeers || !consensus.IsTrusted(peer));
+    public bool IsEligible(PeerId peer) => consensus.IsMember(peer) && new TrustPolicy(consensus, settings).MayReceive(peer);
 
     /// <inheritdoc/>
     public void Reserve(IReadOnlyList<PeerId> receivers, long size)

@@ -12,7 +12,8 @@ namespace Cluster.Consensus.Placement;
 /// <summary>The cluster as the parts of placement read and change it. Thread-safe.</summary>
 public sealed record PlacementContext(
     PeerId LocalPeer, IConsensus Consensus, ICopyCensus Census, IPinAllocator Allocator, MetricCache Metrics, IMovePeers Peers,
-    PinOperations Operations, Reallocator Reallocator, ClusterOptions Options, TimeProvider Time, ILogger Logger)
+    ICopyConfirmer Confirmer, PinOperations Operations, Reallocator Reallocator, KnownMembers Members, ClusterOptions Options,
+    TimeProvider Time, ILogger Logger)
 {
     /// <summary>The replicated orders of operators.</summary>
     public MarkState Marks => Consensus.State.Marks;
@@ -42,6 +43,10 @@ public sealed record PlacementContext(
     /// <summary>Returns the peers with a valid ping, and the local one.</summary>
     public HashSet<PeerId> GetLivePeers() => [LocalPeer, .. Metrics.Latest("ping").Select(static ping => ping.Peer)];
 
+    /// <summary>Returns the share of the known members whose pings arrive.</summary>
+    public async ValueTask<Standing> GetStandingAsync(CancellationToken cancellationToken) =>
+        Members.GetStanding(await Members.GetQuorumAsync(cancellationToken), GetLivePeers());
+
     /// <summary>Returns the present view, in which every fault is overdue.</summary>
     public PlacementView CreateView() => new(Allocator.GetMetrics())
     {
@@ -49,7 +54,7 @@ public sealed record PlacementContext(
         Draining = Marks.GetPeers(MarkType.Drain, Time.GetUtcNow()),
         InMaintenance = Marks.GetPeers(MarkType.Maintenance, Time.GetUtcNow()),
         IsEligible = GetLivePeers().Where(peer => Allocator.IsEligible(peer) && Metrics.IsServing(peer)).ToHashSet().Contains,
-        IsReliable = peer => Consensus.IsTrusted(peer) || Options.PinOnlyOnUntrustedPeers,
+        IsReliable = new TrustPolicy(Consensus, Options).CountsCopiesOf,
         IsRemoved = peer => !Consensus.IsMember(peer),
     };
 
@@ -62,9 +67,8 @@ public sealed record PlacementContext(
         return pins;
     }
 
-    /// <summary>Returns the number of pins that have no good copy outside some peers.</summary>
-    public async Task<long> CountLastCopiesAsync(IReadOnlyCollection<PeerId> peers, CancellationToken cancellationToken) =>
-        (await Census.TakeAsync(new CensusQuery { Leaving = peers, Refresh = true }, null, cancellationToken)).LastCopies;
+    /// <summary>Creates one check of what the stop of some peers would lose.</summary>
+    public StopCheck CreateStopCheck(StopCheckOptions options) => new(Census, Confirmer, options, Time);
 
     /// <summary>Commits the first writes of moves; returns those that took effect.</summary>
     public async Task<List<Move>> StartAsync(List<Move> moves, CancellationToken cancellationToken)

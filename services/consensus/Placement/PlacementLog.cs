@@ -17,7 +17,7 @@ internal static partial class PlacementLog
     [LoggerMessage(2903, LogLevel.Warning, "could not move all copies to other peers within {Seconds} s")]
     internal static partial void DrainIncomplete(ILogger logger, double seconds);
 
-    [LoggerMessage(2904, LogLevel.Error, "this peer holds the last copy of {Count} pins and stays a member; start it and drain it")]
+    [LoggerMessage(2904, LogLevel.Error, "this peer may hold the last copy of {Count} pins and stays a member; start it and drain it")]
     internal static partial void LastCopiesStay(ILogger logger, long count);
 
     [LoggerMessage(2905, LogLevel.Error, "could not tell whether this peer holds a last copy, so it stays a member: {Reason}")]

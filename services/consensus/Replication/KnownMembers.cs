@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Libp2p;
@@ -12,7 +13,7 @@ namespace Cluster.Consensus.Replication;
 /// stop, so every trusted peer that was once in it is stored in the local database. A silent peer is forgotten when an operator drains it,
 /// or when a majority has been without it for <see cref="SilenceTtl"/> and no pin is allocated to it.
 /// </remarks>
-public sealed class KnownMembers(IConsensus consensus, TimeProvider timeProvider)
+public sealed class KnownMembers
 {
     /// <summary>Measured with the monotonic clock, so that a wrong system time forgets nobody.</summary>
     public static readonly TimeSpan SilenceTtl = TimeSpan.FromHours(24);
@@ -20,68 +21,109 @@ public sealed class KnownMembers(IConsensus consensus, TimeProvider timeProvider
     /// <summary>Prefix of the rows in the database of the pinset. The peer ID follows it, and the value is empty.</summary>
     private const byte KeyPrefix = 0x4D;
 
+    /// <summary>A peer that was drained and stopped stays in the peerset until its last ping expires, which takes less than this.</summary>
+    private static readonly TimeSpan ReturnDelay = TimeSpan.FromMinutes(1);
+
+    private readonly IConsensus _consensus;
+    private readonly TimeProvider _timeProvider;
     private readonly Lock _lock = new();
+
+    /// <summary>For each peer whose drain was cancelled lately, the timestamp of that. It is remembered again only if it stays.</summary>
+    private readonly ConcurrentDictionary<PeerId, long> _drainEndedAt = new();
 
     /// <summary>For each remembered peer, the timestamp from which its silence is measured.</summary>
     private Dictionary<PeerId, long>? _silentSince;
 
+    public KnownMembers(IConsensus consensus, TimeProvider timeProvider)
+    {
+        _consensus = consensus;
+        _timeProvider = timeProvider;
+        consensus.State.Marks.Removed += OnJobRemoved;
+    }
+
     /// <summary>Returns the known members, after remembering those that are in the peerset now.</summary>
     public async ValueTask<Quorum> GetQuorumAsync(CancellationToken cancellationToken)
     {
-        var peerset = await consensus.PeersAsync(cancellationToken);
-        if (consensus.HasExplicitPeerset)
+        var peerset = await _consensus.PeersAsync(cancellationToken);
+        if (_consensus.HasExplicitPeerset)
             return new Quorum(peerset.ToHashSet());
 
-        using var snapshot = consensus.State.CreateSnapshot();
-        var present = peerset.Where(consensus.IsTrusted).ToHashSet();
-        var allocated = snapshot.GetAllocatedPeers().Where(consensus.IsTrusted).ToHashSet();
-
-        // A drain with an end is that of a peer that is shutting down, and may well come back.
-        var givenUp = consensus.State.Marks.All.Where(static mark => mark is { Type: MarkType.Drain, Until: null })
-            .Select(static mark => mark.Peer).Except(present).ToHashSet();
+        using var snapshot = _consensus.State.CreateSnapshot();
+        var present = peerset.Where(_consensus.IsTrusted).ToHashSet();
+        var draining = _consensus.State.Marks.All.Where(IsLastingDrain).Select(static drain => drain.Peer).ToHashSet();
         lock (_lock)
         {
             var remembered = _silentSince ??= Load();
-            var quorum = new Quorum(remembered.Keys.Where(consensus.IsTrusted).Union(present).Union(allocated).Except(givenUp).ToHashSet());
+            var drained = draining.Union(TakeRecentlyDrained()).ToList();
+            Forget(remembered, drained.Where(remembered.ContainsKey));
+            Remember(remembered, present.Except(drained));
+
+            var absent = remembered.Keys.Union(snapshot.GetAllocatedPeers()).Except(draining).Where(_consensus.IsTrusted);
+            var quorum = new Quorum(present.Union(absent).ToHashSet());
 
             // Without a majority the local peer may be the one that is cut off, so the silence of the others means nothing.
-            var now = timeProvider.GetTimestamp();
-            PeerId[] excused = quorum.IsReachedBy(present) ? [.. present] : [.. present, .. remembered.Keys];
-            Store(present.Except(remembered.Keys), isKnown: true);
-            foreach (var peer in excused)
-                remembered[peer] = now;
-
-            PeerId[] forgotten =
-                [.. remembered.Keys.Where(peer => givenUp.Contains(peer) || timeProvider.GetElapsedTime(remembered[peer]) >= SilenceTtl)];
-            Store(forgotten, isKnown: false);
-            foreach (var peer in forgotten)
-                remembered.Remove(peer);
+            if (quorum.IsReachedBy(present))
+                Forget(remembered, remembered.Keys.Where(peer => _timeProvider.GetElapsedTime(remembered[peer]) >= SilenceTtl));
+            else
+                Remember(remembered, remembered.Keys);
             return quorum;
         }
+    }
+
+    /// <summary>Returns the standing of the local peer while it is in touch with the given peers, which include itself.</summary>
+    /// <remarks>In Raft mode no write succeeds without a majority, so a plan may assume one.</remarks>
+    public Standing GetStanding(Quorum quorum, IEnumerable<PeerId> peers) =>
+        _consensus.HasExplicitPeerset ? Standing.Majority : quorum.GetStanding(peers);
+
+    /// <summary>A drain with an end is that of a peer that is shutting down, and may well come back.</summary>
+    private static bool IsLastingDrain(Mark job) => job is { Type: MarkType.Drain, Until: null };
+
+    private static byte[] GetKey(PeerId peer) => [KeyPrefix, .. peer.Bytes];
+
+    private void OnJobRemoved(Mark job)
+    {
+        if (IsLastingDrain(job))
+            _drainEndedAt[job.Peer] = _timeProvider.GetTimestamp();
+    }
+
+    private PeerId[] TakeRecentlyDrained()
+    {
+        var drains = _drainEndedAt.ToArray();
+        foreach (var drain in drains.Where(drain => _timeProvider.GetElapsedTime(drain.Value) >= ReturnDelay))
+            _drainEndedAt.TryRemove(drain);
+        return Array.ConvertAll(drains, static drain => drain.Key);
     }
 
     private Dictionary<PeerId, long> Load()
     {
         var peers = new Dictionary<PeerId, long>();
-        using var rows = consensus.State.Database.CreateCursor(CursorRange.Prefix([KeyPrefix]));
+        using var rows = _consensus.State.Database.CreateCursor(CursorRange.Prefix([KeyPrefix]));
         while (rows.MoveNext())
-            peers[PeerId.FromBytes(rows.Key[1..])] = timeProvider.GetTimestamp();
+            peers[PeerId.FromBytes(rows.Key[1..])] = _timeProvider.GetTimestamp();
         return peers;
     }
 
-    private void Store(IEnumerable<PeerId> peers, bool isKnown)
+    /// <summary>Stores the peers that are new, and measures the silence of all given peers from now.</summary>
+    private void Remember(Dictionary<PeerId, long> remembered, IEnumerable<PeerId> peers)
     {
-        using var batch = new WriteBatch();
-        foreach (var peer in peers)
+        foreach (var peer in peers.ToList())
         {
-            byte[] key = [KeyPrefix, .. peer.Bytes];
-            if (isKnown)
-                batch.Put(key, default);
-            else
-                batch.Delete(key);
+            // Memory comes first, so that a full disk fails one call and not every count of copies.
+            var isNew = !remembered.ContainsKey(peer);
+            remembered[peer] = _timeProvider.GetTimestamp();
+            if (isNew)
+                _consensus.State.Database.Put(GetKey(peer), default, Durability.Synced);
         }
+    }
 
-        if (batch.Count > 0)
-            consensus.State.Database.Write(batch, Durability.Synced);
+    private void Forget(Dictionary<PeerId, long> remembered, IEnumerable<PeerId> peers)
+    {
+        foreach (var peer in peers.ToList())
+        {
+            remembered.Remove(peer);
+            using var batch = new WriteBatch();
+            batch.Delete(GetKey(peer));
+            _consensus.State.Database.Write(batch, Durability.Buffered);
+        }
     }
 }

@@ -22,13 +22,15 @@ public sealed class SearchApiService(
     IPinTracker tracker,
     IRemotePeers remote,
     LocalPeer local,
+    KnownMembers knownMembers,
     MetricCache metrics,
     ClusterOptions options,
     TimeProvider timeProvider,
     ILoggerFactory loggers) : V1.SearchService.SearchServiceBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
-    private readonly CopyCensus _census = new(consensus, new TimedReportSource(reports, timeProvider), metrics, options, timeProvider);
+    private readonly CopyCensus _census =
+        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, timeProvider);
 
     /// <inheritdoc/>
     public override Task<V1.SearchPinsResponse> SearchPins(V1.SearchPinsRequest request, ServerCallContext context) =>

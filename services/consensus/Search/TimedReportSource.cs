@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Census;
+using Cluster.Consensus.PeerCalls;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -33,7 +34,7 @@ public sealed class TimedReportSource(ICopyReportSource source, TimeProvider tim
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ClusterException(ClusterErrorKind.Unavailable, "it has not responded within 2 s");
+            throw new PeerError(PeerFailure.TimedOut, "it has not responded within 2 s").ToException();
         }
 
         foreach (var page in pages)

@@ -27,6 +27,9 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     private readonly HealingService.HealingServiceClient _healing = new(connector);
     private volatile Tuple<Cid, string>? _lastError;
 
+    /// <summary>The copies that this verifier has healed.</summary>
+    public HealingHistory Healings { get; } = new(timeProvider);
+
     /// <summary>Checks a copy for a user, at once and without the throttle. The request outlasts a restart.</summary>
     public void CheckNow(Cid cid)
     {
@@ -100,15 +103,19 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
 
         // Blocks are expected to be missing without a pin. Such an item is pinned again, not healed.
         var isLost = response.Unpinned && pin.State == TrackedPinState.Pinned;
-        if (!isLost && tracker.ReportVerified(pin.Cid, new Verification(startedAt, damage), (long)response.Bytes))
+        if (pin.IsDamaged && damage.Length == 0)
         {
-            if (damage.Length > 0)
-                CopyLog.Damaged(logger, pin.Cid, damage);
-            else if (pin.IsDamaged)
+            if (Healings.TryRecord(pin.Cid, pin.Verification!.Damage, Store))
                 CopyLog.Healed(logger, pin.Cid);
+        }
+        else if (!isLost && Store() && damage.Length > 0)
+        {
+            CopyLog.Damaged(logger, pin.Cid, damage);
         }
 
         if (response.Unpinned)
             tracker.Observe([(pin.Cid, IpfsPinStatus.Unpinned)], startedAt, recover: pin.IsDamaged);
+
+        bool Store() => tracker.ReportVerified(pin.Cid, new Verification(startedAt, damage), (long)response.Bytes);
     }
 }

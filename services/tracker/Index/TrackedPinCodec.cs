@@ -20,6 +20,8 @@ internal static class TrackedPinCodec
     private const byte VerificationFlag = 32;
     private const byte VersionsFlag = 64;
     private const byte CopyFlag = 128;
+    private const byte UrgentCopyFlag = 1;
+    private const byte LostCopyFlag = 2;
     private const int CopyLength = 8 + 8 + 1;
     private const int FixedLength = 3 + 8 + 8;
 
@@ -47,7 +49,7 @@ internal static class TrackedPinCodec
             flags |= VerificationFlag;
         if (pin.NeededVersions.Count > 0)
             flags |= VersionsFlag;
-        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent)
+        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost)
             flags |= CopyFlag;
 
         var head = target.GetSpan(FixedLength);
@@ -87,7 +89,7 @@ internal static class TrackedPinCodec
             var copy = target.GetSpan(CopyLength);
             BinaryPrimitives.WriteInt64LittleEndian(copy, pin.Size);
             BinaryPrimitives.WriteInt64LittleEndian(copy[8..], pin.CheckedAt?.UtcTicks ?? 0);
-            copy[16] = pin.IsCheckUrgent ? (byte)1 : (byte)0;
+            copy[16] = (byte)((pin.IsCheckUrgent ? UrgentCopyFlag : 0) | (pin.MayBeLost ? LostCopyFlag : 0));
             target.Advance(CopyLength);
         }
 
@@ -161,7 +163,8 @@ internal static class TrackedPinCodec
             Verification = verification,
             Size = copy.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(copy),
             CheckedAt = !copy.IsEmpty && Time(copy[8..]) is { UtcTicks: > 0 } checkedAt ? checkedAt : null,
-            IsCheckUrgent = !copy.IsEmpty && copy[16] != 0,
+            IsCheckUrgent = !copy.IsEmpty && (copy[16] & UrgentCopyFlag) != 0,
+            MayBeLost = !copy.IsEmpty && (copy[16] & LostCopyFlag) != 0,
             Error = error.IsEmpty ? string.Empty : Encoding.UTF8.GetString(error),
             Details = row[at..].ToArray(),
         };

@@ -10,7 +10,8 @@ public sealed partial class OperationTracker
     /// <param name="direct">Whether the root block is enough.</param>
     /// <param name="ipfsUpSince">Time since which the IPFS daemon has been available. A power cut may have emptied blocks before.</param>
     /// <param name="now">The current time.</param>
-    public CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset ipfsUpSince, DateTimeOffset now)
+    /// <param name="stop">The terms if the request is for a stop; null for a release.</param>
+    public CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset ipfsUpSince, DateTimeOffset now, StopTerms? stop = null)
     {
         if (InSnapshot || !index.TryGet(cid, out var pin)
             || pin is { InPinset: false } or { State: TrackedPinState.Remote or TrackedPinState.Retained or TrackedPinState.Sharded })
@@ -24,11 +25,16 @@ public sealed partial class OperationTracker
             Recover(cid, now);
         if (pin.State != TrackedPinState.Pinned || (pin.MaxDepth == 0 && !direct))
             return CopyStatus.NotPinned;
-        if (now - pin.Since < settings.ReleaseDelay)
+        if (now - pin.Since < settings.ReleaseDelay && stop is not { AfterReleaseDelay: false })
             return CopyStatus.TooRecent;
-        if (pin.Verification is not { } last || last.StartedAt < pin.Since || last.StartedAt < ipfsUpSince)
+        if (pin.Verification is not { } last || last.StartedAt < pin.Since)
             return CopyStatus.Unverified;
-        return now - last.StartedAt < settings.VerificationTtl ? CopyStatus.Confirmed : CopyStatus.Unverified;
+
+        // A rolling restart must not hash every repository after each step. So a stop doubts only the copies that were written shortly
+        // before an outage, whose checks the restart has made urgent.
+        var isDoubtful = stop is null ? last.StartedAt < ipfsUpSince : pin.IsCheckUrgent || IsSelectingChecks;
+        var isExpired = now - last.StartedAt >= settings.VerificationTtl + (stop?.Waited ?? TimeSpan.Zero);
+        return isDoubtful || isExpired ? CopyStatus.Unverified : CopyStatus.Confirmed;
     }
 
     /// <summary>

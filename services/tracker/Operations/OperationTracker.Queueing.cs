@@ -16,7 +16,7 @@ public sealed partial class OperationTracker
                 QueuePin(pin, pin, pin.Attempts, now);
                 return true;
             case TrackedPinState.UnexpectedlyUnpinned:
-                QueuePin(pin, WithoutCopy(pin), 0, now);
+                QueuePin(pin, WithoutCopy(pin) with { MayBeLost = true }, 0, now);
                 return true;
             case TrackedPinState.UnpinError:
                 QueueUnpin(pin, pin.Cid, pin.Attempts, now);

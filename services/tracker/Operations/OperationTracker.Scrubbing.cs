@@ -78,6 +78,7 @@ public sealed partial class OperationTracker
         Priority = false,
         RetryAt = null,
         IpfsUnavailable = false,
+        MayBeLost = false,
     };
 
     /// <summary>Carries size and checks over to the row of a rewritten record, so that a rename neither hides damage nor delays.</summary>
@@ -109,9 +110,19 @@ public sealed partial class OperationTracker
     }
 
     /// <summary>Whether a pin may have reused blocks from before a restart: it was interrupted, or the index lost its completion.</summary>
-    /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
     private bool SpansRestart(TrackedPin pin, DateTimeOffset startedAt) =>
-        _restartedAt - pin.Created >= TimeSpan.FromSeconds(1) && startedAt - _restartedAt < settings.RecentPinAge;
+        IsBeforeRestart(pin.Created) && startedAt - _restartedAt < settings.RecentPinAge;
+
+    /// <summary>
+    /// Returns whether content that is to be fetched may have had a copy before. A peer with a replaced disk remembers nothing, and can
+    /// only tell that the pin was made before its start.
+    /// </summary>
+    private bool MayBeLost(PinsetEntry wanted, TrackedPin? before) => before is null
+        ? IsBeforeRestart(wanted.Created)
+        : before.MayBeLost || before.State == TrackedPinState.UnexpectedlyUnpinned;
+
+    /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
+    private bool IsBeforeRestart(DateTimeOffset created) => _restartedAt - created >= TimeSpan.FromSeconds(1);
 
     private sealed record CheckSelection(DateTimeOffset WrittenSince, DateTimeOffset At, ScrubPosition After);
 }

@@ -57,6 +57,11 @@ public sealed record TrackedPin
     /// <summary>Whether the next check, or the next attempt to heal, does not wait for its interval.</summary>
     public bool IsCheckUrgent { get; init; }
 
+    /// <summary>
+    /// Whether a missing copy may have existed before: the IPFS daemon has lost it, or the pin is older than this peer's knowledge of it.
+    /// </summary>
+    public bool MayBeLost { get; init; }
+
     /// <summary>Whether the item has a complete pin that is scrubbed, whole or damaged.</summary>
     public bool HasCopy => State is TrackedPinState.Pinned or TrackedPinState.Retained || (State == TrackedPinState.PinError && IsDamaged);
 

@@ -18,17 +18,36 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
     {
         CopyLimits.ThrowIfTooMany(request.Copies.Count);
         var copies = request.Copies.Select(copy => (Cid: copy.Cid.ToCid(), copy.Direct)).ToList();
-        var reasons = await Task.WhenAll(copies.Select(copy => FindObstacleAsync(copy.Cid, copy.Direct, context.CancellationToken)));
-        return new ConfirmCopiesResponse
-        {
-            IpfsPeerId = connector.DaemonId,
-            Confirmations = { reasons.Select(reason => new Confirmation { Confirmed = reason is null, Reason = reason ?? string.Empty }) },
-        };
+        var stop = request.Stop is { } terms ? new StopTerms(terms.AfterReleaseDelay, TimeSpan.FromSeconds(terms.WaitedSeconds)) : null;
+        var confirmations = await Task.WhenAll(copies.Select(copy => request.Probe
+            ? ProbeAsync(copy.Cid, context.CancellationToken)
+            : ConfirmAsync(copy.Cid, copy.Direct, stop, context.CancellationToken)));
+        return new ConfirmCopiesResponse { IpfsPeerId = connector.DaemonId, Confirmations = { confirmations } };
     }
 
-    private async Task<string?> FindObstacleAsync(Cid cid, bool direct, CancellationToken cancellationToken)
+    /// <summary>Tells whether the IPFS daemon has a pin. An add pins its content before the tracker learns of it.</summary>
+    private async Task<Confirmation> ProbeAsync(Cid cid, CancellationToken cancellationToken)
     {
-        if (FindObstacle(cid, direct) is { } reason)
+        var row = tracker.View(cid).Pin;
+        if (row is { HasCopy: true })
+            return new Confirmation { Pinned = true };
+        if (row is null || connector.Health is not { Up: true })
+            return new Confirmation { Reason = "it cannot tell yet" };
+        var result = await connector.CallAsync(cid, row.MaxDepth == 0 ? 0 : -1, cancellationToken);
+        return result.Error is { } error
+            ? new Confirmation { Reason = error }
+            : new Confirmation { Pinned = result.Kind is IpfsPinStatus.Recursive or IpfsPinStatus.Direct };
+    }
+
+    private async Task<Confirmation> ConfirmAsync(Cid cid, bool direct, StopTerms? stop, CancellationToken cancellationToken)
+    {
+        var obstacle = await FindObstacleAsync(cid, direct, stop, cancellationToken);
+        return new Confirmation { Confirmed = obstacle is null, Reason = obstacle ?? string.Empty };
+    }
+
+    private async Task<string?> FindObstacleAsync(Cid cid, bool direct, StopTerms? stop, CancellationToken cancellationToken)
+    {
+        if (FindObstacle(cid, direct, stop) is { } reason)
             return reason;
 
         // The index does not know yet of a pin that was removed by hand.
@@ -37,14 +56,14 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         if (result.Error is not null)
             return result.Error;
         tracker.Observe([(cid, result.Kind)], asOf, recover: false);
-        return FindObstacle(cid, direct);
+        return FindObstacle(cid, direct, stop);
     }
 
-    private string? FindObstacle(Cid cid, bool direct)
+    private string? FindObstacle(Cid cid, bool direct, StopTerms? stop)
     {
         if (connector.Health is not { Up: true } health)
             return "its IPFS daemon is unavailable";
-        var status = tracker.ConfirmCopy(cid, direct, health.Since.ToDateTimeOffset());
+        var status = tracker.ConfirmCopy(cid, direct, health.Since.ToDateTimeOffset(), stop);
         if (status == CopyStatus.Unverified)
             verifier.Enqueue(cid);
         return status switch

@@ -33,6 +33,7 @@ public static class CopyReportMapper
             State = state,
             Error = error,
             Direct = pin.MaxDepth == 0,
+            MayBeLost = pin.MayBeLost || pin.State == TrackedPinState.UnexpectedlyUnpinned,
             Since = pin.Since.ToMessage(),
             Attempts = running?.Attempts ?? pin.Attempts,
             Fetch = running is null

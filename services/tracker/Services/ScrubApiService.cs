@@ -15,7 +15,12 @@ public sealed class ScrubApiService(PinTracker tracker, ConnectorConnection conn
     public override Task<ScrubResponse> Scrub(ScrubRequest request, ServerCallContext context)
     {
         Cid? cid = request.Cid.IsEmpty ? null : request.Cid.ToCid();
+        if (request.Start)
+            verifier.Healings.OnScrubStarted(cid);
         var response = cid is null ? ScrubAll(request.Start) : ScrubOne(cid.Value, request.Start);
+        response.Healed = verifier.Healings.Count(cid);
+        if (request.HasHealingsAfter)
+            response.Healings.Add(verifier.Healings.ListAfter(request.HealingsAfter));
         if (response.Remaining > 0)
             response.Error = connector.Health is { Up: false } ? "its IPFS daemon is unavailable" : verifier.GetError(cid) ?? string.Empty;
         return Task.FromResult(response);

@@ -67,7 +67,8 @@ public sealed class FullHolderTests : IAsyncLifetime
 
     private async Task<IReadOnlyList<PeerId>> PlanWithoutAsync(int number)
     {
-        var view = _peer.Placement.CreateView() with { Repairs = true, IsRemoved = peer => peer == Id(number) };
+        var trusting = _peer.Placement.CreateView() with { IsReliable = static _ => true };
+        var view = trusting with { Repairs = true, IsRemoved = peer => peer == Id(number) };
         return ReplicaPlanner.Plan((await _peer.Placement.CountAsync([Cid(1)], default))[Cid(1)], view)!.Write.Allocations;
     }
 

@@ -14,7 +14,7 @@ public sealed class CopyCensusTests : IAsyncLifetime
 
     private FakePeersetConsensus Consensus => (FakePeersetConsensus)_peer.Consensus;
 
-    private CopyCensus Census => new(Consensus, _reports, _peer.Metrics, _peer.Settings, _peer.Clock);
+    private CopyCensus Census => new(Consensus, _reports, _peer.Placement.Members, _peer.Metrics, _peer.Settings, _peer.Clock);
 
     public Task InitializeAsync()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Census;
 using Cluster.Contracts;
@@ -10,6 +11,12 @@ namespace Cluster.Consensus.Tests.Census;
 internal sealed class FakeReportSource : ICopyReportSource
 {
     private readonly Dictionary<PeerId, List<V1.ReportCopiesResponse>> _reports = [];
+
+    /// <summary>The requests so far.</summary>
+    public ConcurrentQueue<V1.ReportCopiesRequest> Requests { get; } = [];
+
+    /// <summary>The errors that peers give in place of their reports.</summary>
+    public Dictionary<PeerId, Exception> Errors { get; } = [];
 
     public Func<Task> BeforeEach { get; set; } = static () => Task.CompletedTask;
 
@@ -27,7 +34,10 @@ internal sealed class FakeReportSource : ICopyReportSource
     public async IAsyncEnumerable<V1.ReportCopiesResponse> ReadAsync(
         PeerId peer, V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        Requests.Enqueue(request);
         await BeforeEach();
+        if (Errors.TryGetValue(peer, out var error))
+            throw error;
         foreach (var page in _reports.GetValueOrDefault(peer) ?? throw new ClusterException(ClusterErrorKind.Unavailable, "down"))
             yield return page;
     }

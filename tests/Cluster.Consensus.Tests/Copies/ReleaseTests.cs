@@ -2,6 +2,7 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Contracts;
+using Cluster.Pinset.SystemRecords;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
@@ -64,6 +65,15 @@ public sealed class ReleaseTests : IAsyncLifetime
         Assert.Null(await FindObstacleAsync(new ClusterOptions { PinOnlyOnUntrustedPeers = true }));
     }
 
+    [Theory]
+    [InlineData(MarkType.Drain)]
+    [InlineData(MarkType.Maintenance)]
+    public async Task A_copy_on_a_peer_that_is_leaving_releases_nothing(MarkType type)
+    {
+        await _peers[0].Core.ForceAsync(new Mark(type, _peers[1].Id).ToPin());
+        Assert.Contains("it is draining, in maintenance", await FindObstacleAsync());
+    }
+
     [Fact]
     public async Task An_imported_pin_without_factors_and_allocations_is_kept()
     {
@@ -82,7 +92,7 @@ public sealed class ReleaseTests : IAsyncLifetime
         var links = new IpfsLinkWorker(calls, local.Remote, null!, TimeProvider.System, NullLogger.Instance);
         other.Serve(options, PeerHandler.ForCall(ConfirmationHandler.Method, new ConfirmationHandler(_tracker, links).HandleAsync));
         var client = new ConfirmationClient(calls, local.Remote, TimeProvider.System);
-        var service = new ReleaseApiService(calls, local.Consensus, options, local.Core.Daemon, client, links);
+        var service = new ReleaseApiService(calls, local.Consensus, options, local.Core.Daemon, client, links, TimeProvider.System);
         return Assert.Single(await service.FindObstaclesAsync([TestPeer.Cid(1)], CancellationToken.None));
     }
 

@@ -44,6 +44,21 @@ public sealed class ObserverTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_healing_gives_one_event_also_after_a_restart()
+    {
+        await _cluster.PinAsync([1, 2]);
+        var healing = new Cluster.Contracts.V1.Healing { Number = 7, Cid = Cid(1).ToByteString(), Damage = "rot" };
+        var demand = new CopyDemand(Peer.State, Peer.Clock);
+        Assert.Empty(await StepAsync(Observe()));
+        using var reader = demand.Hold();
+        Assert.Equal(["pin.healed p2 rot"], await StepAsync(Observe()));
+        Assert.Empty(await StepAsync(Observe()));
+
+        HealingObserver Observe() => new(Peer.Placement, demand, (peer, _, _) =>
+            Task.FromResult(peer == Id(2) ? new Cluster.Contracts.V1.ScrubResponse { Healings = { healing } } : new()));
+    }
+
+    [Fact]
     public async Task Copies_are_counted_only_for_readers_and_a_returning_one_misses_nothing()
     {
         var demand = new CopyDemand(Peer.State, Peer.Clock);

@@ -10,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Tests.Placement;
 
 /// <summary>The copies on all peers of a pinset. They are good unless a test says otherwise.</summary>
-internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
+internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICopyConfirmer
 {
     /// <summary>The state of all copies of a peer.</summary>
     public ConcurrentDictionary<PeerId, CopyState> States { get; } = [];
@@ -28,6 +28,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
 
     public bool Confirms { get; set; } = true;
 
+    /// <summary>The response of each peer to a probe. The others cannot tell.</summary>
+    public Dictionary<PeerId, bool?> Pinned { get; } = [];
+
     public async Task<CensusSummary> TakeAsync(
         CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken)
     {
@@ -36,6 +39,7 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
         {
             var copies = pin.Allocations!
                 .Select(peer => new PeerCopy(peer, GetState(peer)) { Size = query.Cids is null ? 0 : Size, FetchedBytes = Fetched })
+                .Select(copy => copy with { IsReliable = copy.State == CopyState.Good && !query.Leaving.Contains(copy.Peer) })
                 .ToList();
             var good = copies.Where(copy => copy.State == CopyState.Good).Select(copy => copy.Peer).ToList();
             var (needed, elsewhere) = (pin.Options.Replication.Minimum, good.Except(query.Leaving).Count());
@@ -62,6 +66,13 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers
         Requested.Add(peer);
         return Task.FromResult<IReadOnlyList<bool>>([.. pins.Select(_ => Confirms && GetState(peer) == CopyState.Good)]);
     }
+
+    public Task<IReadOnlyList<bool>> ConfirmForStopAsync(
+        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop terms, CancellationToken cancellationToken) =>
+        ConfirmAsync(peer, pins, cancellationToken);
+
+    public Task<IReadOnlyList<bool?>> ProbeAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<bool?>>([.. pins.Select(_ => Pinned.GetValueOrDefault(peer))]);
 
     public Task<V1.RepoStatResponse?> GetRepoStatAsync(PeerId peer, CancellationToken cancellationToken) =>
         Task.FromResult<V1.RepoStatResponse?>(new() { StorageMax = 50 * Size });

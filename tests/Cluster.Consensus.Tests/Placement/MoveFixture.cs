@@ -15,9 +15,17 @@ internal sealed class MoveFixture : IAsyncDisposable
     /// <param name="options">The settings.</param>
     /// <param name="up">The peers that have metrics.</param>
     public MoveFixture(ClusterOptions options, params int[] up)
+        : this(options, hasExplicitPeerset: true, up)
+    {
+    }
+
+    /// <param name="options">The settings.</param>
+    /// <param name="hasExplicitPeerset">Whether the peerset is that of Raft mode.</param>
+    /// <param name="up">The peers that have metrics.</param>
+    public MoveFixture(ClusterOptions options, bool hasExplicitPeerset, params int[] up)
     {
         Peer = new TestPeer(
-            options, wrap: inner => new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = true, RemovalError = null });
+            options, wrap: inner => new FakePeersetConsensus(inner, Self) { HasExplicitPeerset = hasExplicitPeerset, RemovalError = null });
         Peerset.Members.UnionWith(Enumerable.Range(1, 4).Select(Id));
         Peerset.Trusted.UnionWith(Peerset.Members);
         Peer.Readiness.SetReady();
@@ -66,6 +74,14 @@ internal sealed class MoveFixture : IAsyncDisposable
         Pass(TimeSpan.FromMinutes(61));
         if (alerts)
             Peer.Faults.OnAlert(Id(peer));
+    }
+
+    /// <summary>Brings a peer back with its copies.</summary>
+    public void Revive(int peer)
+    {
+        _up.Add(peer);
+        Set(peer, CopyState.Good);
+        Pass(TimeSpan.Zero);
     }
 
     public void Pass(TimeSpan time)

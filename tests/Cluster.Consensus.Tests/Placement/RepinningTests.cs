@@ -50,6 +50,7 @@ public sealed class RepinningTests : IAsyncLifetime
     [Fact]
     public async Task A_removed_peer_leaves_all_allocations_also_where_others_have_enough_copies()
     {
+        Peerset.Trusted.UnionWith(Peerset.Members);
         await _peer.PinAsync(Request(2, Factors(2, 3)));
         await _peer.Membership.RemoveAsync(Id(1), default, force: true);
         Assert.Equal([Id(2), Id(3)], Holders);
@@ -85,6 +86,7 @@ public sealed class RepinningTests : IAsyncLifetime
     [Fact]
     public async Task A_removal_succeeds_while_slow_repinning_goes_on()
     {
+        Peerset.Trusted.UnionWith(Peerset.Members);
         var commits = HoldCommits();
         var removal = _peer.Membership.RemoveAsync(Id(1), default, force: true);
         await _peer.Clock.PassUntilAsync(removal, PeerRemover.RepinningTimeout);

@@ -68,6 +68,22 @@ public sealed class KnownMembersTests : IAsyncLifetime
         Assert.True(await HasMajorityAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_peer_whose_drain_is_cancelled_is_remembered_again_only_if_it_stays(bool stays)
+    {
+        await HasMajorityAsync(1);
+        var drain = new Mark(MarkType.Drain, Id(1)).ToPin();
+        await _peer.ForceAsync(drain);
+        await _peer.Consensus.CommitAsync([StateOperation.Remove(drain.Cid)], default);
+        await HasMajorityAsync(1);
+        _peer.Clock.Advance(TimeSpan.FromMinutes(1));
+        for (var step = 0; stays && step < 2; step++)
+            await HasMajorityAsync(1);
+        Assert.Equal(!stays, await HasMajorityAsync());
+    }
+
     private async Task<bool> HasMajorityAsync(params int[] others)
     {
         Peerset.Members.Clear();

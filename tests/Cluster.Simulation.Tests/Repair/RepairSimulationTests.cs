@@ -123,7 +123,8 @@ public sealed class RepairSimulationTests
                 world.Partition();
             world.Step();
             var view = world.CreateView();
-            var stages = world.Pins.Values.Select(pin => MoveStatus.FromDrain(world.Count(pin, drained), drained.Id, view).Stage);
+            var stages = world.Pins.Values
+                .Select(pin => MoveStatus.FromDrain(world.Count(pin, drained), StopRisk.None, drained.Id, view).Stage);
             var isHasty = flaw == RepairFlaw.DrainEndsBeforeCopiesExist;
             if (!stages.All(stage => isHasty ? stage != MoveStage.Queued : stage == MoveStage.Completed))
                 continue;

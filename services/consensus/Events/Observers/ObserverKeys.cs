@@ -17,6 +17,9 @@ internal static class ObserverKeys
     /// <summary>Prefix of: job, peer ID and CID as text with slashes → 1 if its end is recorded, else 0.</summary>
     public static ReadOnlySpan<byte> Jobs => [0x46, (byte)'j'];
 
+    /// <summary>Prefix of: peer ID → the number of its last healing that has an event.</summary>
+    public static ReadOnlySpan<byte> Healings => [0x46, (byte)'h'];
+
     /// <summary>Returns rows with a prefix, without that.</summary>
     public static List<(byte[] Key, byte[] Value)> ReadRows(
         this Database database, ReadOnlySpan<byte> prefix, int maxRows, ReadOnlySpan<byte> after = default)

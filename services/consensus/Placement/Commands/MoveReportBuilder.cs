@@ -15,9 +15,9 @@ internal sealed class MoveReportBuilder(PlacementContext context, bool isOrdered
     private readonly List<(Cid Cid, int Transfers)> _sample = [];
     private long _unsizedTransfers;
 
-    public void Add(PinCensus pin, MoveStatus status)
+    public void Add(PinCensus pin, MoveStatus status, bool isLastCopy = false)
     {
-        Add(pin.Pin, status, pin.GetSize(), pin.Count.LosesLastCopy);
+        Add(pin.Pin, status, pin.GetSize(), isLastCopy);
         if (status.Stage == MoveStage.Fetching)
             _report.Bytes -= pin.GetFetchedBytes();
     }

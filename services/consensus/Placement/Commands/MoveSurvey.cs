@@ -1,5 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Contracts;
+using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
@@ -7,35 +8,42 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Placement;
 
-/// <summary>Reports the work that is left of a drain, a repair, a rebalance or one move. It changes nothing. Thread-safe.</summary>
+/// <summary>Reports the work that is left of a drain, a repair, a rebalance or one move. It moves nothing. Thread-safe.</summary>
 public sealed class MoveSurvey(PlacementContext context)
 {
-    /// <summary>Reports on the drain of a peer, also if none is ordered.</summary>
-    public async Task<V1.MoveReport> SurveyDrainAsync(PeerId peer, CancellationToken cancellationToken)
+    /// <summary>Time for the hashes of the newest pins, without which a drain would never be complete under steady ingest.</summary>
+    private static readonly TimeSpan HashTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Reports on the drain of a peer, also if none is in force. If one is, other peers are asked to hash their copies of the pins that
+    /// are on all peers, because no move does that for those pins.
+    /// </summary>
+    public Task<V1.MoveReport> SurveyDrainAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var present = context.CreateView();
-        var view = present with { Draining = [.. present.Draining, peer] };
-        var report = new MoveReportBuilder(context, present.Draining.Contains(peer));
-        var since = (context.FindMark(MarkType.Drain, peer)?.Since ?? context.Time.GetUtcNow()).ToUnixTimeSeconds();
-        var query = new CensusQuery { Leaving = [peer], Filter = static count => count.IsOnLeaving || count.LosesLastCopy };
-        var mayHoldLastCopy = false;
-        var summary = await WalkAsync(query, report, GetStatus, cancellationToken);
-
-        // A peer that lags may retain copies that it has not reported.
-        var isLagging = summary.Peers.Any(each => each.Peer == peer && each.Presence == PeerPresence.Lagging);
-        return await report.BuildAsync(isOpen: isLagging || mayHoldLastCopy, cancellationToken);
-
-        // Under steady ingest some peer is always fetching. A later pin on all peers counts only while this peer alone has it,
-        // and a later pin of other peers only once this peer has found a copy of it.
-        MoveStatus GetStatus(PinCensus pin)
+        var job = context.FindMark(MarkType.Drain, peer);
+        var since = job?.Since ?? context.Time.GetUtcNow();
+        var options = new StopCheckOptions
         {
-            var isLater = pin.Pin.Timestamp.UnixSeconds > since;
-            mayHoldLastCopy |= !pin.Count.IsOnLeaving && !isLater;
-            return pin.Pin.IsOnAllPeers && isLater && pin.Count is { Good: 0 } or { GoodElsewhere: > 0 }
-                ? new(MoveStage.Completed)
-                : MoveStatus.FromDrain(pin, peer, view);
-        }
+            NeedsHash = NeedsHash,
+            RequestsHashes = job is not null,
+            NeedsReleaseDelay = pin => !IsLater(pin, since),
+            Waited = context.Time.GetUtcNow() - since,
+            HashTimeout = HashTimeout,
+        };
+        return SurveyDrainAsync(new CensusQuery { Leaving = [peer] }, options, since, cancellationToken);
+
+        // A drain stays in force after its machine is gone. The pins that are added then need no hash for its sake.
+        bool NeedsHash(PinCensus pin) => pin.Pin.IsOnAllPeers
+            ? !(IsLater(pin.Pin, since) && pin.GetCopy(peer).State == CopyState.Absent)
+            : !pin.Count.IsOnLeaving && !IsLater(pin.Pin, since);
     }
+
+    /// <summary>Reports only the moves of a drain, for a departure that checks the remaining copies afterwards.</summary>
+    public Task<V1.MoveReport> SurveyDepartureAsync(PeerId peer, CancellationToken cancellationToken) => SurveyDrainAsync(
+        new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false },
+        new StopCheckOptions { NeedsHash = static _ => false },
+        context.FindMark(MarkType.Drain, peer)?.Since ?? context.Time.GetUtcNow(),
+        cancellationToken);
 
     /// <summary>Reports the moves that a repair would make now, and the copies that are still missing.</summary>
     public async Task<V1.MoveReport> SurveyRepairAsync(CancellationToken cancellationToken)
@@ -92,6 +100,45 @@ public sealed class MoveSurvey(PlacementContext context)
         var report = new MoveReportBuilder(context, isOrdered: true);
         await WalkAsync(new CensusQuery { Cids = [cid] }, report, pin => MoveStatus.FromMove(pin, view), cancellationToken);
         return await report.BuildAsync(isOpen: false, cancellationToken);
+    }
+
+    private static bool IsLater(Pin pin, DateTimeOffset since) => pin.Timestamp.UnixSeconds > since.ToUnixTimeSeconds();
+
+    private async Task<V1.MoveReport> SurveyDrainAsync(
+        CensusQuery query, StopCheckOptions options, DateTimeOffset since, CancellationToken cancellationToken)
+    {
+        var peer = query.Leaving.Single();
+        var present = context.CreateView();
+        var view = present with { Draining = [.. present.Draining, peer] };
+        var isSilent = !context.Metrics.IsServing(peer);
+        var report = new MoveReportBuilder(context, present.Draining.Contains(peer));
+        var summary = await context.CreateStopCheck(options).WalkAsync(query, Visit, cancellationToken);
+
+        // A peer that lags may retain copies that it has not reported.
+        var isLagging = summary.Peers.Any(each => each.Peer == peer && each.Presence == PeerPresence.Lagging);
+        return await report.BuildAsync(isOpen: isLagging, cancellationToken);
+
+        ValueTask<bool> Visit(PinCensus pin, StopRisk risk)
+        {
+            report.Add(pin, GetStatus(pin, risk), isLastCopy: risk == StopRisk.LastCopy);
+            return new(true);
+        }
+
+        MoveStatus GetStatus(PinCensus pin, StopRisk risk)
+        {
+            if (risk == StopRisk.LastCopy && isSilent && pin.Count is { Good: 0, Health: not PinHealth.Pending })
+                return MoveStatus.FromSilence(peer);
+
+            // The peer has not told whether it retains this pin. While it is up, that is a matter of time, and a later pin of other peers
+            // does not hold the drain up: under steady ingest there would always be one.
+            if (risk == StopRisk.LastCopy && !pin.Count.IsOnLeaving)
+                return new(IsLater(pin.Pin, since) && !isSilent ? MoveStage.Completed : MoveStage.Releasing);
+
+            // For the same reason, a later pin on all peers needs only one other copy.
+            if (risk == StopRisk.None && pin.Pin.IsOnAllPeers && IsLater(pin.Pin, since))
+                return new(MoveStage.Completed);
+            return MoveStatus.FromDrain(pin, risk, peer, view);
+        }
     }
 
     private Task<CensusSummary> WalkAsync(

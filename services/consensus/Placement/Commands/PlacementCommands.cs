@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -34,7 +35,11 @@ public sealed class PlacementCommands(PlacementContext context)
         await PrepareAsync(cancellationToken);
         await ThrowIfUnknownAsync(peer, cancellationToken);
         PeerId[] away = [.. context.Marks.GetPeers(MarkType.Maintenance, context.Time.GetUtcNow()).Union([peer])];
-        if (await context.CountLastCopiesAsync(away, cancellationToken) is > 0 and var count)
+
+        // The peer comes back with its disk, so a reboot need not wait for the others to hash all that it holds.
+        var check = context.CreateStopCheck(new StopCheckOptions { NeedsHash = static _ => false });
+        var query = new CensusQuery { Leaving = away, Refresh = true, Filter = static pin => pin.GoodElsewhere == 0 };
+        if ((await check.CountAsync(query, cancellationToken)).LastCopies is > 0 and var count)
         {
             var others = away.Length > 1 ? ", with the peers in maintenance," : string.Empty;
             throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"");
@@ -82,7 +87,8 @@ public sealed class PlacementCommands(PlacementContext context)
 
     private async Task ThrowIfUnknownAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var members = await context.Consensus.PeersAsync(cancellationToken);
+        var known = await context.Members.GetQuorumAsync(cancellationToken);
+        var members = known.Members.Union(await context.Consensus.PeersAsync(cancellationToken));
         using var snapshot = context.Consensus.State.CreateSnapshot();
         if (!members.Concat(snapshot.GetAllocatedPeers()).Concat(context.Marks.All.Select(static mark => mark.Peer)).Contains(peer))
             throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");

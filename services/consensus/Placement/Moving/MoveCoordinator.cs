@@ -8,52 +8,74 @@ namespace Cluster.Consensus.Placement;
 /// </summary>
 public sealed class MoveCoordinator(PlacementContext context, Readiness readiness)
 {
-    private const byte MaxRank = 4;
+    // The ranks are sent to other peers. A peer ranks higher for each kind of move that it makes unasked.
+    private const byte CannotAct = 0;
+    private const byte BaseRank = 1;
+    private const byte RebalanceBonus = 1;
+    private const byte RepairBonus = 2;
 
-    /// <summary>The response to an untrusted peer, whose writes would not be accepted.</summary>
+    /// <summary>The response to an untrusted peer, whose writes would not be accepted. It outranks every caller.</summary>
     private const byte Veto = byte.MaxValue;
 
     private static readonly TimeSpan ResultTtl = TimeSpan.FromSeconds(5);
 
     private volatile Election? _last;
 
-    /// <summary>Returns the claim of the local peer: 0 if it cannot act, and more for each kind of move that it makes unasked.</summary>
+    /// <summary>Returns the rank of the local peer, as it is told to a caller.</summary>
     public byte GetRank(PeerId caller)
     {
         var options = context.Options;
         if (options.FollowerMode || !readiness.IsReady)
-            return 0;
-        return caller != context.LocalPeer && !context.Consensus.IsTrusted(caller)
-            ? Veto
-            : (byte)(MaxRank - (options.DisableRepinning ? 2 : 0) - (options.AutoRebalance ? 0 : 1));
+            return CannotAct;
+        if (caller != context.LocalPeer && !context.Consensus.IsTrusted(caller))
+            return Veto;
+        return (byte)(BaseRank + (options.DisableRepinning ? 0 : RepairBonus) + (options.AutoRebalance ? RebalanceBonus : 0));
     }
 
     /// <summary>Returns whether the local peer coordinates.</summary>
     public async Task<bool> IsLocalAsync(CancellationToken cancellationToken)
     {
-        var (consensus, local) = (context.Consensus, context.LocalPeer);
-        var leader = consensus.Leader;
-        var rank = GetRank(local);
-        if (rank == 0 || !consensus.IsMember(local))
+        var rank = GetRank(context.LocalPeer);
+        if (rank == CannotAct || !context.Consensus.IsMember(context.LocalPeer))
             return false;
-        PeerId[] peers =
-        [
-            .. context.GetLivePeers().Where(peer => peer == local || (consensus.IsTrusted(peer) && consensus.IsMember(peer)))
-                .OrderByDescending(peer => peer == leader).ThenBy(static peer => peer),
-        ];
-        if (_last is { } last && last.Peers.SequenceEqual(peers) && context.Time.GetElapsedTime(last.At) < ResultTtl)
-            return last.IsLocal;
+        var candidates = GetCandidates();
+        if (_last is { } last && last.Candidates.SequenceEqual(candidates) && context.Time.GetElapsedTime(last.HeldAt) < ResultTtl)
+            return last.IsWon;
 
-        // Most peers lose to the first one, and need no further request.
-        var position = Array.IndexOf(peers, local);
-        var wins = !await IsOutrankedAsync(0)
-            && !(await Task.WhenAll(Enumerable.Range(1, peers.Length - 1).Select(IsOutrankedAsync))).Contains(true);
-        _last = new Election(peers, context.Time.GetTimestamp(), wins);
-        return wins;
-
-        async Task<bool> IsOutrankedAsync(int i) =>
-            i != position && await context.Peers.GetRankAsync(peers[i], cancellationToken) >= (i < position ? rank : rank + 1);
+        var isWon = await WinsAsync(candidates, rank, cancellationToken);
+        _last = new Election(candidates, context.Time.GetTimestamp(), isWon);
+        return isWon;
     }
 
-    private sealed record Election(PeerId[] Peers, long At, bool IsLocal);
+    /// <summary>Returns the peers that could coordinate, in the order in which they win at equal rank.</summary>
+    private PeerId[] GetCandidates()
+    {
+        var consensus = context.Consensus;
+        var leader = consensus.Leader;
+        return
+        [
+            .. context.GetLivePeers().Where(peer => peer == context.LocalPeer || (consensus.IsTrusted(peer) && consensus.IsMember(peer)))
+                .OrderByDescending(peer => peer == leader).ThenBy(static peer => peer),
+        ];
+    }
+
+    private async Task<bool> WinsAsync(PeerId[] candidates, byte localRank, CancellationToken cancellationToken)
+    {
+        // Most peers lose to the first candidate, and need to ask no other.
+        if (await BeatsLocalPeerAsync(candidates[0]))
+            return false;
+        var defeats = await Task.WhenAll(candidates.Skip(1).Select(BeatsLocalPeerAsync));
+        return !defeats.Contains(true);
+
+        async Task<bool> BeatsLocalPeerAsync(PeerId rival)
+        {
+            if (rival == context.LocalPeer)
+                return false;
+            var rank = await context.Peers.GetRankAsync(rival, cancellationToken);
+            var winsTies = Array.IndexOf(candidates, rival) < Array.IndexOf(candidates, context.LocalPeer);
+            return rank > localRank || (rank == localRank && winsTies);
+        }
+    }
+
+    private sealed record Election(PeerId[] Candidates, long HeldAt, bool IsWon);
 }

@@ -1,6 +1,8 @@
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
 
@@ -24,6 +26,8 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
             context.Peers.Link(peer);
         if (pins.Count == 0 || !await coordinator.IsLocalAsync(cancellationToken))
             return false;
+        if (await context.GetStandingAsync(cancellationToken) != Standing.Majority)
+            return false;
 
         HasMore = _cursor.Length > 0;
 
@@ -32,8 +36,34 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
             pins.Where(pin => pin.GetStayingPeers().All(context.Metrics.IsServing)), static peers => peers.TakeLast(1), cancellationToken);
         var fetched = pins.IntersectBy(confirmed.Select(static copy => copy.Cid), static pin => pin.Cid);
         confirmed.UnionWith(await ConfirmAsync(fetched, static peers => peers.SkipLast(1), cancellationToken));
-        var writes = pins.Select(pin => ReplicaPlanner.PlanFinish(pin, peer => confirmed.Contains((pin.Cid, peer))));
-        return (await context.Reallocator.CommitAsync([.. writes.OfType<Reallocation>()], cancellationToken)).Count > 0;
+        var writes = pins.Select(pin => ReplicaPlanner.PlanFinish(pin, peer => confirmed.Contains((pin.Cid, peer))))
+            .OfType<Reallocation>().ToList();
+        var unfinished = pins.ExceptBy(writes.Select(static write => write.Stored.Cid), static pin => pin.Cid).ToList();
+        writes.AddRange(await DropEmptyHoldersAsync(unfinished, cancellationToken));
+        return (await context.Reallocator.CommitAsync(writes, cancellationToken)).Count > 0;
+    }
+
+    /// <summary>
+    /// Plans to take pins off draining peers that never got the content. Those have nothing to lose, and the new holders of content that
+    /// nobody has would never confirm it.
+    /// </summary>
+    private async Task<IEnumerable<Reallocation>> DropEmptyHoldersAsync(List<Pin> pins, CancellationToken cancellationToken)
+    {
+        var writes = new Dictionary<Cid, Reallocation>();
+        foreach (var peer in context.Marks.GetPeers(MarkType.Drain, context.Time.GetUtcNow()).Where(context.Metrics.IsServing))
+        {
+            var leaving = pins.FindAll(pin => pin.LeavingPeers.Contains(peer) && pin.GetStayingPeers().Length > 0);
+            if (leaving.Count == 0)
+                continue;
+            var isPinned = await context.Confirmer.ProbeAsync(peer, leaving, cancellationToken);
+            foreach (var pin in leaving.Where((_, i) => isPinned[i] == false))
+            {
+                PeerId[] others = [.. pin.Allocations!.Except([peer])];
+                writes.TryAdd(pin.Cid, new Reallocation(pin, others) { LeavingPeers = [.. pin.LeavingPeers.Intersect(others)] });
+            }
+        }
+
+        return writes.Values;
     }
 
     private List<Pin> ReadPage()

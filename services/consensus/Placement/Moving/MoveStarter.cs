@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
@@ -51,7 +52,9 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         var keepsPlans = false;
         try
         {
-            if (Observe() is not { } situation || !await coordinator.IsLocalAsync(cancellationToken))
+            // This is also what keeps the known members up to date on every peer.
+            var standing = await context.GetStandingAsync(cancellationToken);
+            if (Observe(standing) is not { } situation || !await coordinator.IsLocalAsync(cancellationToken))
                 return false;
             var progressed = await AdvanceAsync(situation, cancellationToken);
             _pending = _queue.Concat(_rebalancer.Queue).Concat(_window.Moves).CountBy(static move => move.Reason).ToDictionary();
@@ -78,7 +81,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     ];
 
     /// <summary>Times the faults of peers. Returns null if no allocation may change now.</summary>
-    private Situation? Observe()
+    private Situation? Observe(Standing standing)
     {
         using var snapshot = context.Consensus.State.CreateSnapshot();
         using var moving = snapshot.Moving();
@@ -92,8 +95,9 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
 
         var (holders, live) = (snapshot.GetAllocatedPeers(), context.GetLivePeers());
         var missing = holders.Except(live).ToList();
-        faults.Observe(missing, holders.Intersect(live).Where(peer => !context.Metrics.IsServing(peer) || _ipfsDown.Contains(peer)));
-        var present = context.CreateView();
+        var ipfsDown = holders.Intersect(live).Where(peer => !context.Metrics.IsServing(peer) || _ipfsDown.Contains(peer));
+        faults.Observe(missing, ipfsDown, hasMajority: standing == Standing.Majority);
+        var present = context.CreateView() with { Standing = standing };
         PeerId[] lost = [.. holders.Where(peer => faults.IsOverdue(peer) || present.IsRemoved(peer))];
         if (IsStarting && missing.Except(lost).Any())
             return null;
@@ -113,7 +117,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
 
         if (context.FindMark(MarkType.Repair) is { } order && situation.Marks.Contains(order) && MayEnd(order) && !NeedsRescan(order))
             await context.RemoveMarkAsync(MarkType.Repair, default, cancellationToken);
-        if (_window.Moves.Any(static move => move.Reason != MoveReason.Rebalance))
+        if (view.Standing != Standing.Majority || _window.Moves.Any(static move => move.Reason != MoveReason.Rebalance))
             return freed;
         var planned = await _rebalancer.PlanAsync(view, MayEnd, cancellationToken);
         var fitting = _window.SelectFitting(_rebalancer.Queue);
@@ -185,7 +189,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
 
     private sealed record Situation(PlacementView View, Mark[] Marks, PeerId[] Lost, PeerId[] Receivers, bool IsDraining)
     {
-        public bool IsLike(Situation other) =>
-            Marks.SequenceEqual(other.Marks) && Lost.SequenceEqual(other.Lost) && Receivers.SequenceEqual(other.Receivers);
+        public bool IsLike(Situation other) => View.Standing == other.View.Standing
+            && Marks.SequenceEqual(other.Marks) && Lost.SequenceEqual(other.Lost) && Receivers.SequenceEqual(other.Receivers);
     }
 }

@@ -4,13 +4,21 @@ using Ipld;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>
-/// Finds the pins to repair and to drain, those with the fewest good copies first. It walks the pinset once for each number of copies that
-/// occurs among them, and so only once if nothing is wrong. Not thread-safe.
+/// Finds the pins to repair and to drain, the most urgent first. Sorting them would take unbounded memory, so the scan walks the pinset
+/// once for each level of urgency that occurs, and only once if nothing is wrong. Not thread-safe.
 /// </summary>
+/// <remarks>The level of a pin below its minimum is the number of its good copies. All other pins come last.</remarks>
 internal sealed class RepairScan(ICopyCensus census)
 {
-    private int _copies;
-    private int? _nextCopies;
+    private const int LastLevel = int.MaxValue;
+
+    /// <summary>The level whose pins the current walk returns.</summary>
+    private int _level;
+
+    /// <summary>The lowest later level that the current walk has come across.</summary>
+    private int? _nextLevel;
+
+    /// <summary>The pin after which the current walk continues.</summary>
     private Cid _after;
 
     public bool IsCompleted { get; private set; }
@@ -30,11 +38,14 @@ internal sealed class RepairScan(ICopyCensus census)
         var found = new List<Cid>();
         while (!IsCompleted && found.Count < count)
         {
-            var query = new CensusQuery { After = _after, Leaving = view.Draining, Filter = IsDue };
-            Peers = (await census.TakeAsync(query, Visit, cancellationToken)).Peers;
+            var query = new CensusQuery { After = _after, Leaving = view.Draining, Filter = SelectCurrentLevel };
+            var summary = await census.TakeAsync(query, Visit, cancellationToken);
+            Peers = summary.Peers;
             HasGaps |= Peers.Any(static peer => peer.Presence == PeerPresence.Lagging);
-            if (found.Count < count)
-                (IsCompleted, _copies, _nextCopies, _after) = (_nextCopies is null, _nextCopies ?? 0, null, default);
+
+            var reachedEndOfPinset = found.Count < count;
+            if (reachedEndOfPinset)
+                BeginNextWalk();
         }
 
         return found;
@@ -43,7 +54,7 @@ internal sealed class RepairScan(ICopyCensus census)
         {
             _after = pin.Pin.Cid;
             if (ReplicaPlanner.Plan(pin, view) is not null)
-                found.Add(_after);
+                found.Add(pin.Pin.Cid);
             else if (view.Repairs && LacksRoom(pin, view))
                 Unrepairable++;
             return new(found.Count < count);
@@ -54,14 +65,34 @@ internal sealed class RepairScan(ICopyCensus census)
         !pin.Pin.IsOnAllPeers && pin.Copies.Count(static copy => !copy.IsFaulty()) < pin.Count.Needed
         && !view.Metrics.Peers.Except(pin.Pin.Allocations ?? []).Any(view.CanReceive);
 
-    private bool IsDue(CopyCount count)
+    /// <summary>Returns the level of a pin; null if it needs neither a repair nor a drain.</summary>
+    private static int? GetLevel(CopyCount count)
     {
-        var isShort = count.Health is PinHealth.Degraded or PinHealth.Unavailable;
-        if (!isShort && !count.HasFault && !count.IsOnLeaving)
+        if (count.Health is PinHealth.Degraded or PinHealth.Unavailable)
+            return count.Good;
+        return count.HasFault || count.IsOnLeaving ? LastLevel : null;
+    }
+
+    /// <summary>Returns whether a pin belongs to the current walk, and notes the level of one that belongs to a later walk.</summary>
+    private bool SelectCurrentLevel(CopyCount count)
+    {
+        if (GetLevel(count) is not { } level)
             return false;
-        var copies = isShort ? count.Good : int.MaxValue;
-        if (copies > _copies)
-            _nextCopies = Math.Min(copies, _nextCopies ?? copies);
-        return copies == _copies;
+        if (level > _level && (_nextLevel is null || level < _nextLevel))
+            _nextLevel = level;
+        return level == _level;
+    }
+
+    private void BeginNextWalk()
+    {
+        if (_nextLevel is not { } level)
+        {
+            IsCompleted = true;
+            return;
+        }
+
+        _level = level;
+        _nextLevel = null;
+        _after = default;
     }
 }

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Libp2p;
 
 namespace Cluster.Consensus.Placement;
@@ -50,6 +51,8 @@ public sealed class BalancePlanner
 
     private Move? Plan(PinCensus census, PlacementView view, bool addsRegion)
     {
+        if (census.Standing != Standing.Majority)
+            return null;
         var pin = census.Pin;
         var holders = pin.GetStayingPeers();
         if (pin.IsOnAllPeers || pin.HasUserAllocations || pin.LeavingPeers.Count > 0 || holders.Length < pin.Options.Replication.Minimum

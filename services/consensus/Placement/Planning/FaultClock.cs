@@ -10,11 +10,19 @@ public sealed class FaultClock(ClusterOptions options, TimeProvider timeProvider
     /// <summary>Further copies are timed by their holder alone, whose time starts again with every retry.</summary>
     private const int MaxCopies = 16_384;
 
+    /// <summary>Time for peers to reconnect after a partition has healed. They do so one by one, with a backoff of up to 30 s.</summary>
+    private static readonly TimeSpan RejoinDelay = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
     private readonly HashSet<PeerId> _alerted = [];
     private readonly Dictionary<PeerId, long> _missing = [];
     private readonly Dictionary<PeerId, long> _ipfsDown = [];
     private readonly Dictionary<(Cid, PeerId), (long First, long Last)> _copies = [];
+
+    /// <summary>For each peer that has been missing since then, the last time at which the local peer had no majority.</summary>
+    private readonly Dictionary<PeerId, long> _cutOffAt = [];
+
+    private bool _hasMajority = true;
 
     /// <summary>Notes that the pings of a peer have stopped.</summary>
     public void OnAlert(PeerId peer)
@@ -26,13 +34,19 @@ public sealed class FaultClock(ClusterOptions options, TimeProvider timeProvider
     /// <summary>Notes the present faults of peers; all others have ended.</summary>
     /// <param name="missing">Holders without a valid ping.</param>
     /// <param name="ipfsDown">Holders that are up while their IPFS daemon is not.</param>
-    public void Observe(IEnumerable<PeerId> missing, IEnumerable<PeerId> ipfsDown)
+    /// <param name="hasMajority">Whether the pings of a majority of the known members arrive.</param>
+    public void Observe(IEnumerable<PeerId> missing, IEnumerable<PeerId> ipfsDown, bool hasMajority = true)
     {
         lock (_lock)
         {
             Update(_missing, [.. missing]);
             Update(_ipfsDown, [.. ipfsDown]);
             _alerted.IntersectWith(_missing.Keys);
+            _hasMajority = hasMajority;
+            foreach (var peer in _cutOffAt.Keys.Where(peer => !_missing.ContainsKey(peer)))
+                _cutOffAt.Remove(peer);
+            foreach (var peer in _missing.Keys.Where(_ => !hasMajority))
+                _cutOffAt[peer] = timeProvider.GetTimestamp();
         }
     }
 
@@ -51,6 +65,9 @@ public sealed class FaultClock(ClusterOptions options, TimeProvider timeProvider
     {
         lock (_lock)
         {
+            // When the first peers are back, the others look long dead to the peer that was cut off.
+            if (_hasMajority && _cutOffAt.TryGetValue(peer, out var cutOffAt) && timeProvider.GetElapsedTime(cutOffAt) < RejoinDelay)
+                return false;
             return _missing.TryGetValue(peer, out var since)
                 ? _alerted.Contains(peer) || timeProvider.GetElapsedTime(since) >= options.StateSyncInterval
                 : _ipfsDown.TryGetValue(peer, out since) && timeProvider.GetElapsedTime(since) >= options.RepairDelay;

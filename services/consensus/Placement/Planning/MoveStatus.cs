@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Libp2p;
 
 namespace Cluster.Consensus.Placement;
@@ -33,26 +34,32 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
 {
     private static readonly MoveStatus NoRoom = Block("no other peer can take a copy; add a peer or lower the replication factor");
 
+    private static readonly MoveStatus NoMajority =
+        Block("this peer reaches no majority of the known members; start the others, or drain those that are gone for good");
+
     /// <summary>Returns the progress of a pin in the drain of a peer, which the census and the view both name.</summary>
-    public static MoveStatus FromDrain(PinCensus census, PeerId peer, PlacementView view)
+    public static MoveStatus FromDrain(PinCensus census, StopRisk risk, PeerId peer, PlacementView view)
     {
-        if (!census.Count.IsOnLeaving)
-            return new(MoveStage.Completed);
-        if (census.Pin.IsOnAllPeers)
+        if (risk == StopRisk.NothingStored && census.Count.Good == 0)
         {
-            return census.Copies.Any(copy => copy.Peer != peer && copy.IsPending() && view.IsReliable(copy.Peer)) ? new(MoveStage.Fetching)
-                : census.Count.LosesLastCopy ? Block("no other peer has it") : new(MoveStage.Completed);
+            // Content that never had a copy is given to other peers if there are any, but the drain does not wait for them to find it.
+            var move = ReplicaPlanner.Plan(census, view);
+            return move is { Receivers.Count: > 0 } ? new(MoveStage.Queued, move) : new(MoveStage.Completed);
         }
 
-        var status = FromMove(census, view);
-        if (status.Stage == MoveStage.Blocked || status.Move is { Receivers.Count: > 0 })
-            return status;
-        if ((status.Move?.Write.Result ?? census.Pin).GetStayingPeers().Contains(peer))
-            return status.Stage == MoveStage.Fetching && census.Count.LosesLastCopy && census.Copies.Count > 1 ? status : NoRoom;
-        return status.Stage != MoveStage.Completed ? status
-            : census.Count.GoodElsewhere < census.Count.Needed ? Block("too few trusted peers with an IPFS daemon of their own hold it")
-            : new(MoveStage.Releasing);
+        if (census.Pin.IsOnAllPeers)
+        {
+            var staying = census.Copies.Where(copy => view.IsReliable(copy.Peer) && !view.Draining.Contains(copy.Peer));
+            var isFetching = staying.Any(CopyFacts.IsPending);
+            return isFetching ? new(MoveStage.Fetching) : FromRisk(census, risk, peer);
+        }
+
+        return census.Count.IsOnLeaving ? FromMoveOff(census, peer, view) : FromRisk(census, risk, peer);
     }
+
+    /// <summary>Returns the status of a pin that a draining peer may have the only copy of, while that peer does not answer.</summary>
+    public static MoveStatus FromSilence(PeerId peer) =>
+        Block($"{peer} or its IPFS daemon does not answer and may have the only copy; start it, or unpin the content to give it up");
 
     /// <summary>Returns the progress of a pin in a repair, which is completed with the minimum of good copies.</summary>
     public static MoveStatus FromRepair(PinCensus census, PlacementView view)
@@ -72,6 +79,8 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
             return Block($"no peer has a good copy ({Describe(census.Copies[0])})");
         if (ReplicaPlanner.Plan(census, view) is { } move)
             return new(MoveStage.Queued, move);
+        if (census.Standing != Standing.Majority && NeedsMajority(census, view))
+            return NoMajority;
         var staying = Array.ConvertAll(census.Pin.GetStayingPeers(), peer => census.GetCopy(peer));
         if (staying.Any(CopyFacts.IsPending))
             return new(MoveStage.Fetching);
@@ -85,6 +94,34 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
 
         return new(isMoving ? MoveStage.Confirming : MoveStage.Completed);
     }
+
+    /// <summary>Returns the progress of a pin that no move takes off the draining peer, so that only the other copies matter.</summary>
+    private static MoveStatus FromRisk(PinCensus census, StopRisk risk, PeerId peer) => risk switch
+    {
+        StopRisk.LastCopy when census.Copies.FirstOrDefault(copy => copy.Peer != peer && copy.IsFaulty()) is { } faulty =>
+            Block($"no other peer has a reliable copy ({Describe(faulty)})"),
+        StopRisk.LastCopy => Block("no other peer has a reliable copy; those on draining peers and peers in maintenance do not count"),
+        StopRisk.Verifying => new(MoveStage.Confirming),
+        _ => new(MoveStage.Completed),
+    };
+
+    /// <summary>Returns the progress of a pin that is allocated to the draining peer or is retained by it.</summary>
+    private static MoveStatus FromMoveOff(PinCensus census, PeerId peer, PlacementView view)
+    {
+        var status = FromMove(census, view);
+        if (status.Stage == MoveStage.Blocked || status.Move is { Receivers.Count: > 0 })
+            return status;
+        if ((status.Move?.Write.Result ?? census.Pin).GetStayingPeers().Contains(peer))
+            return status.Stage == MoveStage.Fetching && census.Count.LosesLastCopy && census.Copies.Count > 1 ? status : NoRoom;
+        if (status.Stage != MoveStage.Completed)
+            return status;
+        return census.Count.GoodElsewhere < census.Count.Needed
+            ? Block("too few other holders count: they are untrusted, draining or in maintenance, or they share an IPFS daemon")
+            : new(MoveStage.Releasing);
+    }
+
+    private static bool NeedsMajority(PinCensus census, PlacementView view) => census.Pin.LeavingPeers.Count > 0
+        || census.Pin.GetStayingPeers().Any(peer => view.Draining.Contains(peer) || census.GetCopy(peer).State == CopyState.Absent);
 
     private static MoveStatus Block(string obstacle) => new(MoveStage.Blocked, Obstacle: obstacle);
 

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Ipld;
 using Libp2p;
 
@@ -12,6 +13,9 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Whether faulty holders are replaced. Otherwise only pins that a command has set in motion are planned.</summary>
     public bool Repairs { get; init; }
 
+    /// <summary>The share of the known members whose pings arrive. Only a majority may take a pin off a holder.</summary>
+    public Standing Standing { get; init; } = Standing.Majority;
+
     /// <summary>The peers that are to hold nothing.</summary>
     public IReadOnlyCollection<PeerId> Draining { get; init; } = [];
 
@@ -21,7 +25,7 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Returns whether a peer is up and the settings permit allocations to it.</summary>
     public Func<PeerId, bool> IsEligible { get; init; } = static _ => true;
 
-    /// <summary>Returns whether a peer's confirmation lets another one release its copy.</summary>
+    /// <summary>Returns whether a peer is believed when it claims a copy.</summary>
     public Func<PeerId, bool> IsReliable { get; init; } = static _ => true;
 
     /// <summary>Returns whether a peer was removed from the peerset.</summary>
@@ -33,4 +37,12 @@ public sealed record PlacementView(PeerMetrics Metrics)
     /// <summary>Returns whether a peer may get new copies.</summary>
     public bool CanReceive(PeerId peer) =>
         Metrics.Has(peer) && IsEligible(peer) && !Draining.Contains(peer) && !InMaintenance.Contains(peer);
+
+    /// <summary>Returns whether <see cref="RelianceRule"/> accepts a copy of a pin.</summary>
+    public bool CanRelyOn(PinCensus pin, PeerCopy copy) => RelianceRule.Accepts(new CopyEvidence(copy.State)
+    {
+        IsUntrusted = !IsReliable(copy.Peer),
+        IsLeaving = IsRemoved(copy.Peer) || Draining.Contains(copy.Peer) || InMaintenance.Contains(copy.Peer)
+            || pin.Pin.LeavingPeers.Contains(copy.Peer),
+    });
 }

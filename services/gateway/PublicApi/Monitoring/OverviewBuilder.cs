@@ -13,15 +13,12 @@ namespace Cluster.Gateway.PublicApi.Monitoring;
 /// </summary>
 internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory directory, bool isFollower, CancellationToken stopping)
 {
-    // Keeps each repeated count below a tenth of the time.
-    private const int TtlFactor = 10;
-
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(2);
 
-    private readonly SharedResult<V1.CountCopiesResponse> _census = new(
-        () => clients.SendLongAsync(clients.Census.CountCopiesAsync, new V1.CountCopiesRequest { WithoutRefresh = true }, stopping),
-        TtlFactor,
-        clients.Time);
+    private readonly RecentCount _census = new(
+        (request, cancellationToken) => clients.SendLongAsync(clients.Census.CountCopiesAsync, request, cancellationToken),
+        clients.Time,
+        stopping);
 
     private Dictionary<Job, SharedResult<JobProgress>> _surveys = [];
     private ProgressEstimator _scrub = new();
@@ -30,11 +27,10 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
 
     public async Task<Overview> BuildAsync()
     {
+        var (peers, jobs, figures) = await directory.ReadAsync(stopping);
+
         // The other peers do not report to a follower, so all its pins would look degraded.
-        var counting = isFollower ? Task.FromResult<SharedResult<V1.CountCopiesResponse>.Outcome?>(null) : _census.GetLatestAsync(stopping);
-        var reading = directory.ReadAsync(stopping);
-        await Task.WhenAll(counting, reading);
-        var (census, (peers, jobs, figures)) = (await counting, await reading);
+        var (census, isOutdated) = isFollower ? default : await _census.GetAsync(figures);
         var count = census?.Value is { } counted ? CopyMapper.ToMessage(counted) : null;
         var plan = isFollower ? null : await PinPreview.PlanAsync(clients, new(), stopping);
         var errors = await AddProgressAsync(isFollower ? [] : Array.FindAll(jobs, job => job.Type != JobType.Maintenance));
@@ -44,6 +40,7 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
             PinCount = figures.Pins.ToApi(),
             Pins = count?.Pins,
             CountTime = count is null ? null : census!.Time.ToTimestamp(),
+            CountOutdated = count is not null && isOutdated,
             Counts = Sum([.. peers.Select(peer => peer.Counts).OfType<PeerCounts>()]),
             FreeBytes = figures.Peers.Sum(peer => peer.GetFreeBytes().GetValueOrDefault().ToApi()),
             CapacityBytes = figures.Peers.Where(peer => peer.GetFreeBytes() is not null).Sum(peer => peer.Space.StorageMax.ToApi()),
@@ -51,6 +48,8 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
             Jobs = { jobs },
         };
         AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
+        if (figures.UnjoinedAddresses.Count > 0)
+            overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
         return overview;
     }
@@ -96,7 +95,7 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
     private SharedResult<JobProgress> CreateSurvey(Job job)
     {
         var (estimator, request) = (new ProgressEstimator(), new V1.SurveyMovesRequest { Order = JobMapper.ToOrder(job.Type, job.Peer) });
-        return new(SurveyAsync, TtlFactor, clients.Time);
+        return new(SurveyAsync, RecentCount.TtlFactor, clients.Time);
 
         async Task<JobProgress> SurveyAsync()
         {

@@ -8,20 +8,30 @@ internal static class ProblemFinder
     private const int FullPercent = 90;
 
     /// <summary>Completes an overview.</summary>
-    /// <param name="overview">It has all figures.</param>
+    /// <param name="overview">It has all figures, and may have problems already.</param>
     /// <param name="copies">The counted copies of the peers; empty without a count.</param>
     /// <param name="plan">The plan of a default pin; null on a follower.</param>
     /// <param name="errors">The reasons why counts have failed.</param>
     public static void Judge(Overview overview, IEnumerable<PeerCopies> copies, PlanPinResponse? plan, IEnumerable<string> errors)
     {
         var byPeer = copies.ToDictionary(holder => holder.Peer.Id);
-        var problems = FindInCluster(overview, plan)
+        var problems = overview.Problems.Concat(FindInCluster(overview, plan))
             .Concat(overview.Peers.SelectMany(peer => FindOnPeer(peer, byPeer.GetValueOrDefault(peer.Id))))
-            .Concat(errors.Distinct().Select(error => Create(ProblemType.NotCounted, null, 0, $"A count has failed: {error}")));
+            .Concat(errors.Distinct().Select(error => Create(ProblemType.NotCounted, null, 0, $"A count has failed: {error}")))
+            .ToList();
+        overview.Problems.Clear();
         overview.Problems.Add(problems.OrderByDescending(problem => problem.Severity).ThenBy(problem => problem.Type));
         overview.Verdict = overview.Problems is [var worst, ..] ? worst.Severity
-            : overview.Pins is null ? Verdict.Unknown
+            : overview.Pins is null || overview.CountOutdated ? Verdict.Unknown
             : Verdict.Healthy;
+    }
+
+    /// <summary>Returns the problem of a peer that has not reached the cluster at these addresses.</summary>
+    public static Problem DescribeUnjoined(IEnumerable<string> addresses)
+    {
+        const string Advice = "Check the address, the firewall and the cluster secret.";
+        var targets = string.Join(" or ", addresses);
+        return Create(ProblemType.NotJoined, null, 0, $"This peer has not reached the cluster at {targets}, and works alone. {Advice}");
     }
 
     private static IEnumerable<Problem> FindInCluster(Overview overview, PlanPinResponse? plan)

@@ -32,7 +32,13 @@ internal sealed class CopyApi(ServiceClients clients) : CopyService.CopyServiceB
             throw ApiStatus.InvalidArgument("peers", "name the peers that are to stop");
         var query = new V1.CountCopiesRequest { Stopping = { OperationFields.ParsePeers(request.Peers, "peers") } };
         var count = await clients.SendLongAsync(clients.Census.CountCopiesAsync, query, context.CancellationToken);
-        return new() { Ok = count.LastCopies == 0, LastCopies = count.LastCopies, Peers = { CopyMapper.ToMessage(count).Peers } };
+        return new()
+        {
+            Ok = count.LastCopies == 0,
+            LastCopies = count.LastCopies,
+            Verifying = count.Verifying,
+            Peers = { CopyMapper.ToMessage(count).Peers },
+        };
     }
 
     public override async Task<ListCopiesResponse> ListCopies(ListCopiesRequest request, ServerCallContext context)

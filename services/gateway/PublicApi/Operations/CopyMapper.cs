@@ -38,6 +38,7 @@ internal static class CopyMapper
         RemainingBytes = item.Progress.RemainingBytes.ToApi(),
         Damaged = item.Progress.Damaged.ToApi(),
         Damage = item.Progress.Damage,
+        Healed = item.Progress.Healed.ToApi(),
         Error = item.Progress.Error,
     };
 

@@ -17,6 +17,9 @@ internal sealed class SharedResult<T>(Func<Task<T>> compute, int ttlFactor, Time
     private readonly Lock _lock = new();
     private Run? _run;
 
+    /// <summary>Returns the longest time for which a result is kept after its computation, however long that took.</summary>
+    public Func<TimeSpan> GetMaxTtl { get; init; } = static () => TimeSpan.MaxValue;
+
     /// <summary>Waits for a current result.</summary>
     public async Task<T> GetAsync(CancellationToken cancellationToken)
     {
@@ -65,7 +68,7 @@ internal sealed class SharedResult<T>(Func<Task<T>> compute, int ttlFactor, Time
         TimeSpan GetTtl(int factor)
         {
             var duration = timeProvider.GetElapsedTime(started);
-            return duration + (duration * factor > MinTtl ? duration * factor : MinTtl);
+            return duration + TimeSpan.FromTicks(Math.Clamp(duration.Ticks * factor, MinTtl.Ticks, GetMaxTtl().Ticks));
         }
     }
 

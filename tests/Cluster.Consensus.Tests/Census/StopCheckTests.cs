@@ -1,0 +1,243 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using static Cluster.Consensus.Census.CopyState;
+using static Cluster.Consensus.Tests.TestPeer;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Census;
+
+/// <summary>What the real census, stop check and drain say about pin 1, in CRDT mode with the peers 0 to 2. Peer 2 is to stop.</summary>
+public sealed class StopCheckTests : IAsyncLifetime
+{
+    private readonly TestPeer _peer = new(wrap: static inner => new FakePeersetConsensus(inner, Self));
+    private readonly FakeReportSource _reports = new();
+    private readonly PlacementContext _context;
+
+    public StopCheckTests()
+    {
+        var census = new CopyCensus(_peer.Consensus, _reports, _peer.Placement.Members, _peer.Metrics, _peer.Settings, _peer.Clock);
+        _context = _peer.Placement with { Census = census };
+    }
+
+    private FakePeersetConsensus Peerset => (FakePeersetConsensus)_peer.Consensus;
+
+    public async Task InitializeAsync()
+    {
+        Peerset.Members.UnionWith([Id(1), Id(2)]);
+        Peerset.Trusted.UnionWith(Peerset.Members);
+        Array.ForEach([0, 1, 2], peer => _reports.Set(peer));
+        _peer.HaveFreeSpace(0, 1, 2);
+        await _context.Members.GetQuorumAsync(default);
+    }
+
+    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task A_pin_on_all_peers_is_safe_only_after_one_other_peer_has_hashed_it()
+    {
+        await PinAsync();
+        _peer.Copies.Confirms = false;
+        Assert.Equal(("verifying", "confirming"), (await CheckStopAsync(), await DrainAsync()));
+        _peer.Copies.Confirms = true;
+        Assert.Equal(("ok", "done"), (await CheckStopAsync(), await DrainAsync()));
+        Assert.NotEqual(Id(2), Assert.Single(_peer.Copies.Requested.Distinct()));
+    }
+
+    [Fact]
+    public async Task A_plan_of_a_drain_and_a_maintenance_have_nothing_hashed()
+    {
+        await PinAsync();
+        Assert.Equal(1, (await new MoveSurvey(_context).SurveyDrainAsync(Id(2), default)).Confirming);
+        await new PlacementCommands(_context).StartMaintenanceAsync(Id(2), TimeSpan.FromHours(1), default);
+        Assert.Empty(_peer.Copies.Requested);
+    }
+
+    [Fact]
+    public async Task Damaged_copies_elsewhere_forbid_the_stop()
+    {
+        await PinAsync();
+        Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Damaged)));
+        Assert.Equal(("last copy", "blocked"), (await CheckStopAsync(), await DrainAsync()));
+    }
+
+    [Theory]
+    [InlineData(MarkType.Drain)]
+    [InlineData(MarkType.Maintenance)]
+    public async Task A_copy_on_another_peer_that_is_leaving_does_not_count(MarkType type)
+    {
+        await PinAsync();
+        await _peer.ForceAsync(new Mark(type, Id(0)).ToPin(), new Mark(type, Id(1)).ToPin());
+        Assert.Equal(("last copy", "blocked"), (await CheckStopAsync(), await DrainAsync()));
+    }
+
+    [Fact]
+    public async Task A_copy_that_is_retained_or_being_moved_away_does_not_count()
+    {
+        await PinAsync(2);
+        _reports.Set(1, (1, Retained));
+        Assert.Equal("last copy", await CheckStopAsync());
+        _reports.Set(1);
+        await _peer.ForceAsync(_peer.State.Find(Cid(1))! with { Allocations = [Id(1), Id(2)], LeavingPeers = [Id(1)] });
+        Assert.Equal("last copy", await CheckStopAsync());
+    }
+
+    [Fact]
+    public async Task A_copy_in_the_same_IPFS_daemon_survives_a_departure_but_not_the_machine()
+    {
+        await PinAsync(1, 2);
+        _reports.Set(1)[0].Header.IpfsPeerId = "ipfs2";
+        Assert.Equal(("last copy", "ok"), (await CheckStopAsync(), await CheckStopAsync(losesIpfsDaemon: false)));
+    }
+
+    [Theory]
+    [InlineData(false, V1.PeerPresence.Unreachable)]
+    [InlineData(true, V1.PeerPresence.Unreachable)]
+    [InlineData(false, V1.PeerPresence.IpfsDown)]
+    public async Task A_silent_peer_may_have_the_only_copy(bool isOnAllPeers, V1.PeerPresence presence)
+    {
+        await PinAsync(isOnAllPeers ? [] : [1]);
+        Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Waiting)));
+        Silence(2, presence);
+        Assert.Equal(("last copy", "blocked", PinHealth.Unavailable), (await CheckStopAsync(), await DrainAsync(), await GetHealthAsync()));
+
+        Array.ForEach([0, 1], peer => _reports.Set(peer));
+        Assert.Equal(("ok", "done"), (await CheckStopAsync(), await DrainAsync()));
+    }
+
+    [Fact]
+    public async Task A_pin_that_was_made_after_a_peer_fell_silent_is_pending()
+    {
+        Silence(2, V1.PeerPresence.Unreachable);
+        await _peer.PinAsync(Request(1, Factors(-1, -1)));
+        Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Waiting)));
+        Assert.Equal(PinHealth.Pending, await GetHealthAsync());
+    }
+
+    [Theory]
+    [InlineData(Waiting, false, "ok", "done")]
+    [InlineData(Waiting, true, "last copy", "fetching")]
+    [InlineData(Waiting, null, "last copy", "fetching")]
+    [InlineData(Failed, null, "ok", "done")]
+    [InlineData(Failed, true, "last copy", "fetching")]
+    public async Task Content_without_a_copy_blocks_only_a_peer_that_may_have_it(CopyState own, bool? isPinned, string stop, string drain)
+    {
+        await PinAsync();
+        Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Waiting)));
+        _reports.Set(2, (1, own));
+        _peer.Copies.Pinned[Id(2)] = isPinned;
+        Assert.Equal((stop, drain), (await CheckStopAsync(), await DrainAsync()));
+    }
+
+    [Theory]
+    [InlineData(false, 1, 0, PinHealth.Pending)]
+    [InlineData(true, 1, 0, PinHealth.Unavailable)]
+    [InlineData(false, 2, 0, PinHealth.Unavailable)]
+    [InlineData(false, 2, 5, PinHealth.Pending)]
+    public async Task Only_a_first_fetch_that_may_succeed_is_pending(bool mayBeLost, int attempts, int blocks, PinHealth expected)
+    {
+        await PinAsync(1);
+        var copy = _reports.Set(1, (1, Waiting))[1].Copies[0];
+        (copy.MayBeLost, copy.Attempts, copy.Fetch) = (mayBeLost, attempts, new() { Blocks = blocks });
+        Assert.Equal(expected, await GetHealthAsync());
+    }
+
+    [Theory]
+    [InlineData(PeerFailure.Busy, true, Unknown)]
+    [InlineData(PeerFailure.TimedOut, true, Unknown)]
+    [InlineData(PeerFailure.TimedOut, false, Absent)]
+    [InlineData(PeerFailure.Unreachable, true, Absent)]
+    public async Task A_busy_or_slow_peer_that_pings_has_unknown_copies_and_no_vote(PeerFailure failure, bool pings, CopyState expected)
+    {
+        await PinAsync(1, 2);
+        if (!pings)
+            _peer.Clock.Advance(TimeSpan.FromHours(2));
+        _reports.Errors[Id(1)] = _reports.Errors[Id(2)] = new PeerError(failure, "no report").ToException();
+        var pin = (await _context.CountAsync([Cid(1)], default))[Cid(1)];
+        Assert.All(pin.Copies, copy => Assert.Equal(expected, copy.State));
+        Assert.Equal(Standing.Minority, pin.Standing);
+    }
+
+    [Fact]
+    public async Task Concurrent_counts_of_given_pins_share_their_requests()
+    {
+        await PinAsync();
+        Array.ForEach([0, 1, 2], peer => _reports.Set(peer, (1, Good)));
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _reports.BeforeEach = () => gate.Task;
+        var counts = Enumerable.Range(2, 200).Select(other => _context.CountAsync([Cid(1), Cid(other)], default)).ToList();
+        gate.SetResult();
+        Assert.All(await Task.WhenAll(counts), count => Assert.Equal(3, count[Cid(1)].Count.Good));
+        Assert.Equal(3 * 5, _reports.Requests.Count);
+    }
+
+    [Fact]
+    public async Task Concurrent_counts_of_all_pins_share_the_next_one_also_if_the_first_caller_gives_up()
+    {
+        await PinAsync();
+        var (began, gate) = (new TaskCompletionSource(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        _reports.BeforeEach = () =>
+        {
+            began.TrySetResult();
+            return gate.Task;
+        };
+        var shared = new SharedCount(_context.Census, new CensusQuery());
+        using var cancellation = new CancellationTokenSource();
+        var first = shared.TakeAsync(cancellation.Token);
+        await began.Task;
+        var later = Enumerable.Range(0, 100).Select(_ => shared.TakeAsync(default)).ToList();
+        await cancellation.CancelAsync();
+        gate.SetResult();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        Assert.All(await Task.WhenAll(later), summary => Assert.Equal(1, summary.Pins[PinHealth.Healthy]));
+        Assert.Equal(3 * 2, _reports.Requests.Count);
+    }
+
+    /// <summary>Pins on the given peers, or on all.</summary>
+    private async Task PinAsync(params int[] peers)
+    {
+        var options = peers.Length == 0 ? Factors(-1, -1) : Factors(1, peers.Length);
+        await _peer.ForceAsync(Request(1, options) with { Allocations = [.. peers.Select(Id)], Timestamp = GoTime.Now(_peer.Clock) });
+    }
+
+    private void Silence(int peer, V1.PeerPresence presence)
+    {
+        _peer.Clock.Advance(TimeSpan.FromHours(2));
+        _peer.HaveFreeSpace(0, 1);
+        Peerset.Members.Remove(Id(peer));
+        _reports.Set(peer)[0].Header.Presence = presence;
+    }
+
+    private async Task<PinHealth> GetHealthAsync() =>
+        (await _context.Census.TakeAsync(new(), null, default)).Pins.Single(static pins => pins.Value == 1).Key;
+
+    private async Task<string> CheckStopAsync(bool losesIpfsDaemon = true)
+    {
+        var check = _context.CreateStopCheck(new StopCheckOptions { HashTimeout = TimeSpan.Zero });
+        var summary = await check.CountAsync(new CensusQuery { Leaving = [Id(2)], LosesIpfsDaemons = losesIpfsDaemon }, default);
+        return summary.Verifying > 0 ? "verifying" : summary.LastCopies > 0 ? "last copy" : "ok";
+    }
+
+    private async Task<string> DrainAsync()
+    {
+        await _context.SetMarkAsync(MarkType.Drain, Id(2), null, default);
+
+        // The check counts the pins that are being verified again, and such a report lists good copies too.
+        if (!_peer.Copies.Confirms)
+            Array.ForEach([0, 1, 2], peer => _reports.Set(peer, (1, Good)));
+        var survey = new MoveSurvey(_context).SurveyDrainAsync(Id(2), default);
+        await _peer.Clock.PassUntilAsync(survey, TimeSpan.FromSeconds(1));
+        return await survey switch
+        {
+            { Blocked: > 0 } => "blocked",
+            { Confirming: > 0 } => "confirming",
+            { Fetching: > 0 } => "fetching",
+            { Settled: true } => "done",
+            var other => other.ToString(),
+        };
+    }
+}
