@@ -14,3 +14,12 @@ install_programs() {
     micromamba create -q -y -p "$folder" -c conda-forge "${packages[@]}" >&2
   fi
 }
+
+# install_or_skip CHECK COMMAND:PACKAGE...: as above, for a check that can be left out. Without micromamba it says that the check is skipped
+# and is false. The summary of ./test repeats that line. An installation that fails ends the script.
+install_or_skip() {
+  install_programs "${@:2}" && return
+  ! command -v micromamba >/dev/null || exit 1
+  echo "skipped: $1 needs programs that are missing, and micromamba is not there to install them"
+  return 1
+}

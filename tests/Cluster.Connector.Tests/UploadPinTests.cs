@@ -212,9 +212,9 @@ public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsD
         Assert.True(source.Writer.TryWrite(_blocks[1]) && source.Writer.TryWrite(_blocks[2]));
         var before = await CountPinsAsync();
         var import = direct.ImportAsync(source.Reader.ReadAllAsync(), () => CreateEnd(UploadPinning.Roots), leaving.Token);
-        await UntilAsync(() => Task.FromResult(source.Reader.Count == 0 && timeProvider.TimersIn(TimeSpan.FromSeconds(30)) > 0));
+        await Eventually.HoldsAsync(() => Task.FromResult(source.Reader.Count == 0 && timeProvider.TimersIn(TimeSpan.FromSeconds(30)) > 0));
         timeProvider.Advance(TimeSpan.FromSeconds(30));
-        await UntilAsync(async () => await CountPinsAsync() > before);
+        await Eventually.HoldsAsync(async () => await CountPinsAsync() > before);
         await PassAsync(minutes: 90);
         Assert.Equal(2, await CountBlocksAsync());
 
@@ -239,13 +239,6 @@ public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsD
     {
         KuboBlock[] leaves = [AnchorBuilder.CreateNode([]), AnchorBuilder.CreateNode([])];
         return [AnchorBuilder.CreateNode(leaves.Select(static leaf => leaf.Cid)), .. leaves];
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!await condition())
-            await Task.Delay(10, timeout.Token);
     }
 
     private async Task StartAsync()

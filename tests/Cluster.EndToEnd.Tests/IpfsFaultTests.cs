@@ -31,7 +31,7 @@ public sealed class IpfsFaultTests
         ipfs.ShutDown();
         await ipfs.StopAsync();
 
-        await UntilAsync(async () => await CountAsync(peer, "cluster_error") > 0);
+        await Eventually.HoldsAsync(async () => await CountAsync(peer, "cluster_error") > 0);
         var began = Stopwatch.StartNew();
         var listed = await ListAsync(peer, "");
         Assert.Equal(Pins, listed.Count);
@@ -51,8 +51,8 @@ public sealed class IpfsFaultTests
     /// <summary>Waits until the IPFS daemon has all pins and the peer says so.</summary>
     private static async Task UntilPinnedAsync(PeerProcess peer, ScriptedIpfsDaemon ipfs)
     {
-        await UntilAsync(() => Task.FromResult(ipfs.Pins.Count == Pins));
-        await UntilAsync(async () => await CountAsync(peer, "pinned") == Pins);
+        await Eventually.HoldsAsync(() => Task.FromResult(ipfs.Pins.Count == Pins));
+        await Eventually.HoldsAsync(async () => await CountAsync(peer, "pinned") == Pins);
         Assert.Equal(0, await CountAsync(peer, "error"));
         Assert.Equal(0, await CountAsync(peer, "unexpectedly_unpinned"));
     }
@@ -68,10 +68,4 @@ public sealed class IpfsFaultTests
     }
 
     private static JsonNode Entry(JsonNode status) => status["peer_map"]!.AsObject().Single().Value!;
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        for (var waited = Stopwatch.StartNew(); !await condition(); await Task.Delay(100))
-            Assert.True(waited.Elapsed < Patience, "the condition does not hold in time");
-    }
 }

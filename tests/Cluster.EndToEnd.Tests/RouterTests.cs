@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
-using Cluster.EndToEnd.Tests.Clusters;
 using Libp2p.Tests.Networks;
 
 namespace Cluster.EndToEnd.Tests;

@@ -7,7 +7,7 @@ namespace Cluster.Hosting.Tests;
 
 public sealed class CollectedCallTests : IAsyncLifetime
 {
-    private readonly FakeTimeProvider _time = new();
+    private readonly RecordingTimeProvider _time = new();
     private readonly FakeServer _server = new();
     private readonly BatchStream<Call, CallBatch, CallResult, CallResultBatch> _stream;
     private Task _running = Task.CompletedTask;
@@ -53,10 +53,9 @@ public sealed class CollectedCallTests : IAsyncLifetime
     [Fact]
     public async Task A_status_without_an_answer_does_not_block_others()
     {
-        var next = CountNextAsync();
-        while (await Task.WhenAny(next, Task.Delay(1)) != next)
-            _time.Advance(TimeSpan.FromMilliseconds(10));
-        Assert.Equal(2, await next);
+        await _time.SleeperAsync();
+        _time.Advance(TimeSpan.FromMilliseconds(10));
+        Assert.Equal(2, await CountNextAsync());
     }
 
     [Fact]

@@ -52,7 +52,8 @@ public sealed class SeriesTests : IDisposable
     [Fact]
     public async Task Sampling_starts_at_the_first_read_and_outlives_an_error_and_a_restart()
     {
-        var (timeProvider, calls, repeated) = (new FakeTimeProvider(), 0, new TaskCompletionSource());
+        var (timeProvider, calls) = (new RecordingTimeProvider(), 0);
+        var repeated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var worker = new SeriesWorker(FailAsync, _marker, timeProvider, NullLogger.Instance);
         await worker.StartAsync(default);
         timeProvider.Advance(TimeSpan.FromHours(1));
@@ -63,13 +64,12 @@ public sealed class SeriesTests : IDisposable
         await repeated.Task.WaitAsync(TimeSpan.FromMinutes(1));
 
         await worker.StopAsync(default);
-        repeated = new();
+        repeated = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using var restarted = new SeriesWorker(FailAsync, _marker, timeProvider, NullLogger.Instance);
         await restarted.StartAsync(default);
-        var sampled = repeated.Task.WaitAsync(TimeSpan.FromMinutes(1));
-        while (await Task.WhenAny(sampled, Task.Delay(10)) != sampled)
-            timeProvider.Advance(SeriesStore.Interval);
-        await sampled;
+        await timeProvider.SleeperAsync();
+        timeProvider.Advance(SeriesStore.Interval);
+        await repeated.Task.WaitAsync(TimeSpan.FromMinutes(1));
 
         Task<GetFiguresResponse> FailAsync(CancellationToken cancellationToken)
         {

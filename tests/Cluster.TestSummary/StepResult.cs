@@ -7,6 +7,7 @@ namespace Cluster.TestSummary;
 public sealed class StepResult
 {
     private const int MaxLogLines = 50;
+    private const string SkipPrefix = "skipped: ";
 
     private static readonly XNamespace Trx = "http://microsoft.com/schemas/VisualStudio/TeamTest/2010";
 
@@ -33,7 +34,10 @@ public sealed class StepResult
     {
         var step = new StepResult(Path.Combine(folder, name));
         var exitError = step.ReadExit();
-        var runError = name.EndsWith(".Tests", StringComparison.Ordinal) ? step.ReadTests(allowEmpty) : null;
+        var isProject = name.EndsWith(".Tests", StringComparison.Ordinal);
+        var runError = isProject ? step.ReadTests(allowEmpty) : null;
+        if (!isProject)
+            step.ReadSkippedChecks();
         var hasFailedTests = step._failures.Count > 0;
         if ((runError ?? exitError) is { } error && !hasFailedTests)
             step._failures.Add(string.Join('\n', [$"{name}: {error}", .. step.ReadLines("log").TakeLast(MaxLogLines)]));
@@ -48,6 +52,11 @@ public sealed class StepResult
         Seconds = seconds;
         return code == "0" ? null : $"ended with exit code {code}";
     }
+
+    // A script reports a check that it could not run in a line of its output.
+    private void ReadSkippedChecks() => _skips.AddRange(
+        ReadLines("log").Where(line => line.StartsWith(SkipPrefix, StringComparison.Ordinal))
+            .Select(line => $"{Name}: {line[SkipPrefix.Length..]}"));
 
     private string? ReadTests(bool allowEmpty)
     {

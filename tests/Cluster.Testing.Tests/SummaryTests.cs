@@ -76,6 +76,16 @@ public sealed class SummaryTests : IDisposable
         Assert.Contains("a line is too long", AssertTotals("1 passed, 1 failed", ["promises", "lint", "A.Tests"]));
     }
 
+    [Fact]
+    public void A_check_that_a_script_left_out_is_named_and_fails_only_in_CI()
+    {
+        WriteRun("A.Tests", 0, "Completed", "Passed");
+        Write("lint.result", "0 1");
+        Write("lint.log", "skipped: shellcheck is missing\nlinted: 3 files");
+        Assert.Contains("SKIPPED lint: shellcheck is missing", AssertTotals("1 passed, 0 failed, 1 skipped", ["lint", "A.Tests"]));
+        AssertTotals("1 passed, 1 failed, 1 skipped", ["lint", "A.Tests"], allowSkips: false);
+    }
+
     private string AssertTotals(string totals, string[] steps, bool allowSkips = true, bool allowEmpty = false)
     {
         using var output = new StringWriter();

@@ -92,11 +92,9 @@ public sealed class ImportTests
         await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port) }, null, time);
         var pause = new TaskCompletionSource();
         var import = client.ImportAsync(BlocksAsync(), Pinning(Root));
-        for (var end = DateTime.UtcNow + TimeSpan.FromMinutes(1); time.TimersIn(TimeSpan.FromSeconds(30)) == 0 && DateTime.UtcNow < end;)
-            await Task.Delay(10);
+        await Eventually.HoldsAsync(() => time.TimersIn(TimeSpan.FromSeconds(30)) > 0);
         time.Advance(TimeSpan.FromSeconds(30));
-        for (var end = DateTime.UtcNow + TimeSpan.FromMinutes(1); daemon.Received.Count == 0 && DateTime.UtcNow < end;)
-            await Task.Delay(10);
+        await Eventually.HoldsAsync(() => daemon.Received.Count > 0);
         pause.SetResult();
         Assert.Equal(5, (await import).Blocks);
 

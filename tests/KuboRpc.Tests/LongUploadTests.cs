@@ -33,9 +33,9 @@ public sealed class LongUploadTests : IAsyncLifetime
         var pause = new TaskCompletionSource();
         var before = await other.ListPinsAsync("recursive").ToListAsync();
         var import = client.ImportAsync(BlocksAsync(), ImportTests.Pinning(root.Cid));
-        await UntilAsync(() => Task.FromResult(time.TimersIn(TimeSpan.FromSeconds(30)) > 0));
+        await Eventually.HoldsAsync(() => Task.FromResult(time.TimersIn(TimeSpan.FromSeconds(30)) > 0));
         time.Advance(TimeSpan.FromSeconds(30));
-        await UntilAsync(async () => await CountPinsAsync(other) == 1);
+        await Eventually.HoldsAsync(async () => await CountPinsAsync(other) == 1);
         await other.RepoGcAsync().ToListAsync();
         var anchor = await other.ListPinsAsync("recursive").SingleAsync(pin => !before.Contains(pin));
         pause.SetResult();
@@ -59,10 +59,4 @@ public sealed class LongUploadTests : IAsyncLifetime
 
     /// <summary>Number of pins beside that of the empty directory, which every Kubo has.</summary>
     private static async Task<int> CountPinsAsync(KuboClient client) => await client.ListPinsAsync("recursive").CountAsync() - 1;
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        for (var end = DateTime.UtcNow + Patience; !await condition(); await Task.Delay(20))
-            Assert.True(DateTime.UtcNow < end, "the condition does not hold in time");
-    }
 }

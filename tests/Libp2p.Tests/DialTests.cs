@@ -198,13 +198,13 @@ public sealed class DialTests
             spokes.Add(spoke);
             await spoke.DialAsync(hub.Address(), TestHosts.Deadline());
         }
-        await TestHosts.EventuallyAsync(() => hub.Connections.Count == 6, "not all connected");
+        await Eventually.HoldsAsync(() => hub.Connections.Count == 6, "not all connected");
         hub.Protect(spokes[0].Id, "test");
         hub.Tag(spokes[3].Id, "value", 10);
         time.Advance(TimeSpan.FromSeconds(11));
         Assert.Equal(6, hub.Connections.Count);
         time.Advance(TimeSpan.FromSeconds(11));
-        await TestHosts.EventuallyAsync(() => hub.Connections.Count == 2, $"{hub.Connections.Count} are left");
+        await Eventually.HoldsAsync(() => hub.Connections.Count == 2, $"{hub.Connections.Count} are left");
         Assert.True(hub.IsConnected(spokes[0].Id) && hub.IsConnected(spokes[3].Id));
         foreach (var spoke in spokes) await spoke.DisposeAsync();
     }
@@ -238,9 +238,9 @@ public sealed class DialTests
         await using var a = await TestHosts.StartAsync();
         await using var b = await TestHosts.StartAsync();
         await (await a.DialAsync(b.Address(), TestHosts.Deadline())).Identified.WaitAsync(TestHosts.Deadline());
-        await TestHosts.EventuallyAsync(() => b.Peerstore.Protocols(a.Id).Count > 0, "never identified");
+        await Eventually.HoldsAsync(() => b.Peerstore.Protocols(a.Id).Count > 0, "never identified");
         b.HandleEcho("/late/1");
-        await TestHosts.EventuallyAsync(() => a.Peerstore.Protocols(b.Id).Contains("/late/1"), "the push did not come");
+        await Eventually.HoldsAsync(() => a.Peerstore.Protocols(b.Id).Contains("/late/1"), "the push did not come");
     }
 
     private sealed class FakeDnsResolver : IDnsResolver

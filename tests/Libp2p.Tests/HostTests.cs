@@ -49,7 +49,7 @@ public sealed class HostTests
         Assert.Contains("/echo/1.0.0", a.Peerstore.Protocols(b.Id));
         Assert.Equal("second/2", a.Peerstore.Versions(b.Id).Agent);
         Assert.Contains(b.ListenAddresses[0], a.Peerstore.Addresses(b.Id));
-        await TestHosts.EventuallyAsync(() => b.Peerstore.Versions(a.Id).Agent == "first/1", "the listener does not know the dialler");
+        await Eventually.HoldsAsync(() => b.Peerstore.Versions(a.Id).Agent == "first/1", "the listener does not know the dialler");
     }
 
     [Fact]

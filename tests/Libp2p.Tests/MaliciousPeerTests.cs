@@ -9,6 +9,7 @@ using Xunit;
 namespace Libp2p.Tests;
 
 /// <summary>Tests of malicious or faulty peers: they are disconnected with a reason, without an effect on others.</summary>
+[Collection("Simulation")]
 public sealed class MaliciousPeerTests
 {
     private static async Task<NetworkStream> ConnectAsync(Libp2pHost host)
@@ -87,7 +88,7 @@ public sealed class MaliciousPeerTests
             {
                 break;
             }
-            await time.AdvanceAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+            await time.PassAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
         }
         await time.PassUntilAsync(closed, TimeSpan.FromSeconds(1));
         await AssertServesAsync(host);
@@ -116,7 +117,7 @@ public sealed class MaliciousPeerTests
         // Connections are accepted in order.
         await using (var surplus = await ConnectAsync(host)) Assert.Empty(await UntilClosedAsync(surplus));
         foreach (var connection in idle) await connection.DisposeAsync();
-        await TestHosts.EventuallyAsync(() => host.PendingInbound == 0, "the places are not given back");
+        await Eventually.HoldsAsync(() => host.PendingInbound == 0, "the places are not given back");
         await AssertServesAsync(host);
     }
 
@@ -127,7 +128,7 @@ public sealed class MaliciousPeerTests
         var key = PrivateKey.GenerateEd25519();
         var open = new List<Stream>();
         for (int i = 0; i < 8; i++) open.Add((await SecureAsync(host, key)).Stream);
-        await TestHosts.EventuallyAsync(() => host.ConnectionsTo(key.PeerId).Count == 8, "not all of the eight are there");
+        await Eventually.HoldsAsync(() => host.ConnectionsTo(key.PeerId).Count == 8, "not all of the eight are there");
         var (ninth, _) = await SecureAsync(host, key);
         await UntilClosedAsync(ninth);
         Assert.Equal(8, host.ConnectionsTo(key.PeerId).Count);
@@ -140,7 +141,7 @@ public sealed class MaliciousPeerTests
     {
         await using var host = await TestHosts.StartAsync();
         var (stream, key) = await SecureAsync(host);
-        await TestHosts.EventuallyAsync(() => host.IsConnected(key.PeerId), "not connected");
+        await Eventually.HoldsAsync(() => host.IsConnected(key.PeerId), "not connected");
         var connection = host.ConnectionsTo(key.PeerId)[0];
         await stream.WriteAsync(Encoding.ASCII.GetBytes("this is no frame at all"));
         var reason = await connection.Closed.WaitAsync(TestHosts.Deadline());
@@ -154,7 +155,7 @@ public sealed class MaliciousPeerTests
         await using var host = await TestHosts.StartAsync();
         host.Handle("/hold", (_, token) => Task.Delay(Timeout.Infinite, token));
         var (stream, key) = await SecureAsync(host);
-        await TestHosts.EventuallyAsync(() => host.IsConnected(key.PeerId), "not connected");
+        await Eventually.HoldsAsync(() => host.IsConnected(key.PeerId), "not connected");
         var connection = host.ConnectionsTo(key.PeerId)[0];
         await stream.WriteAsync(Frame(YamuxType.WindowUpdate, YamuxFlags.Syn, 1, 0));
         // More than the window in one frame: rejected by its header, before its data.
@@ -202,7 +203,7 @@ public sealed class MaliciousPeerTests
             await stream.WriteAsync((byte[])[.. Frame(YamuxType.WindowUpdate, YamuxFlags.Syn, id, 0), .. Frame(YamuxType.WindowUpdate, YamuxFlags.Rst, id, 0)]);
         }
         await AssertServesAsync(host);
-        await TestHosts.EventuallyAsync(
+        await Eventually.HoldsAsync(
             () => host.ConnectionsTo(key.PeerId) is not [var c] || c.StreamCount <= 1 && c.Session.StreamCount <= 1, "streams are left over");
         await stream.DisposeAsync();
     }
@@ -213,7 +214,7 @@ public sealed class MaliciousPeerTests
         var time = new VirtualTime();
         await using var host = await TestHosts.StartAsync(o => o with { Time = time });
         var (stream, key) = await SecureAsync(host);
-        await TestHosts.EventuallyAsync(() => host.IsConnected(key.PeerId), "not connected");
+        await Eventually.HoldsAsync(() => host.IsConnected(key.PeerId), "not connected");
         var connection = host.ConnectionsTo(key.PeerId)[0];
         var pings = Enumerable.Range(0, 2000).SelectMany(n => Frame(YamuxType.Ping, YamuxFlags.Syn, 0, (uint)n)).ToArray();
         var pinging = PingAsync();
@@ -244,9 +245,9 @@ public sealed class MaliciousPeerTests
         var raw = new RawConnection(recorded, Multiaddr.Empty, host.ListenAddresses[0]);
         await using (var secured = (await upgrader.UpgradeAsync(raw, initiator: true, host.Id, TestHosts.Deadline())).Stream)
         {
-            await TestHosts.EventuallyAsync(() => host.IsConnected(key.PeerId), "the genuine handshake failed");
+            await Eventually.HoldsAsync(() => host.IsConnected(key.PeerId), "the genuine handshake failed");
         }
-        await TestHosts.EventuallyAsync(() => !host.IsConnected(key.PeerId), "still connected");
+        await Eventually.HoldsAsync(() => !host.IsConnected(key.PeerId), "still connected");
         await using var again = await ConnectAsync(host);
         await again.WriteAsync(recorded.Sent.ToArray());
         await UntilClosedAsync(again);

@@ -8,6 +8,7 @@ using Xunit;
 namespace Libp2p.Tests;
 
 /// <summary>Places and connections that must not be left behind.</summary>
+[Collection("Simulation")]
 public sealed class ShutdownTests
 {
     [Fact]
@@ -29,12 +30,12 @@ public sealed class ShutdownTests
             }
             bool done = time.Stop();
             if (!done) await host.DisposeAsync();
-            await TestHosts.EventuallyAsync(() => host.Connections.Count == 0, $"a connection is left after a stop at call {call}");
+            await Eventually.HoldsAsync(() => host.Connections.Count == 0, $"a connection is left after a stop at call {call}");
             if (done) continue;
             Assert.InRange(call, 2, 100);
             break;
         }
-        await TestHosts.EventuallyAsync(() => other.Connections.Count == 0, "a connection is left at the other host");
+        await Eventually.HoldsAsync(() => other.Connections.Count == 0, "a connection is left at the other host");
     }
 
     [Fact]
@@ -59,7 +60,7 @@ public sealed class ShutdownTests
         Assert.Equal(0, connection.StreamCount);
         await Assert.ThrowsAsync<StreamResetException>(() => left);
         release.SetResult();
-        await TestHosts.EventuallyAsync(() => b.ConnectionsTo(a.Id)[0].StreamCount == 0, "a stream is left at the other host");
+        await Eventually.HoldsAsync(() => b.ConnectionsTo(a.Id)[0].StreamCount == 0, "a stream is left at the other host");
     }
 
     [Fact]
@@ -80,9 +81,9 @@ public sealed class ShutdownTests
         await using var stream = await connection.NewStreamAsync("/careless/1.0.0", TestHosts.Deadline());
         agreed.SetResult();
         // Nothing is read, so that the write cannot end before the handler does.
-        await TestHosts.EventuallyAsync(() => stream.Aborted.IsCancellationRequested, "the stream is not reset");
+        await Eventually.HoldsAsync(() => stream.Aborted.IsCancellationRequested, "the stream is not reset");
         await Assert.ThrowsAsync<StreamResetException>(() => left!);
-        await TestHosts.EventuallyAsync(() => b.ConnectionsTo(a.Id)[0].StreamCount == 0, "the stream is still counted");
+        await Eventually.HoldsAsync(() => b.ConnectionsTo(a.Id)[0].StreamCount == 0, "the stream is still counted");
     }
 
     [Fact]

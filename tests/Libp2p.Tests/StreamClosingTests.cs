@@ -8,6 +8,7 @@ using Xunit;
 namespace Libp2p.Tests;
 
 /// <summary>Tests of closing a stream with data beyond the remote window.</summary>
+[Collection("Simulation")]
 public sealed class StreamClosingTests : IDisposable
 {
     private const int Surplus = 1000;
@@ -32,7 +33,7 @@ public sealed class StreamClosingTests : IDisposable
         var stream = await _session.OpenAsync(hold: false, TestHosts.Deadline());
         stream.Output.Write(TestHosts.Pattern((int)YamuxOptions.InitialWindow + Surplus));
         var closing = stream.Output.CompleteAsync().AsTask();
-        await TestHosts.EventuallyAsync(() => _wire.Written.Length > YamuxOptions.InitialWindow, "the window is not used up");
+        await Eventually.HoldsAsync(() => _wire.Written.Length > YamuxOptions.InitialWindow, "the window is not used up");
         Assert.False(closing.IsCompleted);
         return closing;
     }
@@ -42,7 +43,7 @@ public sealed class StreamClosingTests : IDisposable
     {
         var most = TimeSpan.FromMinutes(5);
         for (var passed = TimeSpan.Zero; passed < most && !closing.IsCompleted; passed += TimeSpan.FromSeconds(1))
-            await _time.AdvanceAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+            await _time.PassAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
         await closing.WaitAsync(TestHosts.Deadline());
     }
 
@@ -54,7 +55,7 @@ public sealed class StreamClosingTests : IDisposable
     }
 
     private Task EndsWithAsync(YamuxFlags flag) =>
-        TestHosts.EventuallyAsync(() => _wire.Written.AsSpan().EndsWith(Frame(YamuxType.WindowUpdate, flag, 1, 0)), $"the last frame is not {flag}");
+        Eventually.HoldsAsync(() => _wire.Written.AsSpan().EndsWith(Frame(YamuxType.WindowUpdate, flag, 1, 0)), $"the last frame is not {flag}");
 
     [Fact]
     public async Task A_stream_that_the_other_side_never_reads_is_reset_when_it_is_closed()
@@ -72,11 +73,11 @@ public sealed class StreamClosingTests : IDisposable
         var closing = await CloseWithTooMuchAsync();
         for (int i = 0; i < 4; i++)
         {
-            await _time.AdvanceAsync(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(1));
+            await _time.PassAsync(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(1));
             Assert.False(closing.IsCompleted);
             int before = _wire.Written.Length;
             _wire.Feed(Frame(YamuxType.WindowUpdate, YamuxFlags.None, 1, (uint)Surplus / 4));
-            await TestHosts.EventuallyAsync(() => _wire.Written.Length > before, "nothing went");
+            await Eventually.HoldsAsync(() => _wire.Written.Length > before, "nothing went");
         }
         await closing.WaitAsync(TestHosts.Deadline());
         await EndsWithAsync(YamuxFlags.Fin);
@@ -89,7 +90,7 @@ public sealed class StreamClosingTests : IDisposable
         for (int i = 0; i < 20 && !closing.IsCompleted; i++)
         {
             _wire.Feed(Frame(YamuxType.WindowUpdate, YamuxFlags.None, 1, 1));
-            await _time.AdvanceAsync(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1));
+            await _time.PassAsync(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1));
         }
         await WaitAsync(closing);
         await EndsWithAsync(YamuxFlags.Rst);
@@ -101,7 +102,7 @@ public sealed class StreamClosingTests : IDisposable
         var stream = await _session.OpenAsync(hold: false, TestHosts.Deadline());
         using var giveUp = new CancellationTokenSource();
         var writing = stream.Output.WriteAsync(TestHosts.Pattern((int)YamuxOptions.InitialWindow + Surplus), giveUp.Token).AsTask();
-        await TestHosts.EventuallyAsync(() => _wire.Written.Length > YamuxOptions.InitialWindow, "the window is not used up");
+        await Eventually.HoldsAsync(() => _wire.Written.Length > YamuxOptions.InitialWindow, "the window is not used up");
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
         Assert.Equal(0, stream.Output.UnflushedBytes);
@@ -130,6 +131,6 @@ public sealed class StreamClosingTests : IDisposable
     private async Task FeedAsync(byte[] data)
     {
         _wire.Feed([.. Frame(YamuxType.Data, YamuxFlags.None, 1, (uint)data.Length), .. data]);
-        await TestHosts.EventuallyAsync(() => _wire.IsDrained, "the frame is not read");
+        await Eventually.HoldsAsync(() => _wire.IsDrained, "the frame is not read");
     }
 }

@@ -60,7 +60,10 @@ public sealed class VirtualTime : TimeProvider
         }
     }
 
-    /// <summary>Waits until the thread pool is idle, for a limited time.</summary>
+    /// <summary>
+    /// Waits until the thread pool seems idle, for a limited time. On a busy machine it can return while work is still running, so a test
+    /// that must not overtake that work calls <see cref="Advance"/> and awaits its own signals.
+    /// </summary>
     public static async Task SettleAsync()
     {
         long began = System.GetTimestamp(), quietSince = began, completed = -1;

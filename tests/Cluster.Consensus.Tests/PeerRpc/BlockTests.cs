@@ -166,9 +166,11 @@ public sealed class BlockTests : IAsyncLifetime
         for (var i = 0; i < 20; i++)
         {
             var putting = fan.PutAsync(new SharedBlocks([BlockOf(i, 100)]), CancellationToken.None).AsTask();
-            while (await Task.WhenAny(putting, Task.Delay(10)) != putting)
-                time.Advance(BlockFanOut.StallTimeout);
+            await time.PassUntilAsync(putting, BlockFanOut.StallTimeout);
             await putting;
+
+            // The queue of the healthy daemon never fills, so only the frozen one sets a timer.
+            await Eventually.HoldsAsync(() => healthy.Stored.Count > i);
         }
 
         fan.Complete();

@@ -52,7 +52,7 @@ public sealed class CallLifeTests
         var tracker = cluster[0].Remote.TrackerOf(cluster[1].Id);
         using var giveUp = new CancellationTokenSource();
         var asked = Enumerable.Range(0, 10).Select(n => tracker.StatusAsync(TestPeer.Cid(n), 0, n % 2 == 0 ? giveUp.Token : CancellationToken.None).AsTask()).ToList();
-        await UntilAsync(() => cluster[1].Core.Tracker.Asked.Count == asked.Count);
+        await Eventually.HoldsAsync(() => cluster[1].Core.Tracker.Asked.Count == asked.Count);
         await giveUp.CancelAsync();
         for (var n = 0; n < 10; n += 2)
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked[n]);
@@ -115,12 +115,12 @@ public sealed class CallLifeTests
         cluster[2].Core.Tracker.BeforeEach = token => release.Task.WaitAsync(token);
         var held = Enumerable.Range(0, 3).Select(n => StatusAsync(0, n)).ToList();
         // Those that wait in the tracker; what was refused may be counted as served a moment longer.
-        await UntilAsync(() => cluster[2].Core.Tracker.Asked.Count == 3);
+        await Eventually.HoldsAsync(() => cluster[2].Core.Tracker.Asked.Count == 3);
         var refused = await Assert.ThrowsAsync<ClusterException>(() => StatusAsync(0, 3));
         Assert.Equal("too many calls at a time: 3 of this peer are being served", refused.Message);
 
         held.AddRange(Enumerable.Range(0, 2).Select(n => StatusAsync(1, n)));
-        await UntilAsync(() => cluster[2].Core.Tracker.Asked.Count == 5);
+        await Eventually.HoldsAsync(() => cluster[2].Core.Tracker.Asked.Count == 5);
         refused = await Assert.ThrowsAsync<ClusterException>(() => StatusAsync(1, 3));
         Assert.Equal("too many calls at a time: 5 are being served", refused.Message);
 
@@ -292,13 +292,6 @@ public sealed class CallLifeTests
             }
         };
         return (asked, ended);
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(Limit);
-        while (!condition())
-            await Task.Delay(5, limit.Token);
     }
 
     private static async Task SendAsync(PeerStream stream, string service, string method, Action<MsgpackWriter> argument)

@@ -118,8 +118,7 @@ public sealed class ListingTests
         cluster[0].Consensus.Members.Add(original.Id);
         cluster[0].Host.Peerstore.AddAddresses(original.Id, original.Addresses, AddressTtl.Permanent);
         var listing = cluster[0].StatusesAsync();
-        while (!original.Asked.Contains("PinTracker.StatusAll"))
-            await Task.Delay(10);
+        await Eventually.HoldsAsync(() => original.Asked.Contains("PinTracker.StatusAll"));
         await clock.SleeperAsync();
 
         clock.Advance(TimeSpan.FromMinutes(5));

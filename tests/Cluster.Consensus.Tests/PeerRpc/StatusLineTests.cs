@@ -40,12 +40,12 @@ public sealed class StatusLineTests : IAsyncLifetime
         // Identify uses streams of its own in both directions.
         await connection.Identified.WaitAsync(Limit);
         await Assert.Single(_cluster[1].Host.ConnectionsTo(_cluster[0].Id)).Identified.WaitAsync(Limit);
-        await UntilAsync(() => connection.StreamCount == 1);
+        await Eventually.HoldsAsync(() => connection.StreamCount == 1);
         var release = new TaskCompletionSource();
         var tracker = _cluster[1].Core.Tracker;
         tracker.BeforeEach = token => release.Task.WaitAsync(token);
         var asking = Enumerable.Range(1, 100).Select(StatusAsync).ToList();
-        await UntilAsync(() => tracker.Asked.Count == 101);
+        await Eventually.HoldsAsync(() => tracker.Asked.Count == 101);
         Assert.Equal(1, connection.StreamCount);
         release.SetResult();
         await Task.WhenAll(asking).WaitAsync(Limit);
@@ -109,13 +109,6 @@ public sealed class StatusLineTests : IAsyncLifetime
         }
 
         await StatusAsync(1).WaitAsync(Limit);
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(Limit);
-        while (!condition())
-            await Task.Delay(5, limit.Token);
     }
 
     private Task<V1.PinInfo> StatusAsync(int cid) => Remote.StatusAsync(TestPeer.Cid(cid), 0, CancellationToken.None).AsTask();

@@ -38,7 +38,7 @@ public sealed class AncestorTests
         await returning.DialAsync(old);
         await returning.CatchUpAsync(old);
         Assert.InRange(returning.Asked.Fetches, 1, FewFetches);
-        await UntilAsync(() => old.Protocols.Ancestors.ActiveStreams == 0); // the stream was reset
+        await Eventually.HoldsAsync(() => old.Protocols.Ancestors.ActiveStreams == 0); // the stream was reset
         Assert.InRange(returning.Asked.Told, 500 - FewFetches, 500 + BlockFetcher.MaxConsecutiveKnownBlocks);
     }
 
@@ -149,7 +149,7 @@ public sealed class AncestorTests
         var clock = new FakeTimeProvider();
         await using var fresh = await new ReplicatingTestPeer(clock: clock).StartAsync();
         await fresh.DialAsync(old);
-        await UntilAsync(() => fresh.Asked.WaitsFor == Rightly + 1);
+        await Eventually.HoldsAsync(() => fresh.Asked.WaitsFor == Rightly + 1);
         clock.Advance(TimeSpan.FromSeconds(10));
         await fresh.CatchUpAsync(old);
         Assert.Equal(1, fresh.Asked.Streams);
@@ -212,7 +212,7 @@ public sealed class AncestorTests
             await stream.Output.WriteAsync(new byte[] { 1 }, _limit);
         }
 
-        await UntilAsync(() => source.Protocols.Ancestors.ActiveStreams == AncestorProtocol.MaxUntrustedStreams);
+        await Eventually.HoldsAsync(() => source.Protocols.Ancestors.ActiveStreams == AncestorProtocol.MaxUntrustedStreams);
         var connection = await third.DialAsync(source);
         Assert.Null(await AskAsync(connection, source));
         source.Consensus.Trust(third.Id);
@@ -263,7 +263,7 @@ public sealed class AncestorTests
         await behind.Network.Host.DialAsync(between.Network.Host.ListenAddresses[0].WithPeer(between.Id), _limit);
         var bytes = await OldestAsync(old);
         var waiting = behind.Protocols.FetchAsync(BlockId.FromBlock(bytes).ToCid(), between.Id, _limit);
-        await UntilAsync(() => between.Network.Host.Traffic.Any(t => t.Protocol.StartsWith("/ipfs/bitswap", StringComparison.Ordinal) && t.Received > 0));
+        await Eventually.HoldsAsync(() => between.Network.Host.Traffic.Any(t => t.Protocol.StartsWith("/ipfs/bitswap", StringComparison.Ordinal) && t.Received > 0));
 
         await between.DialAsync(old);
         Assert.Equal(bytes, (await waiting.WaitAsync(_limit)).ToArray());
@@ -310,11 +310,5 @@ public sealed class AncestorTests
             stream.Output.WriteFrame((last = block).Span);
         await stream.Output.FlushAsync(cancellationToken);
         return last.ToArray();
-    }
-
-    private async Task UntilAsync(Func<bool> holds)
-    {
-        while (!holds())
-            await Task.Delay(5, _limit);
     }
 }

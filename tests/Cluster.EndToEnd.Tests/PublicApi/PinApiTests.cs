@@ -1,5 +1,4 @@
 using Cluster.Contracts.Api.V1;
-using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
 using Google.Protobuf;
 using Grpc.Core;

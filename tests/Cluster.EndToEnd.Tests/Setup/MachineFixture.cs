@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 using Libp2p.Tests.Networks;
 

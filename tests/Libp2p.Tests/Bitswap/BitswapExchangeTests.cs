@@ -21,7 +21,7 @@ public sealed class BitswapExchangeTests
         {
             var connection = await Host.DialAsync(other.Host.Address());
             await connection.Identified;
-            await TestHosts.EventuallyAsync(() => Exchange.Peers.Contains(other.Host.Id) && other.Exchange.Peers.Contains(Host.Id), "the peers do not see each other");
+            await Eventually.HoldsAsync(() => Exchange.Peers.Contains(other.Host.Id) && other.Exchange.Peers.Contains(Host.Id), "the peers do not see each other");
         }
 
         public async ValueTask DisposeAsync()
@@ -70,7 +70,7 @@ public sealed class BitswapExchangeTests
         await foreach (var block in a.Exchange.GetManyAsync(blocks.Select(x => x.Cid), TestHosts.Deadline())) got.Add(block.Cid);
         Assert.True(got.SetEquals(blocks.Select(x => x.Cid)));
         // No peer keeps our wants.
-        await TestHosts.EventuallyAsync(() => b.Exchange.WantedBy(a.Host.Id) == 0 && c.Exchange.WantedBy(a.Host.Id) == 0, "wants are left");
+        await Eventually.HoldsAsync(() => b.Exchange.WantedBy(a.Host.Id) == 0 && c.Exchange.WantedBy(a.Host.Id) == 0, "wants are left");
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class BitswapExchangeTests
         await b.ConnectAsync(c);
         var block = Block(3, 5000);
         var fetch = a.Exchange.GetAsync(block.Cid, TestHosts.Deadline());
-        await TestHosts.EventuallyAsync(() => b.Exchange.WantedBy(a.Host.Id) == 1, "the want does not arrive");
+        await Eventually.HoldsAsync(() => b.Exchange.WantedBy(a.Host.Id) == 1, "the want does not arrive");
         c.Store.Add(block);
         // b gets it from c, and then a from b, although a requested it earlier.
         await b.Exchange.GetAsync(block.Cid, c.Host.Id, TestHosts.Deadline());
@@ -138,11 +138,11 @@ public sealed class BitswapExchangeTests
         await a.ConnectAsync(b);
         var old = a.Host.ConnectionsTo(b.Host.Id)[0];
         await old.CloseAsync();
-        await TestHosts.EventuallyAsync(() => a.Exchange.Peers.Count == 0 && b.Exchange.Peers.Count == 0, "the peers do not see that they are apart");
+        await Eventually.HoldsAsync(() => a.Exchange.Peers.Count == 0 && b.Exchange.Peers.Count == 0, "the peers do not see that they are apart");
         await a.ConnectAsync(b);
         Block wanted = Block(8, 5000), served = Block(9, 5000);
         var waiting = b.Exchange.GetAsync(served.Cid, TestHosts.Deadline());
-        await TestHosts.EventuallyAsync(() => a.Exchange.WantedBy(b.Host.Id) == 1, "the want does not arrive");
+        await Eventually.HoldsAsync(() => a.Exchange.WantedBy(b.Host.Id) == 1, "the want does not arrive");
         // The end of a connection is reported on another thread, possibly late.
         a.Exchange.OnDisconnected(old, last: true);
         b.Store.Add(wanted);
@@ -172,10 +172,10 @@ public sealed class BitswapExchangeTests
         await a.ConnectAsync(b);
         using var giveUp = new CancellationTokenSource();
         var fetch = a.Exchange.GetAsync(Block(5, 10).Cid, giveUp.Token);
-        await TestHosts.EventuallyAsync(() => b.Exchange.WantedBy(a.Host.Id) == 1, "the want does not arrive");
+        await Eventually.HoldsAsync(() => b.Exchange.WantedBy(a.Host.Id) == 1, "the want does not arrive");
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => fetch);
-        await TestHosts.EventuallyAsync(() => b.Exchange.WantedBy(a.Host.Id) == 0, "the cancel does not arrive");
+        await Eventually.HoldsAsync(() => b.Exchange.WantedBy(a.Host.Id) == 0, "the cancel does not arrive");
         Assert.Equal(0, a.Exchange.Wanted);
     }
 
@@ -234,6 +234,6 @@ public sealed class BitswapExchangeTests
         for (int i = 0; i < 20_000; i++) flood.Wantlist.Add(new WantlistEntry(CidPrefix.V1.Sum(Multicodec.Raw, BitConverter.GetBytes(i)), 1));
         stream.Output.WriteFrame(flood.Encode());
         await stream.Output.FlushAsync();
-        await TestHosts.EventuallyAsync(() => a.Exchange.WantedBy(b.Host.Id) == new BitswapOptions().MaxWantsPerPeer, "the limit does not hold");
+        await Eventually.HoldsAsync(() => a.Exchange.WantedBy(b.Host.Id) == new BitswapOptions().MaxWantsPerPeer, "the limit does not hold");
     }
 }

@@ -13,6 +13,7 @@ namespace Libp2p.Tests.Goldens;
 
 /// <summary>Compares behaviour at limits, when dialling, and with a too large mesh with the recordings of go-libp2p.</summary>
 [Trait("Category", "Golden")]
+[Collection("Simulation")]
 public sealed class BehaviourGoldenTests
 {
     private static readonly JsonElement File = Golden.Read("libp2p/behaviour.json");
@@ -115,7 +116,7 @@ public sealed class BehaviourGoldenTests
         for (int n = 1; n < refused; n++)
         {
             open.Add(await ConnectAsync(host, key));
-            await TestHosts.EventuallyAsync(() => host.ConnectionsTo(key.PeerId).Count == n, $"connection {n} is not there");
+            await Eventually.HoldsAsync(() => host.ConnectionsTo(key.PeerId).Count == n, $"connection {n} is not there");
         }
         await using (var surplus = await ConnectAsync(host, key))
         {

@@ -79,6 +79,6 @@ public sealed class ConnectionFailureGoldenTests
         var expected = failure == DialFailure.OtherPeer ? PrivateKey.GenerateEd25519().PeerId : host.Id;
         var e = await Assert.ThrowsAsync<DialException>(() => dialer.DialAsync(expected, [host.ListenAddresses[0]], TestHosts.Deadline()));
         Assert.Equal(failure, e.Failure);
-        await TestHosts.EventuallyAsync(() => host.Connections.Count == 0, "the connection is still held");
+        await Eventually.HoldsAsync(() => host.Connections.Count == 0, "the connection is still held");
     }
 }

@@ -68,7 +68,7 @@ public sealed class LazyClientGoldenTests
                 // The other calls never complete, even after all responses.
                 using var giveUp = new CancellationTokenSource();
                 var reading = input.ReadAsync(giveUp.Token).AsTask();
-                await TestHosts.EventuallyAsync(() => wire.IsDrained, "not all was read");
+                await Eventually.HoldsAsync(() => wire.IsDrained, "not all was read");
                 await giveUp.CancelAsync();
                 await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
             }
@@ -80,7 +80,7 @@ public sealed class LazyClientGoldenTests
             }
         }
         // The end is a frame of its own.
-        await TestHosts.EventuallyAsync(() => Sent(wire.Written) is var sent && sent.Data.Length >= expected.Length && sent.Fin == closed, "not all was sent");
+        await Eventually.HoldsAsync(() => Sent(wire.Written) is var sent && sent.Data.Length >= expected.Length && sent.Fin == closed, "not all was sent");
         Assert.Equal(Golden.Hex(expected), Golden.Hex(Sent(wire.Written).Data));
         session.Abort(new ConnectionClosedException("The test is over."));
     }

@@ -97,7 +97,7 @@ public sealed class TlsGoldenTests
         var client = new TlsProtocol(PrivateKey.FromEd25519Seed(Seed(0)), muxers, TimeProvider.System);
         using var end = new CancellationTokenSource();
         var dial = client.SecureAsync(wire, initiator: true, null, end.Token);
-        await TestHosts.EventuallyAsync(() => wire.Written is [_, _, _, var high, var low, ..] && wire.Written.Length >= 5 + (high << 8 | low), "no hello is sent");
+        await Eventually.HoldsAsync(() => wire.Written is [_, _, _, var high, var low, ..] && wire.Written.Length >= 5 + (high << 8 | low), "no hello is sent");
         await end.CancelAsync();
         wire.FeedEnd();
         await Assert.ThrowsAnyAsync<Exception>(() => dial);

@@ -7,6 +7,7 @@ using Xunit;
 namespace Libp2p.Tests.Goldens;
 
 [Trait("Category", "Golden")]
+[Collection("Simulation")]
 public sealed class YamuxGoldenTests
 {
     private static readonly JsonElement File = Golden.Read("libp2p/yamux.json");
@@ -51,12 +52,12 @@ public sealed class YamuxGoldenTests
             // Real clocks jitter by some milliseconds; ours does not. What falls together has no order between the two sides.
             foreach (var moment in i.List("frames").GroupBy(f => (f.GetProperty("ms").GetInt32() + 250) / 500 * 500))
             {
-                if (moment.Key > now) time.AdvanceAsync(TimeSpan.FromMilliseconds(moment.Key - now), TimeSpan.FromMilliseconds(500)).GetAwaiter().GetResult();
+                if (moment.Key > now) time.PassAsync(TimeSpan.FromMilliseconds(moment.Key - now), TimeSpan.FromMilliseconds(500)).GetAwaiter().GetResult();
                 now = moment.Key;
                 foreach (var frame in moment.Where(f => f.Text("from") != side && f.Text("header_hex") is not null)) wire.Feed(frame.Hex("header_hex"));
                 var expected = moment.Where(f => f.Text("from") == side && f.Text("header_hex") is not null).Select(f => f.Text("header_hex")!).Order().ToList();
                 // The clock advances only after the session has processed all data.
-                TestHosts.EventuallyAsync(() => wire.Written.Length >= taken + 12 * expected.Count && (wire.IsDrained || session.Closed.IsCompleted), $"not all was sent at {now} ms").GetAwaiter().GetResult();
+                Eventually.HoldsAsync(() => wire.Written.Length >= taken + 12 * expected.Count && (wire.IsDrained || session.Closed.IsCompleted), $"not all was sent at {now} ms").GetAwaiter().GetResult();
                 var own = Enumerable.Range(0, expected.Count).Select(n => Golden.Hex(wire.Written.AsSpan(taken + 12 * n, 12))).Order();
                 Assert.Equal(expected, own);
                 taken += 12 * expected.Count;
@@ -89,13 +90,13 @@ public sealed class YamuxGoldenTests
         int taken = 0;
         for (int now = 0; now <= end; now += 500)
         {
-            if (now > 0) time.AdvanceAsync(step, step).GetAwaiter().GetResult();
+            if (now > 0) time.PassAsync(step, step).GetAwaiter().GetResult();
             if (now == begin) session.Start();
             var theirs = frames[now].Where(f => f.Text("from") != side && IsSyn(f)).ToList();
             foreach (var frame in theirs) wire.Feed(frame.Hex("header_hex"));
             int due = answered.Count + (now < begin ? 0 : theirs.Count);
             bool pings = frames[now].Any(f => f.Text("from") == side && IsSyn(f));
-            TestHosts.EventuallyAsync(() => Take(now) && answered.Count >= due && (!pings || pinged.Contains(now)) && (now < begin || wire.IsDrained), $"[{side}] no ping or answer at {now} ms").GetAwaiter().GetResult();
+            Eventually.HoldsAsync(() => Take(now) && answered.Count >= due && (!pings || pinged.Contains(now)) && (now < begin || wire.IsDrained), $"[{side}] no ping or answer at {now} ms").GetAwaiter().GetResult();
         }
         var own = frames.SelectMany(g => g.Where(f => f.Text("from") == side).Select(f => (At: g.Key, Frame: f))).ToList();
         Assert.Equal(own.Where(f => IsSyn(f.Frame)).Select(f => f.At).Distinct().Order(), pinged);

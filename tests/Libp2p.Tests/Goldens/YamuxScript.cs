@@ -42,7 +42,7 @@ internal sealed class YamuxScript : IAsyncDisposable
             {
                 await StepAsync(step);
                 // The clock advances only after the session has processed all data.
-                await TestHosts.EventuallyAsync(() => _wire.IsDrained || _session.Closed.IsCompleted, $"[{_side}] {step.Text("do")}: not all was read");
+                await Eventually.HoldsAsync(() => _wire.IsDrained || _session.Closed.IsCompleted, $"[{_side}] {step.Text("do")}: not all was read");
                 _time.Advance(TimeSpan.FromMilliseconds(100));
             }
             catch (Exception e) when (e is not Xunit.Sdk.XunitException)
@@ -191,7 +191,7 @@ internal sealed class YamuxScript : IAsyncDisposable
             {
                 Assert.False(_session.Closed.IsCompleted);
                 if (result.TryGetProperty("streams", out var count))
-                    await TestHosts.EventuallyAsync(() => _session.StreamCount == count.GetInt32(), $"{_session.StreamCount} streams are open, not {count}");
+                    await Eventually.HoldsAsync(() => _session.StreamCount == count.GetInt32(), $"{_session.StreamCount} streams are open, not {count}");
             }
             else
             {
@@ -290,7 +290,7 @@ internal sealed class YamuxScript : IAsyncDisposable
     private async Task ExpectBytesAsync(byte[] expected)
     {
         // The measuring ping at the start has no fixed position.
-        await TestHosts.EventuallyAsync(() => _wire.Written.Length >= _taken + expected.Length, $"[{_side}] sent only {Golden.Hex(_wire.Written.AsSpan(_taken))}, not {Golden.Hex(expected.AsSpan(0, Math.Min(40, expected.Length)))}");
+        await Eventually.HoldsAsync(() => _wire.Written.Length >= _taken + expected.Length, $"[{_side}] sent only {Golden.Hex(_wire.Written.AsSpan(_taken))}, not {Golden.Hex(expected.AsSpan(0, Math.Min(40, expected.Length)))}");
         Assert.Equal(Golden.Hex(expected), Golden.Hex(_wire.Written.AsSpan(_taken, expected.Length)));
         _taken += expected.Length;
     }

@@ -27,7 +27,7 @@ public sealed class KademliaTests
     {
         var nodes = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => Node.StartAsync()));
         foreach (var node in nodes.Skip(1)) await node.Host.DialAsync(nodes[0].Host.Address());
-        await TestHosts.EventuallyAsync(() => nodes[0].Dht.Peers.Count == count - 1 && nodes.All(n => n.Dht.Peers.Count > 0), "the peers do not find each other");
+        await Eventually.HoldsAsync(() => nodes[0].Dht.Peers.Count == count - 1 && nodes.All(n => n.Dht.Peers.Count > 0), "the peers do not find each other");
         return nodes;
     }
 
@@ -56,7 +56,7 @@ public sealed class KademliaTests
         Assert.True(await nodes[2].Dht.ProvideAsync(cid, TestHosts.Deadline()) > 0);
         await nodes[5].Dht.ProvideAsync(cid, TestHosts.Deadline());
         HashSet<PeerId> providers = [];
-        await TestHosts.EventuallyAsync(() =>
+        await Eventually.HoldsAsync(() =>
         {
             providers = nodes[7].Dht.FindProvidersAsync(cid, TestHosts.Deadline()).ToBlockingEnumerable().ToHashSet();
             return providers.Count == 2;

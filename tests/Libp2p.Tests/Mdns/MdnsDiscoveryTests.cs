@@ -78,7 +78,7 @@ public sealed class MdnsDiscoveryTests
         await using var first = MdnsDiscovery.Start(a, [segment.Join()], Quick);
         await using var second = MdnsDiscovery.Start(b, [segment.Join()], Quick);
         await using var third = MdnsDiscovery.Start(other, [segment.Join()], Quick with { Service = "_p2p._udp" });
-        await TestHosts.EventuallyAsync(() => a.IsConnected(b.Id) && b.IsConnected(a.Id), "the peers do not find each other");
+        await Eventually.HoldsAsync(() => a.IsConnected(b.Id) && b.IsConnected(a.Id), "the peers do not find each other");
         await Task.Delay(200);
         Assert.Empty(other.ConnectedPeers);
         Assert.Equal([b.Id], a.ConnectedPeers);
@@ -136,7 +136,7 @@ public sealed class MdnsDiscoveryTests
         await using var foreign = await TestHosts.StartAsync();
         await using var first = MdnsDiscovery.Start(a, [segment.Join()], Quick, log);
         await using var second = MdnsDiscovery.Start(foreign, [segment.Join()], Quick);
-        await TestHosts.EventuallyAsync(() => log.ToString().Contains("secret", StringComparison.Ordinal), "the foreign peer was not dialled");
+        await Eventually.HoldsAsync(() => log.ToString().Contains("secret", StringComparison.Ordinal), "the foreign peer was not dialled");
         Assert.Empty(a.Peerstore.PeersWithAddresses());
     }
 
@@ -154,7 +154,7 @@ public sealed class MdnsDiscoveryTests
         await using var b = await TestHosts.StartAsync();
         await using var first = MdnsDiscovery.Start(a, options, log);
         await using var second = MdnsDiscovery.Start(b, options, log);
-        await TestHosts.EventuallyAsync(() => a.IsConnected(b.Id) && b.IsConnected(a.Id), $"the peers do not find each other\n{log}");
+        await Eventually.HoldsAsync(() => a.IsConnected(b.Id) && b.IsConnected(a.Id), $"the peers do not find each other\n{log}");
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class MdnsDiscoveryTests
             segment.Inject(forged.Announce(PrivateKey.GenerateEd25519().PeerId, [Multiaddr.Parse("/ip4/127.0.0.1/tcp/1")]).Encode());
         }
         await using var second = MdnsDiscovery.Start(b, [segment.Join()], Quick);
-        await TestHosts.EventuallyAsync(() => a.IsConnected(b.Id), "the peers do not find each other");
+        await Eventually.HoldsAsync(() => a.IsConnected(b.Id), "the peers do not find each other");
     }
 
     [Theory]

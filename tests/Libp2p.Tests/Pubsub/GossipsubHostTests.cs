@@ -43,7 +43,7 @@ public sealed class GossipsubHostTests
         public async Task ConnectAsync(Node other)
         {
             await Host.DialAsync(other.Host.Address());
-            await TestHosts.EventuallyAsync(() => Gossip.PeersOf(Topic).Contains(other.Host.Id) && other.Gossip.PeersOf(Topic).Contains(Host.Id),
+            await Eventually.HoldsAsync(() => Gossip.PeersOf(Topic).Contains(other.Host.Id) && other.Gossip.PeersOf(Topic).Contains(Host.Id),
                 $"the peers do not see each other's topics\n{Log}");
         }
 
@@ -68,7 +68,7 @@ public sealed class GossipsubHostTests
             foreach (int other in dials(i)) await nodes[i].ConnectAsync(nodes[other]);
         // All neighbours are in the mesh, so that every host gets the message through it and not through later gossip.
         foreach (var node in nodes)
-            await TestHosts.EventuallyAsync(() => node.Gossip.MeshOf(Topic).Count == node.Host.ConnectedPeers.Count, $"the mesh does not form\n{node.Log}");
+            await Eventually.HoldsAsync(() => node.Gossip.MeshOf(Topic).Count == node.Host.ConnectedPeers.Count, $"the mesh does not form\n{node.Log}");
         return nodes;
     }
 
@@ -80,7 +80,7 @@ public sealed class GossipsubHostTests
     private static async Task EachGotOnceAsync(IEnumerable<Node> nodes, string[] messages)
     {
         foreach (var node in nodes)
-            await TestHosts.EventuallyAsync(() => node.Got.Count >= messages.Length, $"{node.Got.Count} of {messages.Length} messages came\n{node.Log}");
+            await Eventually.HoldsAsync(() => node.Got.Count >= messages.Length, $"{node.Got.Count} of {messages.Length} messages came\n{node.Log}");
         // A duplicate would arrive with the next heartbeats.
         await Task.Delay(2 * Quick.HeartbeatInterval);
         foreach (var node in nodes) Assert.Equal(messages.Order(), node.Got.Order());
@@ -93,12 +93,12 @@ public sealed class GossipsubHostTests
         var (a, b) = (nodes[0], nodes[1]);
         var old = a.Host.ConnectionsTo(b.Host.Id)[0];
         await old.CloseAsync();
-        await TestHosts.EventuallyAsync(() => a.Gossip.Peers.Count == 0 && b.Gossip.Peers.Count == 0, "the peers do not see that they are apart");
+        await Eventually.HoldsAsync(() => a.Gossip.Peers.Count == 0 && b.Gossip.Peers.Count == 0, "the peers do not see that they are apart");
         await a.ConnectAsync(b);
         // The end of a connection is reported on another thread, possibly late.
         a.Gossip.OnDisconnected(old, last: true);
         Assert.Contains(b.Host.Id, a.Gossip.PeersOf(Topic));
-        await TestHosts.EventuallyAsync(() => a.Gossip.MeshOf(Topic).Contains(b.Host.Id), "the peer is not in the mesh");
+        await Eventually.HoldsAsync(() => a.Gossip.MeshOf(Topic).Contains(b.Host.Id), "the peer is not in the mesh");
         a.Gossip.Publish(Topic, "back"u8.ToArray());
         await EachGotOnceAsync(nodes, ["back"]);
         await StopAsync(nodes);
@@ -150,10 +150,10 @@ public sealed class GossipsubHostTests
         await using var closing = host;
         await host.DialAsync(node.Host.Address());
         await using var first = await SubscribeAsync(host, node.Host.Id);
-        await TestHosts.EventuallyAsync(() => frames.Any(frame => frame.Graft.Contains(Topic)), $"no graft came\n{node.Log}");
+        await Eventually.HoldsAsync(() => frames.Any(frame => frame.Graft.Contains(Topic)), $"no graft came\n{node.Log}");
         frames.Clear();
         await using var second = await SubscribeAsync(host, node.Host.Id);
-        await TestHosts.EventuallyAsync(
+        await Eventually.HoldsAsync(
             () => frames.Any(frame => frame.Graft.Contains(Topic) && frame.Subscriptions.Contains(new SubscriptionChange(Topic, true))), "nothing was repeated");
     }
 
@@ -167,16 +167,16 @@ public sealed class GossipsubHostTests
         await host.DialAsync(node.Host.Address());
         var left = node.Gossip.Subscribe("left");
         await using var stream = await SubscribeAsync(host, node.Host.Id, "late", "left");
-        await TestHosts.EventuallyAsync(() => node.Gossip.MeshOf(Topic).Count + node.Gossip.MeshOf("left").Count == 2, "the peer is not in the mesh");
+        await Eventually.HoldsAsync(() => node.Gossip.MeshOf(Topic).Count + node.Gossip.MeshOf("left").Count == 2, "the peer is not in the mesh");
         // More than the window of the stream takes.
         for (int i = 0; i < 40; i++) node.Gossip.Publish(Topic, new byte[100_000]);
         using var late = node.Gossip.Subscribe("late");
         left.Dispose();
         for (int i = 0; i < 10; i++) node.Gossip.Publish(Topic, new byte[100_000]);
         begin.SetResult();
-        await TestHosts.EventuallyAsync(() => frames.Any(frame => frame.Subscriptions.Contains(new SubscriptionChange("late", true))), "the subscription was dropped");
-        await TestHosts.EventuallyAsync(() => frames.Any(frame => frame.Graft.Contains("late")), "the GRAFT was dropped");
-        await TestHosts.EventuallyAsync(() => frames.Any(frame => frame.Prune.Any(prune => prune.Topic == "left")), "the PRUNE was dropped");
+        await Eventually.HoldsAsync(() => frames.Any(frame => frame.Subscriptions.Contains(new SubscriptionChange("late", true))), "the subscription was dropped");
+        await Eventually.HoldsAsync(() => frames.Any(frame => frame.Graft.Contains("late")), "the GRAFT was dropped");
+        await Eventually.HoldsAsync(() => frames.Any(frame => frame.Prune.Any(prune => prune.Topic == "left")), "the PRUNE was dropped");
         Assert.InRange(frames.Sum(frame => frame.Publish.Count), 0, 49);
     }
 
@@ -195,16 +195,16 @@ public sealed class GossipsubHostTests
         member.Handle("/meshsub/1.1.0", static async (stream, token) => await stream.Input.CopyToAsync(Stream.Null, token));
         await member.DialAsync(hub.Address());
         await using var stream = await SubscribeAsync(member, hub.Id);
-        await TestHosts.EventuallyAsync(() => gossip.MeshOf(Topic).Count == 1, "the peer is not in the mesh");
+        await Eventually.HoldsAsync(() => gossip.MeshOf(Topic).Count == 1, "the peer is not in the mesh");
         var others = new List<Libp2pHost>();
         for (int i = 0; i < 4; i++)
         {
             others.Add(new Libp2pHost(Options()));
             await others[i].DialAsync(hub.Address());
         }
-        await TestHosts.EventuallyAsync(() => hub.Connections.Count == 5, "not all connected");
+        await Eventually.HoldsAsync(() => hub.Connections.Count == 5, "not all connected");
         time.Advance(TimeSpan.FromSeconds(11));
-        await TestHosts.EventuallyAsync(() => hub.Connections.Count == 1, $"{hub.Connections.Count} are left");
+        await Eventually.HoldsAsync(() => hub.Connections.Count == 1, $"{hub.Connections.Count} are left");
         Assert.True(hub.IsConnected(member.Id));
         foreach (var other in others) await other.DisposeAsync();
     }
@@ -252,7 +252,7 @@ public sealed class GossipsubHostTests
         var first = await Node.StartAsync();
         await stays.ConnectAsync(first);
         await first.DisposeAsync();
-        await TestHosts.EventuallyAsync(() => stays.Gossip.Peers.Count == 0, "the lost peer is still there");
+        await Eventually.HoldsAsync(() => stays.Gossip.Peers.Count == 0, "the lost peer is still there");
         await using var second = await Node.StartAsync();
         await second.ConnectAsync(stays);
         second.Gossip.Publish(Topic, "here again"u8.ToArray());
@@ -270,12 +270,12 @@ public sealed class GossipsubHostTests
         await using var b = new Gossipsub(host, lasting);
         var subscription = b.Subscribe(Topic);
         await host.DialAsync(a.Host.Address());
-        await TestHosts.EventuallyAsync(() => a.Gossip.PeersOf(Topic).Count == 1, "no subscription came");
+        await Eventually.HoldsAsync(() => a.Gossip.PeersOf(Topic).Count == 1, "no subscription came");
         subscription.Dispose();
-        await TestHosts.EventuallyAsync(() => a.Gossip.PeersOf(Topic).Count == 0, "no unsubscription came");
+        await Eventually.HoldsAsync(() => a.Gossip.PeersOf(Topic).Count == 0, "no unsubscription came");
         Assert.Equal(0, a.Gossip.Publish(Topic, "to nobody"u8.ToArray()));
         using var again = b.Subscribe(Topic);
-        await TestHosts.EventuallyAsync(() => a.Gossip.PeersOf(Topic).Count == 1, "no subscription came");
+        await Eventually.HoldsAsync(() => a.Gossip.PeersOf(Topic).Count == 1, "no subscription came");
         // The mesh stays closed for the back-off, gossip does not.
         a.Gossip.Publish(Topic, "to you"u8.ToArray());
         // The earlier message may arrive first, because it is still gossiped.

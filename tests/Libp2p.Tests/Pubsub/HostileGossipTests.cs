@@ -26,7 +26,7 @@ public sealed class HostileGossipTests
         using var heard = ours.Subscribe(Topic);
         using var _ = theirs.Subscribe(Topic);
         await friend.DialAsync(victim.Address());
-        await TestHosts.EventuallyAsync(() => ours.MeshOf(Topic).Contains(friend.Id) && theirs.MeshOf(Topic).Contains(victim.Id), "no mesh");
+        await Eventually.HoldsAsync(() => ours.MeshOf(Topic).Contains(friend.Id) && theirs.MeshOf(Topic).Contains(victim.Id), "no mesh");
         var connection = await enemy.DialAsync(victim.Address());
         await connection.Identified;
         var stream = await connection.NewStreamAsync(PubsubProtocols.All);
@@ -51,7 +51,7 @@ public sealed class HostileGossipTests
                 int before = log.Lines.Count(line => line.Id == 2102);
                 stream.Output.WriteFrame(Convert.FromHexString(hex!));
                 await stream.Output.FlushAsync();
-                await TestHosts.EventuallyAsync(() => log.Lines.Count(line => line.Id == 2102) > before, $"no reason is logged\n{log}");
+                await Eventually.HoldsAsync(() => log.Lines.Count(line => line.Id == 2102) > before, $"no reason is logged\n{log}");
             }
         });
     }
@@ -75,7 +75,7 @@ public sealed class HostileGossipTests
             stream.Output.WriteFrame(flood.Encode());
             await stream.Output.FlushAsync(TestHosts.Deadline());
         }
-        await TestHosts.EventuallyAsync(() => log.Lines.Count(line => line.Id == 2102) == FloodFrames, "not all unsigned messages are rejected");
+        await Eventually.HoldsAsync(() => log.Lines.Count(line => line.Id == 2102) == FloodFrames, "not all unsigned messages are rejected");
     });
 
     [Theory]
