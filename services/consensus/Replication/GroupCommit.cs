@@ -11,7 +11,8 @@ internal sealed class GroupCommit : IDisposable
     private readonly string _closedError;
     private readonly Lock _lock = new();
     private readonly AutoResetEvent _work = new(false); // not a SemaphoreSlim, which spins before it waits and takes processor time from the producers
-    private readonly Thread _thread;
+    private readonly Thread? _thread;
+    private readonly Action _wake;
     private readonly CommitQueue _waiting;
     private bool _rung;
     private bool _closed;
@@ -19,13 +20,19 @@ internal sealed class GroupCommit : IDisposable
     /// <param name="writer">The writer.</param>
     /// <param name="batching">Bound of the batches; null for the default.</param>
     /// <param name="queue">Limit of pending operations.</param>
-    internal GroupCommit(IGroupCommitWriter writer, CommitBatchingOptions? batching = null, CommitQueueOptions? queue = null)
+    /// <param name="schedule">Runs the writes later, one at a time, in place of the dedicated thread. For simulated time.</param>
+    internal GroupCommit(
+        IGroupCommitWriter writer, CommitBatchingOptions? batching = null, CommitQueueOptions? queue = null,
+        Action<Action>? schedule = null)
     {
         _writer = writer;
         _batching = batching;
         queue ??= CommitQueueOptions.Default;
         _closedError = queue.Closed;
         _waiting = new CommitQueue(queue, Math.Min(batching?.MaxItems ?? CommitQueue.DefaultMaxBatchItems, CommitQueue.DefaultMaxBatchItems));
+        _wake = schedule is null ? () => _work.Set() : () => schedule(() => WritePending([]));
+        if (schedule is not null)
+            return;
         _thread = new Thread(Run) { Name = "commit", IsBackground = true };
         _thread.Start();
     }
@@ -47,7 +54,7 @@ internal sealed class GroupCommit : IDisposable
 
             // Under the lock: after closing, the signal may be disposed.
             if (_waiting.Count == 1)
-                _work.Set();
+                _wake();
         }
 
         return request.Result;
@@ -61,7 +68,7 @@ internal sealed class GroupCommit : IDisposable
             if (_rung || _closed)
                 return;
             _rung = true;
-            _work.Set();
+            _wake();
         }
     }
 
@@ -71,11 +78,11 @@ internal sealed class GroupCommit : IDisposable
         lock (_lock)
         {
             if (!_closed)
-                _work.Set();
+                _wake();
             _closed = true;
         }
 
-        _thread.Join();
+        _thread?.Join();
         _work.Dispose();
     }
 
@@ -86,15 +93,7 @@ internal sealed class GroupCommit : IDisposable
         while (true)
         {
             _work.WaitOne();
-            while (TryDequeueBatch(batch, out var reason))
-            {
-                var operations = batch.Sum(request => request.Operations.Count);
-                Commit(batch);
-                if (operations > 0)
-                    _batching?.Committed(reason, operations);
-                toldShutdown |= reason == BatchCommitReason.Shutdown;
-                _writer.OnCommitted();
-            }
+            toldShutdown |= WritePending(batch);
 
             lock (_lock)
             {
@@ -106,6 +105,23 @@ internal sealed class GroupCommit : IDisposable
                 _batching?.Committed(BatchCommitReason.Shutdown, 0);
             return;
         }
+    }
+
+    /// <summary>Writes until nothing is pending. Returns whether a write was one of the shutdown.</summary>
+    private bool WritePending(List<CommitRequest> batch)
+    {
+        var toldShutdown = false;
+        while (TryDequeueBatch(batch, out var reason))
+        {
+            var operations = batch.Sum(request => request.Operations.Count);
+            Commit(batch);
+            if (operations > 0)
+                _batching?.Committed(reason, operations);
+            toldShutdown |= reason == BatchCommitReason.Shutdown;
+            _writer.OnCommitted();
+        }
+
+        return toldShutdown;
     }
 
     /// <summary>Removes the operations to write now; returns false if there are none.</summary>

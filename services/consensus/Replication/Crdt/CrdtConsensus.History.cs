@@ -6,8 +6,9 @@ namespace Cluster.Consensus.CrdtReplication;
 public sealed partial class CrdtConsensus
 {
     private StateFetcher? _states;
+    private volatile ILegacyPeers? _legacyPeers;
 
-    /// <summary>The peers that need all history; null before <see cref="StartHistory"/>.</summary>
+    /// <summary>The peers that need all history; null before <see cref="StartHistory(Libp2pHost)"/>.</summary>
     internal LegacyPeerWatcher? LegacyPeers { get; private set; }
 
     internal long StateMerges => _states?.Merges ?? 0;
@@ -27,14 +28,23 @@ public sealed partial class CrdtConsensus
         var protocol = new StateProtocol(host, State, IsTrusted, _logger);
         protocol.Serve();
         LegacyPeers = new LegacyPeerWatcher(host, State, IsTrusted, _getMembers, _logger);
-        var dependencies = new HistoryDependencies(State, _writer, LegacyPeers, _settings, _clock, _logger);
-        _states = new StateFetcher(dependencies, protocol, _fetcher!);
-        _loops = Task.WhenAll(_loops, RunAsync());
+        var observing = host.Observe(LegacyPeers);
+        StartHistory(protocol, LegacyPeers);
+        _loops = ObserveAsync(_loops, observing);
 
-        async Task RunAsync()
+        static async Task ObserveAsync(Task loops, IDisposable observation)
         {
-            using var observing = host.Observe(LegacyPeers);
-            await Task.WhenAll(_states.RunAsync(_stop.Token), new HistoryTrimmer(dependencies, protocol).RunAsync(_stop.Token));
+            using (observation)
+                await loops;
         }
+    }
+
+    /// <summary>Merges states and deletes blocks, whatever the network is. Once, after <see cref="Start"/>.</summary>
+    internal void StartHistory(IStateExchange exchange, ILegacyPeers legacyPeers)
+    {
+        _legacyPeers = legacyPeers;
+        var dependencies = new HistoryDependencies(State, _writer, legacyPeers, _settings, _clock, _logger);
+        _states = new StateFetcher(dependencies, exchange, _fetcher!);
+        _loops = Task.WhenAll(_loops, _states.RunAsync(_stop.Token), new HistoryTrimmer(dependencies, exchange).RunAsync(_stop.Token));
     }
 }

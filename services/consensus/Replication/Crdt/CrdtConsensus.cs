@@ -66,7 +66,8 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         _writer = new CrdtWriter(state, _inbox, logger, settings.IsFollower ? null : GetResponsibility)
         {
             ClockJumps = new ClockJumpDetector(clock),
-            ReplacesAdditions = settings.MaxHistoryBytes > 0 ? () => LegacyPeers is { AreAllCurrent: true } : null,
+            CreateWriterId = settings.CreateWriterId,
+            ReplacesAdditions = settings.MaxHistoryBytes > 0 ? () => _legacyPeers is { AreAllCurrent: true } : null,
         };
         Blocks = new CrdtBlockStore(_reader);
         var batching = settings.Batching;
@@ -79,8 +80,9 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
                     (int)Math.Min((long)batching.MaxBatchSize + batching.MaxQueueSize, int.MaxValue),
                     "error batching item: batching max_queue_size reached. Too many operations are waiting to be batched. "
                     + "Try increasing the max_queue_size or adjusting the batching options",
-                    "shutting down. Pin could not be batched"))
-            : new GroupCommit(_writer);
+                    "shutting down. Pin could not be batched"),
+                settings.ScheduleWrite)
+            : new GroupCommit(_writer, schedule: settings.ScheduleWrite);
     }
 
     /// <inheritdoc/>

@@ -33,6 +33,12 @@ public sealed record CrdtOptions
     /// <summary>Interval at which old blocks are deleted. The delays before a state merge derive from it.</summary>
     public TimeSpan HistoryInterval { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Runs the writes in place of the commit thread, so that a simulation can order them. Null in the product.</summary>
+    internal Action<Action>? ScheduleWrite { get; init; }
+
+    /// <summary>Creates the ID that stamps this peer's nodes. It must differ even between two resumptions of one virtual machine.</summary>
+    internal Func<Guid> CreateWriterId { get; init; } = Guid.NewGuid;
+
     /// <summary>From the configuration.</summary>
     public static CrdtOptions From(CrdtSection section) => new()
     {

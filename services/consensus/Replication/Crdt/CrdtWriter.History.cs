@@ -20,6 +20,8 @@ internal sealed partial class CrdtWriter
 
     internal ClockJumpDetector? ClockJumps { get; init; }
 
+    internal Func<Guid> CreateWriterId { get; init; } = Guid.NewGuid;
+
     /// <summary>Returns whether a write removes earlier additions of its key; null without a limit of the history.</summary>
     internal Func<bool>? ReplacesAdditions { get; init; }
 
@@ -60,7 +62,7 @@ internal sealed partial class CrdtWriter
     private void PrepareCore()
     {
         if (ClockJumps?.HasJumped() == true || _core.Writer == Guid.Empty)
-            _core.Writer = Guid.NewGuid();
+            _core.Writer = CreateWriterId();
         _core.IsExpectingState = _stateDue is not null;
     }
 

@@ -4,7 +4,7 @@ using Crdt;
 namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>Keeps the blocks within <see cref="CrdtOptions.MaxHistoryBytes"/>, unless a trusted peer needs them all.</summary>
-internal sealed class HistoryTrimmer(HistoryDependencies dependencies, StateProtocol protocol)
+internal sealed class HistoryTrimmer(HistoryDependencies dependencies, IStateExchange protocol)
 {
     /// <summary>Intervals after the start in which the members become known.</summary>
     private const int StartIntervals = 4;

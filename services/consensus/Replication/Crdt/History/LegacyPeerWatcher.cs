@@ -12,7 +12,8 @@ namespace Cluster.Consensus.CrdtReplication;
 /// are upgraded or removed. Thread-safe.
 /// </summary>
 internal sealed class LegacyPeerWatcher(
-    Libp2pHost host, PinStore store, Func<PeerId, bool> isTrusted, Func<IReadOnlyList<PeerId>> getMembers, ILogger logger) : IHostObserver
+    Libp2pHost host, PinStore store, Func<PeerId, bool> isTrusted, Func<IReadOnlyList<PeerId>> getMembers, ILogger logger)
+    : IHostObserver, ILegacyPeers
 {
     private const int MaxPeers = 1024;
     private const int MaxDials = 16;
@@ -29,9 +30,9 @@ internal sealed class LegacyPeerWatcher(
     internal event Action<PeerId>? ShutOut;
 
     /// <summary>Whether no member, trusted or not, may be an old one. False before <see cref="FindBlockersAsync"/>.</summary>
-    internal bool AreAllCurrent => _areAllCurrent;
+    public bool AreAllCurrent => _areAllCurrent;
 
-    internal IReadOnlyList<PeerId> Remembered
+    public IReadOnlyList<PeerId> Remembered
     {
         get
         {
@@ -75,7 +76,7 @@ internal sealed class LegacyPeerWatcher(
     }
 
     /// <summary>Returns the remembered peers, and the trusted members whose version cannot be learned.</summary>
-    internal async Task<PeerId[]> FindBlockersAsync(CancellationToken cancellationToken)
+    public async Task<PeerId[]> FindBlockersAsync(CancellationToken cancellationToken)
     {
         PeerId[] members = [.. getMembers().Where(peer => peer != host.Id)];
         var unknown = Classify(members).Except(Remembered).Shuffle().Take(MaxDials);
@@ -84,7 +85,7 @@ internal sealed class LegacyPeerWatcher(
         return Classify(members);
     }
 
-    internal void AlertIfShutOut()
+    public void AlertIfShutOut()
     {
         foreach (var peer in host.ConnectedPeers.Where(IsLegacy))
             AlertIfShutOut(peer);

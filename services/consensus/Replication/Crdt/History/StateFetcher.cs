@@ -7,7 +7,7 @@ using Libp2p;
 namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>Merges a trusted peer's state when missing nodes are deleted everywhere, and when a peer with a limit joins.</summary>
-internal sealed class StateFetcher(HistoryDependencies dependencies, StateProtocol protocol, BlockFetcher blocks)
+internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExchange protocol, BlockFetcher blocks)
 {
     private const int MaxConcurrentProbes = 8;
 

@@ -11,7 +11,7 @@ namespace Cluster.Consensus.CrdtReplication;
 /// Client and server of <c>/cluster-micro/state/1.0.0</c>. A request is a frame for each missing link, then an empty one. The response is
 /// one frame with a <see cref="BlockAvailability"/> for each link or, without links, the pages of a <see cref="StateSource"/>. Thread-safe.
 /// </summary>
-internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId, bool> isTrusted, ILogger logger)
+internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId, bool> isTrusted, ILogger logger) : IStateExchange
 {
     internal const string Protocol = "/cluster-micro/state/1.0.0";
     internal const int MaxLinks = 1024;
@@ -34,7 +34,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     /// Whether a trusted peer is receiving a state or, for as long again, may be fetching the nodes written meanwhile. If those were
     /// deleted it would need another state, without end while the writes go on.
     /// </summary>
-    internal bool IsServingTrustedPeer
+    public bool IsServingTrustedPeer
     {
         get
         {
@@ -47,11 +47,11 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     internal void Serve() => host.Handle(Protocol, HandleStreamAsync, maxInboundPerPeer: 2);
 
     /// <summary>Returns the connected peers whose states are accepted.</summary>
-    internal PeerId[] GetSources() =>
+    public PeerId[] GetSources() =>
         [.. host.ConnectedPeers.Where(peer => isTrusted(peer) && host.Peerstore.Protocols(peer).Contains(Protocol))];
 
     /// <summary>Returns what a peer has of each link; nothing if it does not respond.</summary>
-    internal async Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken)
+    public async Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(RequestTimeout, host.Options.Time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -72,7 +72,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     }
 
     /// <summary>Passes on the numbered pages of a peer's state, and returns their number if the state is whole.</summary>
-    internal async Task<int> DownloadAsync(PeerId peer, Func<int, byte[], Task> stage, CancellationToken cancellationToken)
+    public async Task<int> DownloadAsync(PeerId peer, Func<int, byte[], Task> stage, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(PageTimeout, host.Options.Time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -118,7 +118,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
             {
                 if (frame is null || response.Count == MaxLinks)
                     throw new FrameException($"expected up to {MaxLinks} links and an empty frame");
-                response.Add((byte)GetAvailability(MissingLink.Parse(frame)));
+                response.Add((byte)GetAvailability(store, MissingLink.Parse(frame)));
             }
 
             if (response.Count > 0)
@@ -135,7 +135,8 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
         }
     }
 
-    private BlockAvailability GetAvailability(MissingLink link)
+    /// <summary>Returns what a replica has of a node that another peer misses.</summary>
+    internal static BlockAvailability GetAvailability(PinStore store, MissingLink link)
     {
         using var snapshot = store.CreateSnapshot();
         var set = new CrdtSnapshotReader(snapshot);
