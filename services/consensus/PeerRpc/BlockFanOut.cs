@@ -98,9 +98,10 @@ internal sealed class BlockFanOut : IAsyncDisposable
             {
                 await writing.WaitAsync(limit, _time, cancellationToken);
             }
-            catch (TimeoutException) when (!writing.IsCompleted)
+            catch (TimeoutException)
             {
-                if (_destinations.Exists(other => other != destination && other.Failure is null))
+                // The write can complete between the timeout and this line.
+                if (!writing.IsCompleted && _destinations.Exists(other => other != destination && other.Failure is null))
                     await destination.AbandonAsync($"no progress for {limit.TotalSeconds:0} s");
             }
         }
