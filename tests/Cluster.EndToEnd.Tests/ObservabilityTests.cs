@@ -24,7 +24,7 @@ public sealed partial class ObservabilityTests
         await peer.StartDaemonAsync("--tracing", "--stats");
 
         // The tracker may load the pinset after READY, and a pin in that load carries no trace.
-        await Clusters.Eventually.HoldsAsync(
+        await Eventually.HoldsAsync(
             TimeSpan.FromMinutes(2), () => Task.FromResult(peer.Log.Contains("reloaded the pinset") ? null : "the tracker has not loaded"));
         var cid = InlineCids.Create(88, 0);
         using (var answer = await peer.Http.PostAsync(new Uri($"pins/{cid}", UriKind.Relative), null))

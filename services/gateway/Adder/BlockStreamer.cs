@@ -158,9 +158,10 @@ internal sealed class BlockStreamer : IAsyncDisposable
             {
                 await task.WaitAsync(limit, _client.Time, cancellationToken).ConfigureAwait(false);
             }
-            catch (TimeoutException) when (!task.IsCompleted)
+            catch (TimeoutException)
             {
-                if (_destinations.Exists(other => other != destination && goesOn(other)))
+                // The task can complete between the timeout and this line.
+                if (!task.IsCompleted && _destinations.Exists(other => other != destination && goesOn(other)))
                     await destination.AbandonAsync($"no progress for {limit.TotalSeconds:0} s").ConfigureAwait(false);
             }
         }
