@@ -156,6 +156,14 @@ public static class CommandLineRunner
         if (Help.HelpCommand.Is(name))
         {
             var topic = root.Arguments.ElementAtOrDefault(1);
+
+            // v1.1.6 answers "help pin add" with the help of "pin".
+            if (channels.OutputWidth is not null && root.Arguments is [_, _, var inner]
+                && program.Commands.FirstOrDefault(command => command.Is(topic!)) is { Subcommands.Count: > 0 } group)
+            {
+                return await HelpAsync(inner, group.Subcommands, $"{program.Name} {group.Name}", () => string.Empty, channels);
+            }
+
             return await HelpAsync(program.Help is not null && topic is "--help" or "-h" ? null : topic, program.Commands, program.Name, () => Help.ForApplication(program), channels);
         }
 

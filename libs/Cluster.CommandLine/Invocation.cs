@@ -15,6 +15,9 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
     /// <summary>Whether both outputs are a terminal.</summary>
     public bool IsTerminal { get; init; }
 
+    /// <summary>Whether the input is typed.</summary>
+    public bool IsInputTerminal { get; init; }
+
     /// <summary>The columns of the terminal that shows the output; null if the output goes to a file or a pipe.</summary>
     public int? OutputWidth { get; init; }
 
@@ -37,6 +40,7 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
             InputBytes = input,
             OutputBytes = output,
             IsTerminal = !Console.IsOutputRedirected && !Console.IsErrorRedirected,
+            IsInputTerminal = !Console.IsInputRedirected,
             OutputWidth = Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : HelpWrapper.MaxWidth,
         };
     }
@@ -77,6 +81,14 @@ public sealed class Invocation
     {
         await Output.FlushAsync(CancellationToken.None);
         await Error.WriteAsync($"note: {TerminalText.Escape(text)}\n");
+    }
+
+    /// <summary>Returns standard input for a command that reads it to its end. A user who has piped nothing is told why it waits.</summary>
+    public async Task<Stream> OpenInputAsync()
+    {
+        if (Channels.IsInputTerminal)
+            await NoteAsync("reading from the keyboard, because nothing is piped in. Ctrl-D ends the input, and Ctrl-C cancels.");
+        return Channels.InputBytes;
     }
 
     /// <summary>Whether the option was given, on the command line or by its variable.</summary>

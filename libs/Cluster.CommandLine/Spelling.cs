@@ -12,7 +12,7 @@ public static class Spelling
         ["get", "download", "fetch"], ["move", "mv"], ["set", "edit", "update"], ["stop", "cancel"],
     ];
 
-    /// <summary>Returns the name that is a synonym of the word, a few keystrokes from it, or begins with it; null if none is.</summary>
+    /// <summary>Returns the name that is a synonym of the word, a few keystrokes from it, or begins alike; null if none is.</summary>
     public static string? FindNearest(string word, IEnumerable<string> names)
     {
         var known = names.ToList();
@@ -22,7 +22,7 @@ public static class Spelling
             ?? known.Find(name => Array.Exists(Synonyms, group => group.Contains(word) && group.Contains(name)))
             ?? known.Where(name => Math.Abs(name.Length - word.Length) <= maxDistance && GetDistance(word, name) <= maxDistance)
                 .MinBy(name => GetDistance(word, name))
-            ?? known.Find(name => word.Length >= MinPrefixLength && name.StartsWith(word, StringComparison.Ordinal));
+            ?? known.Find(name => name.AsSpan().CommonPrefixLength(word) >= Math.Max(MinPrefixLength, word.Length - 1));
     }
 
     /// <summary>Counts the letters to insert, delete or replace. Two neighbours that have changed places count as one.</summary>

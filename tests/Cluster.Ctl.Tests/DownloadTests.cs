@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Formats.Tar;
 using System.Text;
 using Cluster.Ctl.Downloads;
@@ -113,6 +114,18 @@ public sealed class DownloadTests : IDisposable
         Assert.Equal(
             new CtlResult(2, "first\n", "error: there is no b\n"), await TerminalRun.InProcessAsync(peer, $"cat {Cid}/a {Cid}/b", null));
         Assert.Equal(2, (await TerminalRun.InProcessAsync(peer, $"cat {Cid}", null)).Exit);
+    }
+
+    [Fact]
+    public async Task Cat_stops_when_its_reader_has_gone()
+    {
+        await using var peer = new StubPeer(Json(new string('a', 4 << 20)));
+        var program = Path.Combine(AppContext.BaseDirectory, "ipfs-cluster-ctl");
+
+        using var shell = Process.Start("bash", ["-c", $"set -o pipefail; '{program}' -l {peer.Host} cat {Cid} | head -c 0"]);
+        await shell.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
+
+        Assert.Equal(141, shell.ExitCode);
     }
 
     private static byte[] Pack(params string[] entries)

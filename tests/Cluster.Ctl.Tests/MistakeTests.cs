@@ -14,6 +14,8 @@ public sealed class MistakeTests
     [InlineData("stauts", 3, "Did you mean \"ipfs-cluster-ctl status\"?")]
     [InlineData("pin list", 3, "Did you mean \"ipfs-cluster-ctl pin ls\"?")]
     [InlineData("drain one", 3, "Did you mean \"ipfs-cluster-ctl peers drain\"?")]
+    [InlineData("health copy", 3, "Did you mean \"ipfs-cluster-ctl health copies\"?")]
+    [InlineData($"pin update {Cid}", 1, "give two CIDs")]
     [InlineData("frobnicate", 3, "\"ipfs-cluster-ctl --help\" lists the commands.")]
     [InlineData("doctor", 3, "\"ipfs-cluster-service doctor\"")]
     [InlineData("add --recursiv x", 1, "Did you mean --recursive?")]

@@ -107,6 +107,15 @@ public sealed class TerminalOutputTests
     }
 
     [Fact]
+    public async Task A_size_that_no_peer_has_noted_is_read_from_the_root_block()
+    {
+        var counts = Json("""{"statuses": [{"found": true, "goodCopies": 1, "neededCopies": 1}]}""");
+        await using var peer = new StubPeer(Stream([Status("site")]), counts, Json("""{"dagSizeBytes": 2000}"""));
+
+        Assert.EndsWith($"{A}  site  2.0 kB  1 of 1  pinned\n", (await TerminalRun.InProcessAsync(peer, "status")).Output);
+    }
+
+    [Fact]
     public async Task A_dead_peer_stays_listed()
     {
         await using var peer = new StubPeer(Json($"{{{Peers}}}"));
@@ -151,6 +160,7 @@ public sealed class TerminalOutputTests
     [InlineData("--version", null, @"^ipfs-cluster-ctl version 1\.1\.6\n$")]
     [InlineData("--version", 80, @"Cluster\.Micro 2\.\d+\.\d+, compatible with IPFS Cluster 1\.1\.6\n$")]
     [InlineData("--help", null, @"VERSION:\n   Cluster\.Micro 2\.")]
+    [InlineData("help pin add", 80, "ipfs-cluster-ctl pin add - ")]
     [InlineData("version", null, @"^1\.1\.6\n$")]
     [InlineData("version", 80, @"^Cluster\.Micro 2\.7\.0, compatible")]
     public async Task People_see_the_release_and_scripts_the_version_that_they_compare(string command, int? width, string pattern)

@@ -32,7 +32,9 @@ public sealed class CommandTests : IDisposable
     [Fact]
     public async Task Init_without_a_url_says_so_and_writes_nothing()
     {
-        Assert.Equal(new FollowRun(1, "", "configuration URL not provided\n"), await FollowRun.RunAsync(_folder, ["mine", "init"]));
+        const string Advice = "note: ask the cluster's operators for it, then run \"ipfs-cluster-follow mine init URL\".\n";
+        var withoutUrl = await FollowRun.RunAsync(_folder, ["mine", "init"]);
+        Assert.Equal(new FollowRun(1, "", "configuration URL not provided\n" + Advice), withoutUrl);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder));
     }
 

@@ -52,6 +52,9 @@ public sealed class StartReportTests
     [InlineData("deamon", "Did you mean \"ipfs-cluster-service daemon\"?")]
     [InlineData("daemon --with-ipf", "Did you mean --with-ipfs?")]
     [InlineData("init --with-ipfs", "daemon --init --with-ipfs")]
+    [InlineData("daemon", "Create one with \"ipfs-cluster-service daemon --init --with-ipfs\"")]
+    [InlineData("invite", "Create one with")]
+    [InlineData("daemon --bootstrap 10.0.0.1:9096", "/ip4/10.0.0.1/tcp/9096/p2p/ID")]
     public async Task A_mistyped_command_gets_advice(string command, string advice)
     {
         await using var run = ServiceProcessFixture.Start(ServiceProcessFixture.NewFolder(), command.Split(' '));

@@ -23,7 +23,8 @@ public sealed class StateCommandsTests
             Assert.Equal(1, code);
             Assert.EndsWith(
                 $"error obtaining execution lock: lock {folder}/cluster.lock: someone else has the lock. If no other ipfs-cluster-service process is running, "
-                + $"remove {folder}/cluster.lock, or make sure that the config folder is writable for the user running ipfs-cluster-service.\n",
+                + $"remove {folder}/cluster.lock, or make sure that the config folder is writable for the user running ipfs-cluster-service.\n"
+                + "note: a peer is running in this directory. Stop it first; for a second peer, name another directory with --config.\n",
                 errors,
                 StringComparison.Ordinal);
         }

@@ -75,7 +75,9 @@ public sealed class SupervisionTests
     public async Task The_health_command_names_a_service_that_hangs()
     {
         var folder = await ServiceProcessFixture.InitialisedAsync();
-        Assert.Equal((1, $"error checking the services: no peer is running in {folder}\n"), await HealthAsync());
+        var (code, text) = await HealthAsync();
+        Assert.Equal(1, code);
+        Assert.StartsWith($"error checking the services: no peer is running in {folder}\nnote: start it with ", text);
         await using var run = ServiceProcessFixture.Start(folder, ["daemon"]);
         await run.ReadyAsync();
         Assert.Equal((0, "consensus: ok\nconnector: ok\nmonitor: ok\ntracker: ok\ngateway: ok\n"), await HealthAsync());

@@ -55,7 +55,8 @@ internal static class AddCommand
             throw new CommandException(string.Empty, "--format car takes one file, and no --wrap-with-directory. Add each CAR by itself.");
         var options = await ParseOptionsAsync(invocation, session, cancel);
         var (recursive, hidden) = (invocation.Boolean("recursive"), invocation.Boolean("hidden"));
-        var sources = UploadSources.Open(invocation.Arguments, recursive, hidden, session.Endpoints, invocation.Channels.InputBytes);
+        var input = invocation.Arguments.Contains("-") ? await invocation.OpenInputAsync() : Stream.Null;
+        var sources = UploadSources.Open(invocation.Arguments, recursive, hidden, session.Endpoints, input);
         if (invocation.Channels.IsTerminal && !invocation.IsGiven("name"))
             options = options with { Name = sources.SingleName };
         var parameters = Parameters(invocation, options, wrap);

@@ -112,9 +112,10 @@ internal static class BulkPinCommands
         try
         {
             await using var file = path == "-" ? null : File.OpenRead(path);
+            var input = file ?? await invocation.OpenInputAsync();
             using var content = new MemoryStream();
             var buffer = new byte[64 << 10];
-            while (await (file ?? invocation.Channels.InputBytes).ReadAsync(buffer, cancellationToken) is > 0 and var read)
+            while (await input.ReadAsync(buffer, cancellationToken).AsTask().WaitAsync(cancellationToken) is > 0 and var read)
             {
                 if ((file is { CanSeek: true } && file.Length > MaxFileBytes) || content.Length + read > MaxFileBytes)
                     throw new FormatException("a list has at most 256 MiB; split it");

@@ -50,11 +50,20 @@ internal static class ContentCommands
             }
             catch (IOException error)
             {
-                throw new CommandException("printing the file", Describe(error), ExitCodes.PeerError);
+                throw new CommandException("printing the file", Describe(error), GetExitCode(error));
             }
         }
 
-        Task CopyAsync(Stream content, CancellationToken token) => content.CopyToAsync(output, token);
+        async Task CopyAsync(Stream content, CancellationToken token)
+        {
+            var buffer = new byte[64 << 10];
+            while (await content.ReadAsync(buffer, token) is > 0 and var read)
+            {
+                if (OutputPipe.IsClosed())
+                    throw new CommandException("printing the file", "broken pipe", ExitCodes.BrokenPipe);
+                await output.WriteAsync(buffer.AsMemory(0, read), token);
+            }
+        }
     }
 
     private static async Task GetAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -72,8 +81,7 @@ internal static class ContentCommands
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            var exitCode = IsLocal(error) ? ExitCodes.Failure : ExitCodes.PeerError;
-            throw new CommandException($"saving {target}", $"{Describe(error)} Nothing was saved.", exitCode);
+            throw new CommandException($"saving {target}", $"{Describe(error)} Nothing was saved.", GetExitCode(error));
         }
 
         line.Clear();
@@ -107,7 +115,10 @@ internal static class ContentCommands
 
     // .NET gives errors of the file system the positive number of the system's error, or a type of their own.
     private static bool IsLocal(Exception error) =>
-        error is UnauthorizedAccessException or PathTooLongException or DirectoryNotFoundException or IOException { HResult: > 0 };
+        error is UnauthorizedAccessException or PathTooLongException or DirectoryNotFoundException or FileNotFoundException
+            or IOException { HResult: > 0 };
+
+    private static int GetExitCode(Exception error) => IsLocal(error) ? ExitCodes.Failure : ExitCodes.PeerError;
 
     private static string Describe(Exception error) =>
         IsLocal(error) || error is InvalidDataException ? ErrorText.Describe(error).TrimEnd('.') + "." : Incomplete;

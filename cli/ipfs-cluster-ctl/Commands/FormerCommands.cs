@@ -21,6 +21,7 @@ internal static class FormerCommands
         ["pin", "status", ..] => "use \"ipfs-cluster-ctl status\"",
         ["json"] or ["pin" or "peers", "ls", "json"] or ["status" or "id" or "add", "json"] => "put --enc json before the command",
         ["add", "replication" or "copies"] => "use --rmin and --rmax; either one works alone",
+        ["pin", "rm", "all"] => "to unpin many, list them: ipfs-cluster-ctl --enc json pin ls | ipfs-cluster-ctl pin rm --from -",
         ["pin", "add", "copies"] => "use --replication",
         ["ls" or "list" or "pins", ..] => "use \"ipfs-cluster-ctl pin ls\"",
         ["rm" or "unpin", ..] => "use \"ipfs-cluster-ctl pin rm <CID>\"",
@@ -28,7 +29,7 @@ internal static class FormerCommands
         ["add", "shard" or "shard-size"] => "adding in shards is not supported: leave the option out",
         ["add", "progress" or "p"] => "the progress is shown by itself on a terminal: leave the option out",
         ["pin", "add", "replication-factor" or "rf"] => "use --replication",
-        ["pin", var target] when target.StartsWith('/') || Cid.TryParse(target, out _, out _) => $"use \"ipfs-cluster-ctl pin add {target}\"",
+        ["pin", var target] when target.StartsWith('/') || Cid.TryParse(target, out _, out _) => $"use \"ipfs-cluster-ctl pin add {target}\", or \"pin rm\" to unpin it",
         [var target] when Cid.TryParse(target, out _, out _) => $"use \"ipfs-cluster-ctl status {target}\"",
         _ => null,
     };

@@ -92,6 +92,8 @@ internal static class PinCommands
         ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
+            if (invocation.Arguments.Count < 2)
+                throw new CommandException(string.Empty, "give two CIDs: that of the pinned version, and then that of the new one.");
             var options = new PinOptions
             {
                 PinUpdate = CidArgument.Parse(invocation.Argument(0)),

@@ -7,6 +7,7 @@ namespace Cluster.Ctl.Output;
 internal static partial class PeerErrors
 {
     private const string NotRestApi = "This is not the REST API of a peer. Its port is 9094 by default; check --host.";
+    private const string NoAnswer = "Check that --host names the REST API of a peer (port 9094 by default), and whether it needs --https.";
     private const string CheckOption = "Check the value of the option; \"add --help\" lists the valid ones.";
 
     // The first entry whose text occurs in the message applies.
@@ -36,6 +37,9 @@ internal static partial class PeerErrors
         ("hash function", CheckOption),
         ("CID Version", CheckOption),
         ("format parameter", CheckOption),
+        ("layout parameter", CheckOption),
+        ("unexpected EOF", "The data ended too early. With --format car, check that the file is a CAR and is complete."),
+        ("this is a directory", "\"get\" saves a directory, and \"cat CID/NAME\" prints a file in it."),
         ("expected CAR file", "--format car takes one CAR file. To upload a directory, leave the option out."),
         ("unknown field", "The peer is older than this program. Upgrade it, or use --host with an upgraded peer."),
         ("connection refused", "The peer cannot reach its IPFS daemon. Run \"ipfs-cluster-service doctor\" on its machine."),
@@ -49,7 +53,7 @@ internal static partial class PeerErrors
     public static string? Advise(ApiError error) => error switch
     {
         { Code: 0, Message: "" } => NotRestApi,
-        { Code: 0 } => Find(WithoutResponse, error) ?? "The peer did not answer. Check that it is running, and whether it needs --https.",
+        { Code: 0 } => Find(WithoutResponse, error) ?? NoAnswer,
         { Code: 401 } => "Log in with a valid key (--key or CLUSTER_API_KEY), or with a password (--basic-auth USER:PASSWORD).",
         { Code: 403 } => "\"users ls --me\" shows your role and limits. An administrator can change them with \"users set\".",
         _ => Find(FromPeer, error),

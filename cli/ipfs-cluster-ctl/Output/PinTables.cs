@@ -1,5 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Model;
+using Cluster.RestClient;
 using Ipld;
 using Api = Cluster.Contracts.Api.V1;
 
@@ -10,11 +11,15 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
 {
     // The most CIDs that one request for statuses may have.
     private const int PageSize = 200;
+    private const int MaxSizeRequests = 4;
+
+    private static readonly TimeSpan MaxSizeTime = TimeSpan.FromSeconds(5);
 
     private static readonly Table.Column[] PinColumns =
         [new("CID"), new("NAME") { CanShorten = true }, new("SIZE") { IsNumber = true }, new("COPIES")];
 
     private readonly GoTime _now = GoTime.Now(context.Clock);
+    private TimeSpan _sizeTime;
 
     /// <summary>Returns "pinned" if all holders agree, and otherwise the peers that are in another status.</summary>
     public static string Summarize(GlobalPinInfo status) => Summarize(GetHolders(status, null));
@@ -145,7 +150,39 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
     {
         var request = new Api.BatchGetPinStatusesRequest { Cids = { cids.Select(cid => $"{cid}") } };
         var response = await context.CallIfSupportedAsync<Api.BatchGetPinStatusesResponse>(request, cancellationToken);
-        return [.. cids.Select((_, i) => response?.Statuses.ElementAtOrDefault(i))];
+        Api.PinStatus?[] counts = [.. cids.Select((_, i) => response?.Statuses.ElementAtOrDefault(i))];
+        await AddSizesAsync(cids, counts, cancellationToken);
+        return counts;
+    }
+
+    /// <summary>
+    /// Peers note no size for much of what is pinned on all of them, so it is read from the root block. That takes a request for each
+    /// pin, and a long list must not wait for them all: the rows after <see cref="MaxSizeTime"/> go without.
+    /// </summary>
+    private async Task AddSizesAsync(Cid[] cids, Api.PinStatus?[] counts, CancellationToken cancellationToken)
+    {
+        if (_sizeTime >= MaxSizeTime)
+            return;
+        var started = context.Clock.GetTimestamp();
+        using var timeout = new CancellationTokenSource(MaxSizeTime - _sizeTime, context.Clock);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        var unknown = Enumerable.Range(0, cids.Length).Where(i => counts[i] is { GoodCopies: > 0, SizeBytes: 0 });
+        try
+        {
+            var options = new ParallelOptions { MaxDegreeOfParallelism = MaxSizeRequests, CancellationToken = ended.Token };
+            await Parallel.ForEachAsync(unknown, options, async (i, token) =>
+            {
+                var request = new Api.GetContentInfoRequest { Cid = $"{cids[i]}" };
+                counts[i]!.SizeBytes = (await context.CallIfSupportedAsync<Api.ContentInfo>(request, token))?.DagSizeBytes ?? 0;
+            });
+        }
+        catch (Exception error) when (error is ClusterApiException or OperationCanceledException)
+        {
+            // A size that the peer cannot tell in time is shown as unknown, and the list goes on.
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        _sizeTime += context.Clock.GetElapsedTime(started);
     }
 
     private sealed record Holder(string Peer, string Status, GoTime Since, long Attempts, string Error);

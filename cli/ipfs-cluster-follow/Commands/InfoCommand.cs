@@ -36,6 +36,8 @@ internal static class InfoCommand
     public static async Task<int> NotInitializedAsync(Invocation invocation, Follower follower)
     {
         await invocation.Output.WriteAsync(FollowApplication.Text("not-initialized", follower.Name));
+        if (follower.Name is "info" or "init" or "run" or "list")
+            await invocation.NoteAsync($"a name of your choice comes before the command: \"ipfs-cluster-follow NAME {follower.Name}\".");
         return 1;
     }
 

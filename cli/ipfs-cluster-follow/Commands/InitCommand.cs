@@ -16,7 +16,12 @@ internal static class InitCommand
     public static async Task<int> RunAsync(Invocation invocation, Follower follower, CancellationToken cancellationToken)
     {
         if (invocation.Argument(0) is not { Length: > 0 } url)
-            return await invocation.FailAsync("configuration URL not provided");
+        {
+            var exitCode = await invocation.FailAsync("configuration URL not provided");
+            await invocation.NoteAsync($"ask the cluster's operators for it, then run \"ipfs-cluster-follow {follower.Name} init URL\".");
+            return exitCode;
+        }
+
         if (follower.IsInitialized)
         {
             // No line break at the end, as in v1.1.6.

@@ -61,6 +61,8 @@ internal sealed class CommandContext
             {
                 await invocation.Output.FlushAsync(cancellationToken);
                 await invocation.Error.WriteAsync(error.Message + "\n");
+                if (StartupAdvice.Find(error, Get(invocation).Folder) is { } advice)
+                    await invocation.NoteAsync(advice);
                 return 1;
             }
         };

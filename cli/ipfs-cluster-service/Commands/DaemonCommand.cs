@@ -21,6 +21,8 @@ internal static class DaemonCommand
 
               ipfs-cluster-service daemon --init --with-ipfs --ipfs-network private
             """,
+        Arguments = " ",
+        MaxArguments = 0,
         Options =
         [
             Option.Boolean("has no effect: data is migrated whenever it is needed", "upgrade", "u"),
