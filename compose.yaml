@@ -1,3 +1,3 @@
-# "docker compose up" starts three peers: see docs/containers.md.
+# "docker compose up" starts three peers: see docs/operate/containers.md.
 include:
   - deploy/compose.yaml

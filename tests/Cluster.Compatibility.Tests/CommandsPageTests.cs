@@ -20,7 +20,7 @@ public sealed class CommandsPageTests
         Assert.Equal(0, script.ExitCode);
         foreach (var command in (string[])["ctl pin add", "service health", "service log-level", "service completion", "follow NAME run"])
             Assert.Contains($"### ipfs-cluster-{command}\n", generated, StringComparison.Ordinal);
-        var page = await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "commands.md"), timeout.Token);
-        Assert.True(page == generated, "the page is stale: run tests/tools/commands-page > docs/commands.md");
+        var page = await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "reference", "commands.md"), timeout.Token);
+        Assert.True(page == generated, "the page is stale: run tests/tools/commands-page > docs/reference/commands.md");
     }
 }

@@ -4,7 +4,7 @@ namespace Cluster.Compatibility.Tests;
 
 /// <summary>
 /// Scenarios of the Pinning Service API with the expectations changed where this API follows the public specification and v1.1.6 does not
-/// (docs/pinning-service.md). Everything else is compared as recorded.
+/// (docs/clients/pinning-service.md). Everything else is compared as recorded.
 /// </summary>
 internal static class PinningScenario
 {

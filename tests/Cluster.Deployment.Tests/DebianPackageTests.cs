@@ -74,7 +74,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         await containers.PodmanAsync("stop", "-t", "2", Ipfs);
         File.Copy(KuboCommand.Executable, Path.Combine(packages, "ipfs"));
         await RunAsync("dpkg -i /packages/*.deb && install /packages/ipfs /usr/local/bin/");
-        await RunAsync("grep ^DAEMON_ARGUMENTS= /usr/share/doc/ipfs-cluster/docs/setup.md >>/etc/default/ipfs-cluster");
+        await RunAsync("grep ^DAEMON_ARGUMENTS= /usr/share/doc/ipfs-cluster/docs/operate/run-at-boot.md >>/etc/default/ipfs-cluster");
         await RunAsync("systemctl enable --now ipfs-cluster || { journalctl -u ipfs-cluster; false; }");
         var cid = (await RunAsync("echo kept >/tmp/file && ipfs-cluster-ctl add -Q /tmp/file")).Trim();
 
@@ -133,7 +133,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     {
         Assert.Equal("600\n600\n", await RunAsync("stat -c %a /etc/default/ipfs-cluster /var/lib/ipfs-cluster/service-token"));
         await RunAsync($"cd {prefix}/share && ls ipfs-cluster/protos/ipfscluster/v1/types.proto "
-            + "doc/ipfs-cluster/{docs/installing.md,licenses/THIRD-PARTY-NOTICES,licenses/Microsoft.NETCore.App.txt}");
+            + "doc/ipfs-cluster/{docs/start/install.md,licenses/THIRD-PARTY-NOTICES,licenses/Microsoft.NETCore.App.txt}");
     }
 
     /// <summary>Each shell completes the last word of a line with what the package brought for it.</summary>

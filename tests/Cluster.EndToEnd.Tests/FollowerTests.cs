@@ -61,7 +61,7 @@ public sealed class FollowerTests : IAsyncLifetime
         Assert.Equal(0, await follower.StopAsync());
     }
 
-    /// <summary>The example of docs/followers.md for this cluster, kept on loopback.</summary>
+    /// <summary>The example of docs/share/followers.md for this cluster, kept on loopback.</summary>
     private async Task<string> PublishedAsync()
     {
         var own = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(_peer.Folder, "service.json")))!;

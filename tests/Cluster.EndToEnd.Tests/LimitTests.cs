@@ -13,7 +13,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.EndToEnd.Tests;
 
-/// <summary>The limits of docs/limits.md on a peer whose services have 256 MiB of heap each.</summary>
+/// <summary>The limits of docs/reference/limits.md on a peer whose services have 256 MiB of heap each.</summary>
 [Trait("Category", "Slow")]
 public sealed class LimitTests : IAsyncLifetime
 {

@@ -6,7 +6,7 @@ using Cluster.Testing.Services;
 
 namespace Cluster.EndToEnd.Tests;
 
-/// <summary>The usual clients of a peer behind nginx, with a bare <c>proxy_pass</c> and as in docs/reverse-proxy.md.</summary>
+/// <summary>The usual clients of a peer behind nginx, with a bare <c>proxy_pass</c> and as in docs/share/nginx.md.</summary>
 [Trait("Category", "Slow")]
 public sealed class ReverseProxyTests : IDisposable
 {

@@ -7,7 +7,7 @@ namespace Cluster.Consensus.PinningService;
 
 /// <summary>
 /// Settles pins that do not fit the requests of the Pinning Service API after changes of several peers met: two peers removed the last two
-/// requests for a content, or a v1.1.6 peer gave it an expiry (docs/pinning-service.md).
+/// requests for a content, or a v1.1.6 peer gave it an expiry (docs/internals/requests.md).
 /// </summary>
 public sealed class PinSettlingWorker(
     IConsensus consensus, Readiness readiness, ClusterOptions settings, TimeProvider timeProvider, ILogger logger) : BackgroundService

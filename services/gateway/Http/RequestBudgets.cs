@@ -1,6 +1,6 @@
 namespace Cluster.Gateway.Http;
 
-/// <summary>The budgets that bound the memory of concurrent requests (docs/limits.md).</summary>
+/// <summary>The budgets that bound the memory of concurrent requests (docs/reference/limits.md).</summary>
 internal sealed class RequestBudgets(long maxBytes = 32 << 20, int maxLists = 16, int maxUploads = 128)
 {
     /// <summary>The budgets of all APIs of this process.</summary>

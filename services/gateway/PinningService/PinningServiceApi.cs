@@ -12,7 +12,7 @@ using RequestedPin = Cluster.Contracts.V1.RequestedPin;
 
 namespace Cluster.Gateway.PinningService;
 
-/// <summary>Routes of the IPFS Pinning Service API (docs/pinning-service.md). Requests themselves are kept by consensus.</summary>
+/// <summary>Routes of the IPFS Pinning Service API (docs/clients/pinning-service.md). Requests themselves are kept by consensus.</summary>
 internal sealed class PinningServiceApi(ServiceClients peer)
 {
     // Enough for the 1000 metadata entries that the specification allows, and origins.

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.PinningService;
 
-/// <summary>The cases of docs/pinning-service.md, on two peers that can be parted.</summary>
+/// <summary>The cases of docs/internals/requests.md, on two peers that can be parted.</summary>
 public sealed class ReplicatedRequestTests : IAsyncLifetime
 {
     private static readonly ClusterOptions Settings = new() { PeerName = "peer", AllocateBy = ["freespace"] };

@@ -23,9 +23,9 @@ public sealed class ExampleTests(KeyedClusterFixture peers)
         RunAsync("csharp", $"dotnet '{AppContext.BaseDirectory.Replace("Cluster.EndToEnd.Tests", "Cluster.Example")}Cluster.Example.dll'");
 
     [ProgramFact("ipfs", "grpcurl", "curl", "jq")]
-    public async Task The_grpcurl_and_curl_commands_of_the_manual_work()
+    public async Task The_grpcurl_and_curl_commands_of_the_examples_work()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(PublishedPrograms.Repository, "docs", "api.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(PublishedPrograms.Repository, "examples", "README.md"));
         var blocks = Regex.Matches(page, "```sh\n(.*?)```", RegexOptions.Singleline).Select(block => block.Groups[1].Value);
 
         var output = await peers.RunAsync("anna", string.Concat(blocks));

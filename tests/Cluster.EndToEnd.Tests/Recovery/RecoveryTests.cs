@@ -3,7 +3,7 @@ using Cluster.EndToEnd.Tests.Content;
 
 namespace Cluster.EndToEnd.Tests.Recovery;
 
-/// <summary>The procedures of <c>docs/recovery.md</c>, on real peers beside Kubo.</summary>
+/// <summary>The procedures of <c>docs/operate/recovery.md</c>, on real peers beside Kubo.</summary>
 [Trait("Category", "EndToEnd")]
 public sealed class RecoveryTests
 {

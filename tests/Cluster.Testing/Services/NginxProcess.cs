@@ -14,7 +14,7 @@ public sealed class NginxProcess : IAsyncDisposable
 
     private NginxProcess(int upstream)
     {
-        var page = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs", "reverse-proxy.md"));
+        var page = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs", "share", "nginx.md"));
         var documented = page.Split("```")[1]["nginx".Length..]
             .Replace(":8094", $":{DocumentedPort}", StringComparison.Ordinal)
             .Replace(":9094", $":{upstream}", StringComparison.Ordinal);
@@ -39,7 +39,7 @@ public sealed class NginxProcess : IAsyncDisposable
     /// <summary>Port that relays by HTTP/1.1 and adds no header.</summary>
     public int Http11Port => _ports.First + 1;
 
-    /// <summary>Port with the configuration of docs/reverse-proxy.md.</summary>
+    /// <summary>Port with the configuration of docs/share/nginx.md.</summary>
     public int DocumentedPort => _ports.First + 2;
 
     /// <summary>Starts nginx in front of a port of 127.0.0.1.</summary>

@@ -42,7 +42,7 @@ const documents = {
   'openapi-proxy.json': readOtherPort('IpfsProxy', rest, []),
   'openapi.json': addMethods(rest, contract),
 };
-const files = { 'docs/api-reference.md': formatReference(contract) };
+const files = { 'docs/reference/api.md': formatReference(contract) };
 for (const [name, document] of Object.entries(documents)) {
   const text = `${format(document, 4)}\n`;
   await SwaggerParser.validate(JSON.parse(text), { resolve: { external: false } });

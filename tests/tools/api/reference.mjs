@@ -38,7 +38,7 @@ export function formatReference({ services, types }) {
     table(['Service', 'Methods'], services.map(({ name, methods }) => [link(name), methods.map((each) => link(each.name)).join(', ')])),
     services.map(({ name, comment, file, methods }) => [
       `## ${name}`,
-      `${escapeText(comment)} ([proto](../protos/${file}))`,
+      `${escapeText(comment)} ([proto](../../protos/${file}))`,
       methods.map(formatMethod),
     ]),
     '## Types',
