@@ -14,14 +14,16 @@ public sealed class ReleasedProgramsFixture : IAsyncLifetime
     {
         var sources = await RunAsync(Path.Combine(RepositoryPaths.Root, "tests", "tools", "last-release"));
         var programs = Path.Combine(sources, "out");
+
+        // The release would fail to build if an advisory for one of its packages has been published since.
         if (!Directory.Exists(programs))
-            await RunAsync(Path.Combine(sources, "build"));
+            await RunAsync("env", "NuGetAudit=false", Path.Combine(sources, "build"));
         return programs;
     }
 
-    private static async Task<string> RunAsync(string script)
+    private static async Task<string> RunAsync(string script, params string[] arguments)
     {
-        var (code, output) = await PublishedPrograms.RunAsync(script, []);
+        var (code, output) = await PublishedPrograms.RunAsync(script, arguments);
         Assert.True(code == 0, $"{script}: {output}");
         return output.Trim();
     }
