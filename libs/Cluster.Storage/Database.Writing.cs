@@ -28,7 +28,7 @@ public sealed partial class Database
             GC.KeepAlive(batch);
             try
             {
-                RocksDb.Check(error, Path);
+                CheckWrite(error);
                 if (synced > 0)
                     _mark?.Advance(synced);
                 return;

@@ -217,7 +217,7 @@ public sealed partial class Database : IDisposable
     {
         var written = LastSequence;
         RocksDb.rocksdb_flush_wal(_handle, 1, out var error);
-        RocksDb.Check(error, Path);
+        CheckWrite(error);
         _mark?.Advance(written);
     }
 
@@ -275,7 +275,7 @@ public sealed partial class Database : IDisposable
         {
             var written = LastSequence;
             RocksDb.rocksdb_flush(_handle, options, out var error);
-            RocksDb.Check(error, Path);
+            CheckWrite(error);
             _mark?.Advance(written);
         }
         finally

@@ -34,6 +34,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
         Assert.Equal(StorageErrorKind.NoSpace, full.Kind);
         output.WriteLine($"{written} written, then: {full.Message}");
+        Assert.False(database.Failed.IsCompleted);
 
         disk.Free();
         var freed = Stopwatch.StartNew();
