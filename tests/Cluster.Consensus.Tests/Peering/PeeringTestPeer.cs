@@ -119,6 +119,9 @@ internal sealed class CapturingLoggerFactory : ILoggerFactory
     private readonly List<(string Facility, LogLevel Level, string Text)> _lines = [];
     private readonly List<(string Part, TaskCompletionSource<string> Found)> _waiting = [];
 
+    /// <summary>Raised on the thread that logs, so that a test can hold the code at a message.</summary>
+    public event Action<string>? Logged;
+
     public IReadOnlyList<(string Facility, LogLevel Level, string Text)> Lines
     {
         get
@@ -156,6 +159,8 @@ internal sealed class CapturingLoggerFactory : ILoggerFactory
             foreach (var (_, found) in _waiting.Where(w => text.Contains(w.Part, StringComparison.Ordinal)))
                 found.TrySetResult(text);
         }
+
+        Logged?.Invoke(text);
     }
 
     private sealed class Logger(CapturingLoggerFactory lines, string facility) : ILogger

@@ -55,7 +55,7 @@ public sealed class RaftConsensus : IConsensus
         _getMembers = () => _node.Members;
         _calls = new RaftCallProtocol(host, ServeAsync);
         _membership = new RaftMembership(host, _node, _calls, options.Joins, logger);
-        _leader = new RaftLeaderCalls(_self, _node, _calls, CarryOutAsync, options, time);
+        _leader = new RaftLeaderCalls(_self, _node, _calls, CarryOutAsync, options, time) { Removed = _membership.Removed };
         _writer = new RaftWriter(_self, _node, _leader, state, logger, RaftLogMessages.Committed(logger));
     }
 
@@ -163,8 +163,9 @@ public sealed class RaftConsensus : IConsensus
     }
 
     /// <inheritdoc/>
-    public async Task RemovePeerAsync(PeerId peer, CancellationToken cancellationToken) =>
-        await _leader.CallAsync(RaftCall.RemovePeer, peer.ToBytes(), cancellationToken);
+    public Task RemovePeerAsync(PeerId peer, CancellationToken cancellationToken) => peer == _self && _node.Members.Contains(_self)
+        ? LeaveAsync(cancellationToken)
+        : _leader.CallAsync(RaftCall.RemovePeer, peer.ToBytes(), cancellationToken);
 
     /// <summary>Puts the data aside. Closes the database: nothing of this peer can be read any more.</summary>
     public async Task CleanAsync(CancellationToken cancellationToken)
@@ -194,6 +195,23 @@ public sealed class RaftConsensus : IConsensus
         return value.Length <= MaxPinBytes
             ? value
             : throw new ClusterException(ClusterErrorKind.InvalidArgument, $"pin too large: {value.Length} bytes, maximum {MaxPinBytes}");
+    }
+
+    /// <summary>
+    /// Removes this peer. The commit also ends its contact with the leader, and that can happen before the leader's answer arrives. The
+    /// call would then wait for a next leader that never comes, so the peer also looks for the result itself.
+    /// </summary>
+    private async Task LeaveAsync(CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task answer = _leader.CallAsync(RaftCall.RemovePeer, _self.ToBytes(), ended.Token);
+        var removal = _membership.WaitForRemovalAsync(ended.Token);
+        await Task.WhenAny(answer, removal);
+        await ended.CancelAsync();
+        await Task.WhenAll(answer, removal).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!removal.IsCompletedSuccessfully && !IsRemoved)
+            await answer;
+        await _membership.MarkRemovedAsync();
     }
 
     /// <summary>The log no longer reaches a removed peer; it would find out later by itself.</summary>

@@ -10,6 +10,9 @@ namespace Cluster.Consensus.RaftReplication;
 internal sealed class RaftLeaderCalls(
     PeerId self, RaftNode node, RaftCallProtocol calls, Func<RaftCall, ReadOnlyMemory<byte>, CancellationToken, Task<RaftCallAnswer>> carryOut, RaftOptions options, TimeProvider time)
 {
+    /// <summary>Cancelled when this peer has been removed. It will not have a leader again, so calls stop waiting for one.</summary>
+    internal CancellationToken Removed { get; init; }
+
     /// <summary>Carries out a call at the leader.</summary>
     /// <exception cref="ClusterException">There is no leader, it refuses, or its answers are lost; the message says whether the call may have taken effect.</exception>
     internal async Task<RaftCallAnswer> CallAsync(RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
@@ -22,7 +25,7 @@ internal sealed class RaftLeaderCalls(
             var left = options.WaitForLeader - time.GetElapsedTime(started);
             if (attempt > options.CommitRetries && left <= TimeSpan.Zero)
                 throw Failure(uncertain, lastError);
-            if (await node.WaitForLeaderAsync(left > options.CommitRetryDelay ? left : options.CommitRetryDelay, cancellationToken) is not { } leader)
+            if (await WaitForLeaderAsync(left > options.CommitRetryDelay ? left : options.CommitRetryDelay, cancellationToken) is not { } leader)
                 throw Failure(uncertain, lastError);
 
             var answer = await AttemptAsync(leader, call, argument, cancellationToken);
@@ -39,6 +42,21 @@ internal sealed class RaftLeaderCalls(
 
             lastError = answer.Text.Length > 0 ? answer.Text : lastError;
             await Task.Delay(options.CommitRetryDelay, time, cancellationToken);
+        }
+    }
+
+    private async ValueTask<PeerId?> WaitForLeaderAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (node.Leader is { } known)
+            return known;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Removed);
+        try
+        {
+            return await node.WaitForLeaderAsync(timeout, ended.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ClusterException(ClusterErrorKind.Unavailable, "this peer was removed from the cluster. Use another peer");
         }
     }
 

@@ -23,6 +23,7 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RemovalCheckInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Checks for which a leader that is to be removed stays out of elections.</summary>
     private const int ChecksAside = 10;
@@ -59,6 +60,20 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         await node.StepAsideAsync(cancellationToken);
         Volatile.Write(ref _aside, ChecksAside);
     }
+
+    /// <summary>Waits until the log or the other members show that the removal which this peer has requested is committed.</summary>
+    internal async Task WaitForRemovalAsync(CancellationToken cancellationToken)
+    {
+        while (node.Members.Contains(host.Id))
+        {
+            if (node.Leader is null && HaveRemoved(host.Id, node.Applied, node.Members, await AskAllAsync(node.Members, cancellationToken)))
+                return;
+            await Task.Delay(RemovalCheckInterval, host.Options.Time, cancellationToken);
+        }
+    }
+
+    /// <summary>Records that this peer's removal is committed.</summary>
+    internal Task MarkRemovedAsync() => _removed.CancelAsync();
 
     /// <summary>Why there is no leader, in words.</summary>
     internal async Task<string> ExplainAsync(CancellationToken cancellationToken)
