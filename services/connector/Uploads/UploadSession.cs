@@ -5,65 +5,71 @@ using Cluster.IpfsUploads;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
+using Claim = Cluster.Contracts.V1.KeepUploadRequest.Types.Claim;
 
 namespace Cluster.Connector.Uploads;
 
-/// <summary>Chooses and journals the pins of one upload, and holds their CIDs until it is disposed. Not thread-safe.</summary>
+/// <summary>
+/// Decides which pins keep the blocks of one upload from garbage collection until the tracker pins its roots. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// An upload reaches the IPFS daemon in one or more requests. Each request ends with an <i>anchor</i>, a node that links all of its blocks,
+/// and with a <i>claim</i> that asks this class what to pin. Every such pin is written to the journal first, so that the
+/// <see cref="UploadPinSweeper"/> can remove it if the add never reaches the pinset. The session also holds these CIDs in the
+/// <see cref="PinGate"/> until it is disposed, so that the tracker does not change their pins in the middle of the upload.
+/// </remarks>
 internal sealed class UploadSession(KuboClient client, UploadJournal journal, PinGate gate, TimeProvider timeProvider) : IDisposable
 {
     private const int MaxJournalEntries = 500_000;
     private const int MaxUploadIdLength = 64;
     private const int MaxConcurrentChecks = 8;
 
+    /// <summary>The root of a journal entry for an anchor whose upload has not named its roots yet.</summary>
+    private static Cid UnknownRoot => default;
+
     private readonly ConcurrentQueue<IDisposable> _holds = new();
     private readonly ConcurrentQueue<UploadPin> _entries = new();
-    private readonly HashSet<Cid> _anchors = [];
+    private readonly HashSet<Cid> _heldAnchors = [];
 
-    /// <summary>The entries that this upload has written.</summary>
+    /// <summary>The entries that this upload has written to the journal.</summary>
     public IEnumerable<UploadPin> Entries => _entries;
 
-    /// <summary>Returns the CIDs that the upload must pin now.</summary>
-    public async Task<IReadOnlyList<Cid>> ClaimAsync(KeepUploadRequest.Types.Claim claim, CancellationToken cancellationToken)
+    /// <summary>Returns the CIDs that the upload must pin at the end of its current request.</summary>
+    /// <param name="claim">The anchors of all requests so far. The claim of the last request also names the roots.</param>
+    /// <param name="cancellationToken">Cancels the claim.</param>
+    public async Task<IReadOnlyList<Cid>> ClaimAsync(Claim claim, CancellationToken cancellationToken)
     {
         Validate(claim);
         Cid[] anchors = [.. claim.Anchors.Select(static anchor => anchor.ToCid())];
-        foreach (var anchor in anchors.Where(_anchors.Add))
-            _holds.Enqueue((await gate.HoldAsync(anchor, cancellationToken)).Hold);
-        if (claim.End is not { } end)
-        {
-            TryAdd(new UploadPin(anchors[^1], default, timeProvider.GetUtcNow()));
-            return [anchors[^1]];
-        }
-
-        var pins = new List<Cid>();
-        foreach (var roots in end.Roots.Select(static root => root.ToCid()).Distinct().Chunk(MaxConcurrentChecks))
-            pins.AddRange(await Task.WhenAll(roots.Select(root => ClaimRootAsync(root, anchors, end, cancellationToken))));
-
-        if (end.Pinning == UploadPinning.Unspecified)
-        {
-            journal.Update(_entries, static entry => entry with { IsAbandoned = true });
-            return [];
-        }
-
-        // The anchors of earlier requests have an entry for each root now.
         foreach (var anchor in anchors)
-            journal.Remove(anchor, default);
-        return [.. pins.Where(static pin => pin.IsDefined).Distinct()];
+        {
+            if (_heldAnchors.Add(anchor))
+                await HoldAsync(anchor, cancellationToken);
+        }
+
+        if (claim.End is { } end)
+            return await ClaimLastRequestAsync(anchors, end, cancellationToken);
+
+        // More blocks will follow, so only the anchor can keep those of this request.
+        TryRecord(new UploadPin(anchors[^1], UnknownRoot, timeProvider.GetUtcNow()));
+        return [anchors[^1]];
     }
 
-    /// <inheritdoc/>
+    /// <summary>Ends the upload's holds. Its pins and their entries stay.</summary>
     public void Dispose()
     {
-        // Pinning a large DAG takes long, and the record can only follow now. Candidates are compared with the time of their claim.
+        // The sweeper expects the pin's record some time after an entry was written. Pinning a large DAG can use that time up, and the
+        // record is only written after it, so the time starts again now. Candidates keep their time, because the sweeper recognizes the
+        // real root by a record that is newer than the claim.
         var now = timeProvider.GetUtcNow();
-        journal.Update(
-            _entries.Where(entry => entry.Pinning != UploadPinning.Candidates && now - entry.Since > UploadPinSweeper.RecordDelay / 2),
-            entry => entry with { Since = now });
+        var aged = _entries.Where(entry =>
+            entry.Pinning != UploadPinning.Candidates && now - entry.Since > UploadPinSweeper.RecordDelay / 2);
+        journal.Update(aged, entry => entry with { Since = now });
         while (_holds.TryDequeue(out var hold))
             hold.Dispose();
     }
 
-    private void Validate(KeepUploadRequest.Types.Claim claim)
+    private void Validate(Claim claim)
     {
         if (claim.Anchors.Count == 0
             || claim.End is { Roots.Count: 0 or > UploadClaims.MaxRoots } or { UploadId.Length: > MaxUploadIdLength })
@@ -73,48 +79,84 @@ internal sealed class UploadSession(KuboClient client, UploadJournal journal, Pi
                 $"an upload needs an anchor, 1 to {UploadClaims.MaxRoots} roots and an ID of at most {MaxUploadIdLength} bytes"));
         }
 
-        if (journal.Count + ((long)claim.Anchors.Count * (claim.End?.Roots.Count ?? 1)) > MaxJournalEntries)
+        var newEntries = (long)claim.Anchors.Count * (claim.End?.Roots.Count ?? 1);
+        if (journal.Count + newEntries > MaxJournalEntries)
         {
             throw new RpcException(new Status(
                 StatusCode.ResourceExhausted, $"more than {MaxJournalEntries} uploads would wait to be pinned: try again later"));
         }
     }
 
-    /// <summary>Returns the CID whose pin keeps a root; undefined if none is needed.</summary>
-    private async Task<Cid> ClaimRootAsync(Cid root, Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<Cid>> ClaimLastRequestAsync(Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
     {
-        var (hold, isBeingRemoved) = await gate.HoldAsync(root, cancellationToken);
-        _holds.Enqueue(hold);
+        var roots = end.Roots.Select(static root => root.ToCid()).Distinct();
         if (end.Pinning == UploadPinning.Unspecified)
-            return default;
-        var entry = new UploadPin(root, root, timeProvider.GetUtcNow()) { UploadId = end.UploadId.ToBase64(), Pinning = end.Pinning };
-        foreach (var anchor in anchors[..^1])
-            TryAdd(entry with { Pin = anchor });
-
-        var names = end.Pinning == UploadPinning.Candidates
-            ? new string?[2]
-            : await Task.WhenAll(
-                client.GetPinNameAsync(root, direct: false, cancellationToken),
-                client.GetPinNameAsync(root, direct: true, cancellationToken));
-        var (recursive, direct) = (names[0], names[1]);
-
-        // The pin of another upload ends if that one fails.
-        if (!isBeingRemoved && journal.Get(root, root) is null)
         {
-            // Pinning again would drop the name.
-            if (recursive is not null)
-                return default;
-
-            // A recursive pin would replace a direct one, which must outlive an add that fails.
-            if (end.Pinning == UploadPinning.Roots && direct is null && TryAdd(entry))
-                return root;
+            // The user wants no pin. Holding the roots still restarts any pin that waits for these blocks, so that it finds them.
+            foreach (var chunk in roots.Chunk(MaxConcurrentChecks))
+                await Task.WhenAll(chunk.Select(root => HoldAsync(root, cancellationToken)));
+            journal.Update(_entries, static entry => entry with { IsAbandoned = true });
+            return [];
         }
 
-        TryAdd(entry with { Pin = anchors[^1], Name = direct ?? "" });
+        var pins = new List<Cid?>();
+        foreach (var chunk in roots.Chunk(MaxConcurrentChecks))
+            pins.AddRange(await Task.WhenAll(chunk.Select(root => ClaimRootAsync(root, anchors, end, cancellationToken))));
+
+        // The anchors of the earlier requests now have an entry for each root, which replaces the one without a root.
+        foreach (var anchor in anchors)
+            journal.Remove(anchor, UnknownRoot);
+        return [.. pins.OfType<Cid>().Distinct()];
+    }
+
+    /// <summary>
+    /// Returns the CID to pin for a root: the root itself, the last anchor, or null if the root is safely pinned already.
+    /// </summary>
+    private async Task<Cid?> ClaimRootAsync(Cid root, Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
+    {
+        var isBeingUnpinned = await HoldAsync(root, cancellationToken);
+        var entry = new UploadPin(root, root, timeProvider.GetUtcNow()) { UploadId = end.UploadId.ToBase64(), Pinning = end.Pinning };
+        foreach (var earlierAnchor in anchors[..^1])
+            TryRecord(entry with { Pin = earlierAnchor });
+
+        // Candidates are only guesses at the root, and there may be thousands, so their pins are not looked up.
+        var existing = end.Pinning == UploadPinning.Candidates ? default : await FindPinsAsync(root, cancellationToken);
+
+        // A pin on the root cannot be relied on if an unpin is about to remove it, or if it belongs to another upload that may yet fail.
+        var isRootUndisputed = !isBeingUnpinned && journal.Get(root, root) is null;
+
+        // Pinning it again would drop the name of the pin.
+        if (isRootUndisputed && existing.RecursiveName is not null)
+            return null;
+
+        // Only an upload with all blocks can pin its root. A recursive pin would replace a direct one, which must outlive a failed add.
+        var canPinRoot = isRootUndisputed && end.Pinning == UploadPinning.Roots && existing.DirectName is null;
+        if (canPinRoot && TryRecord(entry))
+            return root;
+
+        TryRecord(entry with { Pin = anchors[^1], Name = existing.DirectName ?? "" });
         return anchors[^1];
     }
 
-    private bool TryAdd(UploadPin entry)
+    /// <summary>Returns the names of the pins that a CID has. A name is empty for a pin without one, and null if there is no pin.</summary>
+    private async Task<(string? RecursiveName, string? DirectName)> FindPinsAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var recursive = client.GetPinNameAsync(cid, direct: false, cancellationToken);
+        var direct = client.GetPinNameAsync(cid, direct: true, cancellationToken);
+        await Task.WhenAll(recursive, direct);
+        return (await recursive, await direct);
+    }
+
+    /// <summary>Holds a CID until the session ends, and returns whether an unpin of it is still running.</summary>
+    private async Task<bool> HoldAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var (hold, isBeingUnpinned) = await gate.HoldAsync(cid, cancellationToken);
+        _holds.Enqueue(hold);
+        return isBeingUnpinned;
+    }
+
+    /// <summary>Writes an entry to the journal. Returns false if another upload has written one for the same pin and root.</summary>
+    private bool TryRecord(UploadPin entry)
     {
         if (!journal.TryAdd(entry))
             return false;
