@@ -29,6 +29,8 @@ x-service: &service
     CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9095
     CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9097
     CLUSTER_DISABLEREPINNING: "false"
+    CLUSTER_REPLICAS_GCINTERVAL: 24h
+    CLUSTER_REPLICAS_UNPINGRACE: 24h
   volumes: [peer:/data/ipfs-cluster]
 
 services:
@@ -36,7 +38,15 @@ services:
     image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.40.1}
     restart: unless-stopped
     ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
-    volumes: [ipfs:/data/ipfs]
+    environment:
+      IPFS_PROFILE: server
+      IPFS_TELEMETRY: "off"
+      # Read by kubo-settings.sh. Name the network of the other members if they are on other machines with private addresses.
+      IPFS_MEMBER_NETWORK: ${IPFS_MEMBER_NETWORK:-}
+      IPFS_STORAGE_MAX: ${IPFS_STORAGE_MAX:-}
+    volumes:
+      - ipfs:/data/ipfs
+      - ./kubernetes/kubo-settings.sh:/container-init.d/50-cluster.sh:ro,z
 
   # Builds the image for all services. Writes configuration, identity, secret, token and certificate at the first start, then ends.
   configuration:

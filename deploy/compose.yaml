@@ -4,6 +4,14 @@
 x-ipfs: &ipfs
   image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.40.1}
   restart: unless-stopped
+  environment:
+    IPFS_PROFILE: server
+    IPFS_TELEMETRY: "off"
+    # Read by kubo-settings.sh. The three IPFS daemons share one disk.
+    IPFS_DISK_SHARES: "3"
+    IPFS_STORAGE_MAX: ${IPFS_STORAGE_MAX:-}
+
+x-ipfs-settings: &ipfs-settings ./kubernetes/kubo-settings.sh:/container-init.d/50-cluster.sh:ro,z
 
 x-environment: &environment
   CLUSTER_SECRET_FILE: /data/shared/secret
@@ -11,6 +19,8 @@ x-environment: &environment
   CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9095
   CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9097
   CLUSTER_DISABLEREPINNING: "false"
+  CLUSTER_REPLICAS_GCINTERVAL: 24h
+  CLUSTER_REPLICAS_UNPINGRACE: 24h
   CLUSTER_MONITORPINGINTERVAL: 5s
   # The first peer, which itself ignores this.
   CLUSTER_PEERADDRESSES: /dns4/cluster0/tcp/9096
@@ -38,13 +48,13 @@ services:
   ipfs0:
     <<: *ipfs
     ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
-    volumes: [ipfs0:/data/ipfs]
+    volumes: [ipfs0:/data/ipfs, *ipfs-settings]
   ipfs1:
     <<: *ipfs
-    volumes: [ipfs1:/data/ipfs]
+    volumes: [ipfs1:/data/ipfs, *ipfs-settings]
   ipfs2:
     <<: *ipfs
-    volumes: [ipfs2:/data/ipfs]
+    volumes: [ipfs2:/data/ipfs, *ipfs-settings]
 
   cluster0:
     <<: *cluster

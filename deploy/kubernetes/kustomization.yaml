@@ -10,6 +10,9 @@ resources:
   - network-policy.yaml
   - peers.yaml
   - services.yaml
+configMapGenerator:
+  - name: kubo-settings
+    files: [kubo-settings.sh]
 images:
   - name: localhost/ipfs-cluster
     newName: localhost/ipfs-cluster

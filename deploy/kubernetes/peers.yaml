@@ -36,15 +36,22 @@ spec:
         - name: ipfs
           image: docker.io/ipfs/kubo:v0.40.1
           restartPolicy: Always
-          # The command of the image would open the API, which needs no password, to all pods. The peer takes new pins until Datastore.StorageMax is
-          # reached, which is 10 GB unless set: keep it below the size of the volume. Setting it fails before a migration; the old value stays then.
+          # The command of the image would open the API, which needs no password, to all pods.
           command:
             - sh
-            - -c
+            - -ec
             - |
-              [ -e "$IPFS_PATH/config" ] || ipfs init ${IPFS_PROFILE:+--profile="$IPFS_PROFILE"}
-              ipfs config Datastore.StorageMax 95GB
-              exec ipfs daemon --migrate
+              [ -e "$IPFS_PATH/config" ] || ipfs init --profile="server${IPFS_PROFILE:+,$IPFS_PROFILE}"
+              sh /settings/kubo-settings.sh
+              exec ipfs daemon
+          env:
+            - {name: IPFS_TELEMETRY, value: "off"}
+            # The peer takes new content until this limit is reached. Keep it below the size of the volume.
+            - {name: IPFS_STORAGE_MAX, value: 95GB}
+            # Kubo dials no private address outside this network. Name the network of your pods if it is larger than a /16.
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - {name: IPFS_MEMBER_NETWORK, value: $(POD_IP)/16}
           ports:
             - {name: swarm, containerPort: 4001}
           # The pod gets no requests, and no other peer is replaced, while the IPFS daemon reads or converts its data.
@@ -57,6 +64,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: ipfs, mountPath: /data/ipfs}
+            - {name: settings, mountPath: /settings, readOnly: true}
       containers:
         - name: cluster
           image: localhost/ipfs-cluster
@@ -71,6 +79,8 @@ spec:
             - name: CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS
               valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials, optional: true}}
             - {name: CLUSTER_DISABLEREPINNING, value: "false"}
+            - {name: CLUSTER_REPLICAS_GCINTERVAL, value: 24h}
+            - {name: CLUSTER_REPLICAS_UNPINGRACE, value: 24h}
             # The addresses of all pods.
             - {name: CLUSTER_PEERADDRESSES, value: /dns4/peers/tcp/9096}
             - {name: CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS, value: /ip4/0.0.0.0/tcp/9094}
@@ -99,6 +109,8 @@ spec:
             - {name: cluster, mountPath: /data/ipfs-cluster}
             - {name: secret, mountPath: /secret, readOnly: true}
       volumes:
+        - name: settings
+          configMap: {name: kubo-settings}
         - name: secret
           secret: {secretName: ipfs-cluster, optional: false}
   volumeClaimTemplates:

@@ -25,7 +25,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             await OpenAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && !FullPeerError.Matches(error.Status.Detail))
         {
             // The connector may be restarting, and is not needed before the claim.
             UploadLog.NotReported(logger, error.Status.Detail);
@@ -41,7 +41,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && !FullPeerError.Matches(error.Status.Detail))
         {
             UploadLog.NotReported(logger, error.Status.Detail);
             await OpenAsync(cancellationToken).ConfigureAwait(false);

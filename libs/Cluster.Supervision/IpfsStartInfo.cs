@@ -6,4 +6,8 @@ namespace Cluster.Supervision;
 /// <param name="Binary">The path of its program.</param>
 /// <param name="Environment">Its variables, in addition to those of this process.</param>
 /// <param name="Api">The endpoint on which its RPC API will listen.</param>
-public sealed record IpfsStartInfo(string Binary, IReadOnlyDictionary<string, string> Environment, EndPoint Api);
+public sealed record IpfsStartInfo(string Binary, IReadOnlyDictionary<string, string> Environment, EndPoint Api)
+{
+    /// <summary>Prepares the repository before Kubo is restarted, because its program may have been replaced by a newer one.</summary>
+    public Func<CancellationToken, Task> BeforeRestart { get; init; } = static _ => Task.CompletedTask;
+}

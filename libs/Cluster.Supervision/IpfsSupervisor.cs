@@ -15,7 +15,7 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
     private const string Launcher = """
         exec 3<&0
         { read -r _ <&3; kill 0; } >/dev/null 2>&1 &
-        exec "$0" daemon --migrate=true </dev/null 2>&1 3<&-
+        exec "$0" daemon --migrate=false </dev/null 2>&1 3<&-
         """;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(50);
@@ -33,7 +33,7 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
         var restarting = Task.CompletedTask;
         try
         {
-            // No timeout: the migration of a large repository takes long.
+            // No timeout: a large repository takes long to open.
             while (!await IsListeningAsync(cancellationToken))
             {
                 if (first.Exited.IsCompleted)
@@ -103,13 +103,27 @@ internal sealed class IpfsSupervisor(IpfsStartInfo start, TimeProvider timeProvi
                 var delay = policy.NextPause(timeProvider.GetElapsedTime(started));
                 SupervisorLog.IpfsEnded(logger, process.Id, exitCode, delay.TotalMilliseconds);
                 await Task.Delay(delay, timeProvider, cancellationToken);
-                while (Start() is null)
+                while (!await TryPrepareAsync(cancellationToken) || Start() is null)
                     await Task.Delay(RestartPolicy.MaxDelay, timeProvider, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             // The services have stopped.
+        }
+    }
+
+    private async Task<bool> TryPrepareAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await start.BeforeRestart(cancellationToken);
+            return true;
+        }
+        catch (Exception error) when (error is StartupException or IOException or UnauthorizedAccessException or Win32Exception)
+        {
+            SupervisorLog.IpfsNotStarted(logger, error.Message);
+            return false;
         }
     }
 

@@ -30,6 +30,7 @@ internal sealed class Supervisor
     private readonly Lock gate = new();
     private readonly TaskCompletionSource<int> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool ready;
+    private volatile bool departureFailed;
 
     /// <param name="environment">Environment of the services.</param>
     /// <param name="readiness">Waits until the peer is ready.</param>
@@ -64,7 +65,8 @@ internal sealed class Supervisor
     public Action? OnAnnounced { get; init; }
 
     /// <summary>Runs until <paramref name="stop"/>, or until a service ends the peer.</summary>
-    /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start, 65 when its data is damaged.</returns>
+    /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start, 65 when its data is damaged.
+    /// It is also 1 when the peer was to leave its cluster at this stop and did not complete that.</returns>
     public async Task<int> RunAsync(CancellationToken stop)
     {
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -81,7 +83,7 @@ internal sealed class Supervisor
                 await StopAsync(name);
             await Task.WhenAll(keeping);
             await announcing;
-            return code;
+            return code == 0 && departureFailed ? 1 : code;
         }
     }
 
@@ -159,6 +161,8 @@ internal sealed class Supervisor
                 var exitCode = await process.Exited;
                 lock (gate)
                     running.Remove(name);
+                if (stopping.IsCancellationRequested && ready && LeavesOnShutdown && name == ServiceName.Consensus)
+                    departureFailed = exitCode is not (0 or ServiceContext.PeerLeftExitCode);
                 if (stopping.IsCancellationRequested || StopsPeer(exitCode))
                     return;
                 pause = policy.NextPause(clock.GetElapsedTime(started));

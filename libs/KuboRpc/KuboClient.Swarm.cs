@@ -39,6 +39,27 @@ public sealed partial class KuboClient
         await answer.ReadBytesAsync(64 * 1024);
     }
 
+    /// <summary>
+    /// Makes the IPFS daemon stay connected to the nodes at some multiaddresses until it stops. Does nothing if it lacks the command.
+    /// </summary>
+    public async Task AddPeeringAsync(IEnumerable<string> addresses, CancellationToken cancellationToken = default)
+    {
+        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        var target = "swarm/peering/add?arg=" + string.Join("&arg=", addresses.Select(JsonFields.Escape));
+        using var answer = await _transport.PostOrDefaultAsync(target, limit, static refusal => refusal.IsUnknownCommand);
+        if (answer is not null)
+            await answer.ReadBytesAsync(MaxShortAnswer);
+    }
+
+    /// <summary>Returns the name and version that the IPFS daemon tells other nodes, such as <c>kubo/0.40.1/39f8a65</c>.</summary>
+    public async Task<string> GetAgentAsync(CancellationToken cancellationToken = default)
+    {
+        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var answer = await _transport.PostAsync("id", limit);
+        using var document = await answer.ReadDocumentAsync();
+        return JsonFields.Text(document.RootElement, "AgentVersion");
+    }
+
     /// <summary>Returns a value of the IPFS daemon's configuration as JSON; <paramref name="path"/> is <c>A</c> or <c>A/B</c>.</summary>
     /// <exception cref="ConfigKeyException">The key does not exist.</exception>
     public async Task<string> ConfigKeyAsync(string path, CancellationToken cancellationToken = default)

@@ -3,6 +3,7 @@ using Cluster.Connector.Clients;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Services;
+using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
 using Cluster.Hosting;
 using KuboRpc;
@@ -28,6 +29,7 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton(parts => new KuboClient(options, parts.GetRequiredService<ConnectorObserver>(), parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new IpfsHealthWatcher(
             parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), logger));
+        service.Services.AddSingleton<FetchGate>();
         service.Services.AddSingleton(parts => new PinKeeper(
             parts.GetRequiredService<KuboClient>(),
             new UploadJournal(Path.Combine(service.Context.Folder, "uploads"), logger),
@@ -36,6 +38,7 @@ internal static class ConnectorRegistration
             logger)
         {
             Suspended = parts.GetRequiredService<PinSuspender>(),
+            Fetches = parts.GetRequiredService<FetchGate>(),
         });
         service.Services.AddHostedService(parts => new ConnectorWorker(
             parts.GetRequiredService<KuboClient>(),
@@ -54,7 +57,10 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<UploadTracker>(),
             parts.GetRequiredService<PinKeeper>(),
             logger,
-            parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
+            parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
+        {
+            PeerName = service.Configuration.Cluster.PeerName,
+        });
     }
 
     private static KuboOptions Options(Model.Configuration.IpfsHttpSection section)

@@ -26,6 +26,9 @@ public sealed record ClusterOptions
     /// <summary>The setting <c>replicas.auto_rebalance</c>.</summary>
     public bool AutoRebalance { get; init; }
 
+    /// <summary>The setting <c>replicas.gc_interval</c>.</summary>
+    public TimeSpan GcInterval { get; init; }
+
     /// <summary>Whether the peer leaves the cluster and removes its state when it stops.</summary>
     public bool LeaveOnShutdown { get; init; }
 

@@ -54,7 +54,11 @@ internal static class ConsensusRegistration
         parts.AddSingleton<IIpfsConnector>(new IpfsConnectorClient(
             service.Context.Channels.For(ServiceName.Connector), LocalIpfsDaemon.Create(service.Context, TimeProvider.System, logger)));
         AddNetwork(service, network, peering, consensus);
-        parts.AddSingleton<ClusterLeaver>();
+        parts.AddSingleton(p => new ClusterLeaver(
+            identity.Id, consensus, p.GetRequiredService<DepartureGuard>(), settings, p.GetRequiredService<Readiness>(), logger)
+        {
+            OnFailure = () => service.Context.ExitCode = 1,
+        });
         if (settings.LeaveOnShutdown)
             parts.AddSingleton<IStopPreparation>(p => p.GetRequiredService<ClusterLeaver>());
         parts.AddSingleton<ClusterServiceDependencies>();
@@ -124,6 +128,7 @@ internal static class ConsensusRegistration
     {
         var parts = service.Services;
         parts.AddWorker<IdleFlushWorker>();
+        parts.AddWorker<DatabaseFailureWatcher>();
         parts.AddWorker(p => ActivatorUtilities.CreateInstance<PeersetWatcher>(p, service.Configuration.Cluster.PeerWatchInterval.ToTimeSpan()));
         parts.AddSingleton(p =>
         {
@@ -156,6 +161,7 @@ internal static class ConsensusRegistration
             RepairDelay = configuration.Replicas.RepairDelay.ToTimeSpan(),
             ConcurrentMoves = configuration.Replicas.ConcurrentMoves,
             AutoRebalance = configuration.Replicas.AutoRebalance,
+            GcInterval = configuration.Replicas.GcInterval.ToTimeSpan(),
             LeaveOnShutdown = cluster.LeaveOnShutdown,
             PinOnlyOnTrustedPeers = cluster.PinOnlyOnTrustedPeers,
             PinOnlyOnUntrustedPeers = cluster.PinOnlyOnUntrustedPeers,

@@ -7,6 +7,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Search;
+using Cluster.Consensus.Space;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Undo;
 using Cluster.Consensus.Users;
@@ -42,6 +43,7 @@ public static class FeatureRegistration
         services.AddSearch();
         services.AddFigures();
         services.AddUndo();
+        services.AddSpace(options);
         services.AddEvents(identity);
         services.AddUsers(options);
     }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
+using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
@@ -20,6 +21,8 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     private readonly string _folder = Directory.CreateTempSubdirectory("healing-").FullName;
     private readonly Dictionary<Cid, byte[]> _blocks = [];
     private readonly HashSet<Cid> _withoutSource = [];
+    private readonly FetchGate _fetches = new();
+    private readonly UploadTracker _uploads = new(static (_, _) => Task.FromResult(true), TimeProvider.System);
     private KuboClient _kubo = null!;
     private KuboBlockRepository _repository = null!;
     private PinSuspender _pins = null!;
@@ -134,13 +137,57 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     }
 
     [KuboFact]
+    public async Task Healing_does_not_wait_for_a_running_fetch_which_goes_on_afterwards()
+    {
+        var leaf = await PutAsync(Multicodec.Raw);
+        var root = await PinAsync(Multicodec.DagPb, leaf);
+        var (slow, late, fetching) = await StartFetchAsync(CreateKeeper());
+        Damage(leaf, "changed");
+
+        Assert.Equal((null, 1), await HealAsync(root).WaitAsync(TimeSpan.FromMinutes(1)));
+
+        await FinishFetchAsync(late, fetching);
+        await AssertWholeAsync(root, slow);
+    }
+
+    [KuboFact]
+    public async Task Healing_waits_for_an_open_upload_without_holding_up_pins()
+    {
+        var leaf = await PutAsync(Multicodec.Raw);
+        var root = await PinAsync(Multicodec.DagPb, leaf);
+        Damage(leaf, "changed");
+        Task<IReadOnlyList<(Cid Block, Cid? Pin)>> removing;
+        using (await _uploads.BeginAsync(default))
+        {
+            removing = _repository.RemoveAsync([leaf], default);
+            await CreateKeeper().PinAsync(new KuboPinRequest { Cid = await PutAsync(Multicodec.Raw) }, null, default);
+            Assert.False(removing.IsCompleted);
+        }
+
+        Assert.Equal([(leaf, root)], await removing);
+        Assert.Equal((null, 1), await HealAsync(root));
+    }
+
+    [KuboFact]
+    public async Task A_collection_neither_waits_for_a_running_fetch_nor_deletes_its_blocks()
+    {
+        var keeper = CreateKeeper();
+        var garbage = await PutAsync(Multicodec.Raw);
+        var (slow, late, fetching) = await StartFetchAsync(keeper);
+
+        var removed = await keeper.CollectGarbageAsync(default).ToListAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Contains(new RepoGcItem(garbage, ""), removed);
+        await FinishFetchAsync(late, fetching);
+        await AssertWholeAsync(slow);
+    }
+
+    [KuboFact]
     public async Task An_unpin_of_a_suspended_pin_is_final()
     {
         var root = await PinAsync(Multicodec.DagPb);
         Assert.True(await _pins.TrySuspendAsync(root, [], default));
-        var uploads = new UploadJournal(Path.Combine(_folder, "uploads"), NullLogger.Instance);
-        var keeper = new PinKeeper(_kubo, uploads, new FakePinset(), TimeProvider.System, NullLogger.Instance) { Suspended = _pins };
-        await keeper.UnpinAsync(root, default);
+        await CreateKeeper().UnpinAsync(root, default);
         await _pins.RestoreAsync(root, default);
         await AssertWholeAsync();
         Assert.Null(await _kubo.ReadLocalBlockAsync(root));
@@ -192,8 +239,42 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     {
         var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
         _kubo = new KuboClient(new KuboOptions { Address = address, UnpinDisabled = unpinDisabled });
-        _repository = new KuboBlockRepository(_kubo, TimeProvider.System);
+        _repository = new KuboBlockRepository(_kubo, _uploads, _fetches, TimeProvider.System);
         _pins = new PinSuspender(_repository, new HealingJournal(_folder, NullLogger.Instance));
+    }
+
+    private PinKeeper CreateKeeper()
+    {
+        var uploads = new UploadJournal(Path.Combine(_folder, "uploads"), NullLogger.Instance);
+        return new PinKeeper(_kubo, uploads, new FakePinset(), TimeProvider.System, NullLogger.Instance)
+        {
+            Suspended = _pins,
+            Fetches = _fetches,
+        };
+    }
+
+    /// <summary>Starts a pin of which Kubo has the root and one leaf, and returns when Kubo waits for the other leaf.</summary>
+    private async Task<(Cid Root, KuboBlock Late, Task Fetching)> StartFetchAsync(PinKeeper keeper)
+    {
+        var data = RandomNumberGenerator.GetBytes(16);
+        var late = new KuboBlock(CidPrefix.V1.Sum(Multicodec.Raw, data), data);
+        var root = await PutAsync(Multicodec.DagPb, await PutAsync(Multicodec.Raw), late.Cid);
+        var started = new TaskCompletionSource();
+        var progress = new Progress<KuboPinProgress>(_ => started.TrySetResult());
+        var fetching = keeper.PinAsync(new KuboPinRequest { Cid = root, Name = "a name" }, progress, default);
+        await started.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        return (root, late, fetching);
+    }
+
+    /// <summary>
+    /// Supplies the missing leaf during a pause, so that the pin does not depend on Kubo noticing a block that it waits for.
+    /// </summary>
+    private async Task FinishFetchAsync(KuboBlock late, Task fetching)
+    {
+        Assert.False(fetching.IsCompleted);
+        using (await _fetches.PauseAsync(default))
+            await _kubo.PutBlockAsync(late);
+        await fetching.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     private async Task<Cid> PutAsync(ulong codec, params Cid[] links)
@@ -249,7 +330,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
     {
         Assert.Empty(Directory.GetFiles(_folder));
         using var files = await Http.PostAsync(new Uri(ipfs.Daemon.ApiUri, "files/ls"), null);
-        Assert.DoesNotContain("healing", await files.Content.ReadAsStringAsync());
+        Assert.DoesNotContain("ipfs-cluster-", await files.Content.ReadAsStringAsync());
         Assert.All(await _kubo.RepoGcAsync().ToListAsync(), item => Assert.Empty(item.Error));
         foreach (var root in roots)
             Assert.Equal(("", "a name"), (await FindDamageAsync(root), await _kubo.GetPinNameAsync(root, direct: false)));

@@ -79,5 +79,28 @@ public sealed class UploadTrackerTests
         (await beginning.WaitAsync(TimeSpan.FromSeconds(60))).Dispose();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_collection_that_finds_no_gap_holds_new_uploads_back_for_a_moment(bool openOneEnds)
+    {
+        var time = new RecordingTimeProvider();
+        var uploads = new UploadTracker((_, _) => Task.FromResult(true), time);
+        using var open = await uploads.BeginAsync(default);
+        var collecting = uploads.BeginCollectionAsync(default);
+        time.Advance(UploadTracker.DrainInterval);
+        Assert.True(SpinWait.SpinUntil(() => time.TimersIn(UploadTracker.DrainTimeout) > 0, TimeSpan.FromSeconds(60)));
+        var next = uploads.BeginAsync(default);
+        Assert.False(next.IsCompleted);
+
+        if (openOneEnds)
+            open.Dispose();
+        else
+            time.Advance(UploadTracker.DrainTimeout);
+
+        Assert.Same(openOneEnds ? collecting : next, await Task.WhenAny(collecting, next).WaitAsync(TimeSpan.FromSeconds(60)));
+        Assert.False(openOneEnds ? next.IsCompleted : collecting.IsCompleted);
+    }
+
     private static Cid Block(byte number) => CidPrefix.V1.Sum(Multicodec.Raw, [number]);
 }

@@ -59,6 +59,36 @@ public sealed class DepartureTests : IAsyncLifetime
         Assert.Equal(0ul, _peer.State.Totals.Count);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_Raft_peer_whose_removal_is_not_confirmed_keeps_its_data_and_fails(bool timesOut)
+    {
+        Exception error = timesOut ? new OperationCanceledException() : new ClusterException(ClusterErrorKind.Unavailable, "no leader");
+        await using var peer = new TestPeer(_peer.Settings, wrap: inner => new FakePeersetConsensus(inner, TestPeer.Self)
+        {
+            Members = { TestPeer.Id(2) },
+            HasExplicitPeerset = true,
+            RemovalError = error,
+        });
+        peer.Readiness.SetReady();
+        var failures = 0;
+        var logger = _log.CreateLogger("cluster");
+        var departure = new ClusterLeaver(TestPeer.Self, peer.Consensus, peer.Guard, peer.Settings, peer.Readiness, logger)
+        {
+            OnFailure = () => failures++,
+        };
+
+        await departure.PrepareAsync(CancellationToken.None);
+        await peer.PinAsync(TestPeer.Request(1, TestPeer.Factors(-1, -1)));
+        await departure.LeaveAsync(CancellationToken.None);
+        await peer.Consensus.ShutdownAsync(CancellationToken.None);
+        await departure.FinishAsync(CancellationToken.None);
+
+        Assert.Equal((1, 1ul), (failures, peer.State.Totals.Count));
+        Assert.Contains("may still be a member", _log.Lines[^1].Text, StringComparison.Ordinal);
+    }
+
     private async Task StopAsync()
     {
         var departure = Departure(_peer.Settings);

@@ -32,6 +32,7 @@ public sealed class ManifestTests
             policy.Ingress.SelectMany(static rule => rule.Ports).Select(static port => port.Port.Value).Distinct().Order());
         Assert.All(Assert.Single(policy.Ingress, static rule => rule.FromProperty is null).Ports, static port => Assert.Equal("4001", port.Port.Value));
         Assert.Contains(pod.Containers[0].Env, static variable => variable is { Name: "CLUSTER_DISABLEREPINNING", Value: "false" });
+        Assert.Contains(pod.Containers[0].Env, static variable => variable is { Name: "CLUSTER_REPLICAS_GCINTERVAL", Value: "24h" });
 
         var volumes = peers.Spec.Template.Spec.Volumes.Select(static volume => volume.Name).Concat(peers.Spec.VolumeClaimTemplates.Select(static claim => claim.Metadata.Name)).ToHashSet();
         Assert.All(peers.Spec.Template.Spec.InitContainers.Concat(peers.Spec.Template.Spec.Containers).SelectMany(static container => container.VolumeMounts), mount => Assert.Contains(mount.Name, volumes));

@@ -103,9 +103,13 @@ public sealed class KuboFaultTests
         await using var ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions
         {
             Implementation = IpfsImplementation.Kubo,
-            StorageMax = Megabyte,
+            StorageMax = 100 * Megabyte,
             CollectsGarbage = true,
-            ConfigureKubo = static json => json["Datastore"]!["GCPeriod"] = "500ms",
+            ConfigureKubo = static json =>
+            {
+                json["Datastore"]!["GCPeriod"] = "500ms";
+                json["Datastore"]!["StorageGCWatermark"] = 1;
+            },
         });
         await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
         var content = Distinct(20);

@@ -169,6 +169,7 @@ public sealed class SettingEffectsTests
         replicas.scrub_interval                              effect
         replicas.scrub_bytes_per_second                      effect
         replicas.unpin_history                               effect
+        replicas.gc_interval                                 effect
         replicas.unpin_grace                                 effect
         datastore.badger.folder                              effect
         datastore.badger.gc_discard_ratio                    explained

@@ -13,7 +13,7 @@ public sealed partial class ConsensusFolderTests
     [
         "", "RawMessages", "Allocation", "Metrics", "Clients", "Replication", "Census", "Pinning", "Placement", "Peerset", "Alerts",
         "Status", "PinningService", "PeerRpc", "Peering", "Copies", "Undo", "Replication/Crdt", "Replication/Raft", "Services",
-        "Search", "Figures", "Events", "Users", "HostedServices", Registration,
+        "Search", "Figures", "Events", "Space", "Users", "HostedServices", Registration,
     ];
 
     private static readonly Source[] Sources =

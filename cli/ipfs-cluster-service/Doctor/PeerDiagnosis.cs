@@ -37,6 +37,7 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         var repository = findRepository(ipfs.Id);
         (string Topic, Task<Finding?[]> Check)[] checks =
         [
+            ("version", CheckVersionAsync(cancellationToken)),
             ("swarm", CheckSwarmAsync(ipfs.Id, cancellationToken)),
             ("storage", CheckStorageAsync(repository, cancellationToken)),
             ("sync", CheckSyncAsync(repository, cancellationToken)),
@@ -69,6 +70,9 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
             return new IpfsId { Error = GetReason(error) };
         }
     }
+
+    private async Task<Finding?[]> CheckVersionAsync(CancellationToken cancellationToken) =>
+        [VersionDiagnosis.Check((await _connector.AgentAsync(new(), Limit(cancellationToken))).Agent)];
 
     private async Task<Finding?[]> CheckStorageAsync(KuboRepository? repository, CancellationToken cancellationToken)
     {
@@ -109,7 +113,9 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         return errors.Any(static error => error is null) ? null : Findings.Create(
             "swarm",
             $"the IPFS daemon cannot reach that of {name}, so it cannot fetch content there: {errors.FirstOrDefault("it has no address")}",
-            "open its swarm port (4001 by default) in the firewalls between the machines; both need the same swarm.key, or none");
+            errors.Any(static error => error!.Contains("gater disallows", StringComparison.Ordinal))
+                ? "Kubo filters that address: remove its range from Swarm.AddrFilters and Addresses.NoAnnounce on both machines"
+                : "open its swarm port (4001 by default) in the firewalls between the machines; both need the same swarm.key, or none");
     }
 
     /// <summary>Returns the reason why the IPFS daemon cannot connect, or null.</summary>

@@ -22,7 +22,7 @@ internal static class StorageDiagnosis
             return Findings.Create(
                 "storage",
                 $"the IPFS daemon uses {Format(used)} of its StorageMax of {Format(max)}; a full one gets no new pins",
-                "free space with \"ipfs-cluster-ctl ipfs gc\", add a peer, or " + cure);
+                "free space with \"ipfs-cluster-ctl ipfs gc\" (replicas.gc_interval does so by itself), add a peer, or " + cure);
         }
 
         return max == KuboDefault && capacity is null or > 2 * KuboDefault

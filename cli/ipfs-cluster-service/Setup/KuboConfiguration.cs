@@ -10,6 +10,9 @@ namespace Cluster.Service.Setup;
 /// <summary>Kubo's file <c>config</c>. Keys that are not set here keep their values. Not thread-safe.</summary>
 internal sealed partial class KuboConfiguration(JsonNode? root)
 {
+    // Kubo replaces this value by nodes of the public network.
+    private const string AutoPlaceholder = "auto";
+
     private readonly JsonObject _root = root as JsonObject ?? throw new JsonException("it is no JSON object");
 
     public string? PeerId => Get("Identity.PeerID")?.ToString();
@@ -24,7 +27,9 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
         .Select(static text => Multiaddr.TryParse(text, out var address, out _) ? address : null)
         .OfType<Multiaddr>();
 
-    /// <summary>Completes what <c>ipfs init</c> wrote: with the profile <c>test</c>, unless the network is public.</summary>
+    /// <summary>
+    /// Completes what <c>ipfs init</c> wrote: with the profile <c>server</c> in the public network, else with <c>test</c>.
+    /// </summary>
     public void Initialize(string network, long freeBytes)
     {
         // The rest is for the pinset, the logs and the file system's overhead.
@@ -44,6 +49,34 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
         // QUIC and a port shared with WebSocket do not work with a swarm key.
         SetTexts("Addresses.Swarm", ["/ip4/0.0.0.0/tcp/4001", "/ip6/::/tcp/4001"]);
         Set("Swarm.Transports.Network.Websocket", false);
+    }
+
+    /// <summary>Relaxes the profile <c>server</c> so that members can still reach this machine.</summary>
+    public void AdmitMembers(AddressFilters filters)
+    {
+        foreach (var key in (string[])["Swarm.AddrFilters", "Addresses.NoAnnounce"])
+            SetTexts(key, filters.OpenOwnNetworks(GetTexts(key)));
+
+        // Behind a home router, other nodes reach Kubo only through a mapped port.
+        Set("Swarm.DisableNatPortMap", filters.IsExposed);
+    }
+
+    /// <summary>
+    /// Keeps a private or local repository away from the public network. Kubo's migration to version 0.37 fills the empty lists of such a
+    /// repository with public nodes, and Kubo then refuses to start with a swarm key.
+    /// </summary>
+    public void RemovePublicNodes()
+    {
+        // The operator serves the lists of a private network.
+        if (Get("AutoConf.URL") is not null)
+            return;
+        Set("AutoConf.Enabled", false);
+        foreach (var key in (string[])["Bootstrap", "Routing.DelegatedRouters", "Ipns.DelegatedPublishers"])
+            (Get(key) as JsonArray)?.RemoveAll(static item => item?.ToString() == AutoPlaceholder);
+        if (Get("DNS.Resolvers") is not JsonObject resolvers)
+            return;
+        foreach (var (domain, _) in resolvers.Where(static resolver => resolver.Value?.ToString() == AutoPlaceholder).ToList())
+            resolvers.Remove(domain);
     }
 
     /// <summary>Sets the addresses that the peer's settings name, and keeps a local repository from asking routers.</summary>

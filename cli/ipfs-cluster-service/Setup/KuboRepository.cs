@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cluster.Hosting;
@@ -34,14 +35,42 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
         ConfigurationFolder.WriteSecret(UnfinishedPath, "");
         File.Delete(ConfigurationPath);
 
-        // The profile turns off everything that looks for other machines.
-        await RunAsync(binary, network == IpfsNetworks.Public ? ["init"] : ["init", "--profile=test"], cancellationToken);
+        // The profile "test" turns off everything that looks for other machines.
+        var profile = network == IpfsNetworks.Public ? "server" : "test";
+        await RunAsync("creating the IPFS repository", binary, ["init", $"--profile={profile}"], cancellationToken);
         var configuration = ReadConfiguration();
         configuration.Initialize(network, FreeBytes);
+        if (network == IpfsNetworks.Public)
+            configuration.AdmitMembers(AddressFilters.FromMachine());
         Write(configuration);
         if (network == IpfsNetworks.Private && !File.Exists(KeyPath))
             ConfigurationFolder.WriteSecret(KeyPath, $"{KeyFormat}\n{KeyEncoding}\n{Convert.ToHexStringLower(swarmKey)}\n");
         File.Delete(UnfinishedPath);
+    }
+
+    /// <summary>
+    /// Converts the repository if Kubo is newer than it, and undoes what that adds to a repository outside the public network. Kubo could
+    /// convert it at its start, but would then run with the result at once.
+    /// </summary>
+    public async Task UpgradeAsync(string binary, Action<string> notify, CancellationToken cancellationToken)
+    {
+        const string Operation = "converting the IPFS repository";
+        var stored = Read(Path.Combine(Root, "version"), ParseVersion);
+        var needed = ParseVersion(await RunAsync(Operation, binary, ["version", "--repo"], cancellationToken));
+        if (stored < needed)
+        {
+            notify(string.Create(CultureInfo.InvariantCulture, $"converting the IPFS repository from version {stored} to {needed}"));
+            await RunAsync(Operation, binary, ["repo", "migrate"], cancellationToken);
+        }
+
+        if (ReadNetwork() == IpfsNetworks.Public)
+            return;
+        var configuration = ReadConfiguration();
+        configuration.RemovePublicNodes();
+        Write(configuration);
+
+        // Kubo names an unreadable version itself when it starts.
+        static int? ParseVersion(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var version) ? version : null;
     }
 
     public KuboConfiguration ReadConfiguration() => Read(ConfigurationPath, static text =>
@@ -82,7 +111,8 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
         }
     }
 
-    private async Task RunAsync(string binary, string[] arguments, CancellationToken cancellationToken)
+    /// <returns>The standard output of the command.</returns>
+    private async Task<string> RunAsync(string operation, string binary, string[] arguments, CancellationToken cancellationToken)
     {
         var start = new ProcessStartInfo(binary, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["IPFS_PATH"] = Root;
@@ -91,7 +121,8 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
         var output = await Task.WhenAll(
             process.StandardError.ReadToEndAsync(cancellationToken), process.StandardOutput.ReadToEndAsync(cancellationToken));
         await process.WaitForExitAsync(cancellationToken);
-        if (process.ExitCode != 0)
-            throw new StartupException("creating the IPFS repository", $"{binary} exited with code {process.ExitCode}: {output[0].Trim()}");
+        return process.ExitCode == 0
+            ? output[1]
+            : throw new StartupException(operation, $"{binary} exited with code {process.ExitCode}: {output[0].Trim()}");
     }
 }

@@ -51,12 +51,16 @@ internal sealed class KuboSetup(
             }
 
             _repository.Write(kubo);
+            await _repository.UpgradeAsync(binary, notify, cancellationToken);
             notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
             serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
             serviceEnvironment["CLUSTER_IPFSPROXY_NODEMULTIADDRESS"] = configuration.IpfsHttp.NodeAddress.ToString();
             if (configuration.RestApi.Console.Gateways.Count == 0 && FindGatewayUrl(kubo) is { } gateway)
                 serviceEnvironment["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"] = gateway;
-            return new(binary, CreateEnvironment(network), api);
+            return new(binary, CreateEnvironment(network), api)
+            {
+                BeforeRestart = token => _repository.UpgradeAsync(binary, notify, token),
+            };
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
         {

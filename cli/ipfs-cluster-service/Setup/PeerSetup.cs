@@ -132,7 +132,12 @@ internal sealed class PeerSetup(
 
         // Outside the public network, IPFS daemons find each other only through their peers.
         var connector = configuration.IpfsHttp with { ConnectSwarmsDelay = GoDuration.FromSeconds(2) };
-        configuration = InitCommand.ApplyEnvironment(configuration with { Cluster = cluster, IpfsHttp = connector }, context);
+
+        // Another IPFS daemon may hold unpinned content of its owner, so only the peer's own one has its garbage collected.
+        var day = GoDuration.FromHours(24);
+        var replicas = options.WithIpfs ? configuration.Replicas with { GcInterval = day, UnpinGrace = day } : configuration.Replicas;
+        configuration = configuration with { Cluster = cluster, IpfsHttp = connector, Replicas = replicas };
+        configuration = InitCommand.ApplyEnvironment(configuration, context);
         return !options.WithIpfs ? configuration : configuration with
         {
             Kubo = configuration.Kubo with { Network = network },

@@ -1,15 +1,15 @@
+using Cluster.Connector.Space;
+using Cluster.Connector.Uploads;
 using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Healing;
 
 /// <summary>The steps of healing as requests to Kubo. Protection is an entry in its MFS, which unlike a pin tolerates damage.</summary>
-internal sealed class KuboBlockRepository(KuboClient client, TimeProvider timeProvider) : IBlockRepository
+internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploads, FetchGate fetches, TimeProvider timeProvider)
+    : IBlockRepository
 {
     private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(15);
-
-    // The UnixFS data of a directory.
-    private static readonly byte[] DirectoryData = [0x08, 0x01];
 
     public bool MayUnpin => !client.IsUnpinDisabled;
 
@@ -54,6 +54,9 @@ internal sealed class KuboBlockRepository(KuboClient client, TimeProvider timePr
 
     public async Task<IReadOnlyList<(Cid Block, Cid? Pin)>> RemoveAsync(IReadOnlyList<Cid> blocks, CancellationToken cancellationToken)
     {
+        // Kubo would wait for its running imports and pins, and begin no others meanwhile.
+        using var withoutUploads = await uploads.BeginCollectionAsync(cancellationToken);
+        using var withoutPins = await fetches.PauseAsync(cancellationToken);
         try
         {
             return await client.RemoveBlocksAsync(blocks, cancellationToken);
@@ -75,10 +78,7 @@ internal sealed class KuboBlockRepository(KuboClient client, TimeProvider timePr
 
     public async Task ProtectAsync(SuspendedPin pin, IReadOnlyList<KuboBlock> aliases, CancellationToken cancellationToken)
     {
-        // The MFS takes only a whole UnixFS root, but garbage collection follows its links into any codec.
-        var links = aliases.Select(node => node.Cid).Prepend(pin.Cid).Select((cid, i) => new DagPbLink(cid, $"{i:D3}", 0));
-        var data = DagPbNode.Encode([.. links], DirectoryData);
-        KuboBlock[] nodes = [.. aliases, new(CidPrefix.V1.Sum(Multicodec.DagPb, data), data)];
+        KuboBlock[] nodes = [.. aliases, LinkDirectory.Create(aliases.Select(node => node.Cid).Prepend(pin.Cid))];
         foreach (var node in nodes)
             await client.PutBlockAsync(node, cancellationToken);
         await client.LinkFileAsync(nodes[^1].Cid, $"{GetPath(pin)}/{Guid.NewGuid():N}", cancellationToken);
@@ -94,8 +94,11 @@ internal sealed class KuboBlockRepository(KuboClient client, TimeProvider timePr
 
     public Task UnpinAsync(SuspendedPin pin, CancellationToken cancellationToken) => client.UnpinAsync(pin.Cid, cancellationToken);
 
-    public Task PinAsync(SuspendedPin pin, CancellationToken cancellationToken) =>
-        client.PinAsync(new KuboPinRequest { Cid = pin.Cid, MaxDepth = pin.IsDirect ? 0 : -1, Name = pin.Name }, null, cancellationToken);
+    public Task PinAsync(SuspendedPin pin, CancellationToken cancellationToken)
+    {
+        var request = new KuboPinRequest { Cid = pin.Cid, MaxDepth = pin.IsDirect ? 0 : -1, Name = pin.Name };
+        return fetches.RunAsync(pin.Cid, interrupted => client.PinAsync(request, null, interrupted), cancellationToken);
+    }
 
     private static string GetPath(SuspendedPin pin) => $"/ipfs-cluster-healing-{pin.Id:N}";
 }

@@ -26,6 +26,7 @@ public sealed class ConnectorObserver : KuboObserver
     private readonly int _triggerInterval;
     // Errors that were logged since the last response. While the IPFS daemon is down, the same requests fail every second.
     private readonly ConcurrentDictionary<string, bool> _logged = new(StringComparer.Ordinal);
+    private ulong _unpins;
     private long _pins;
     private int _sinceTrigger;
 
@@ -56,6 +57,9 @@ public sealed class ConnectorObserver : KuboObserver
 
     /// <summary>Sets the number of recursive pins after a complete listing.</summary>
     public void Listed(long pins) => Volatile.Write(ref _pins, pins);
+
+    /// <summary>Number of pins that this process has removed from the IPFS daemon.</summary>
+    public ulong Unpins => Interlocked.Read(ref _unpins);
 
     /// <summary>Logs a swarm connection of the IPFS daemon.</summary>
     public void SwarmConnected(string address) => ConnectorLog.Connected(_logger, address);
@@ -116,6 +120,7 @@ public sealed class ConnectorObserver : KuboObserver
     public override void Unpinned(Cid cid)
     {
         Interlocked.Decrement(ref _pins);
+        Interlocked.Increment(ref _unpins);
         ConnectorLog.Unpinned(_logger, cid);
     }
 
@@ -143,7 +148,7 @@ public sealed class ConnectorObserver : KuboObserver
     public override void BlockStreamEnded() => Changed();
 
     /// <inheritdoc/>
-    public override void RepoGcEnded() => Changed();
+    public override void RepoGcEnded() => InformersDue?.Invoke();
 
     private void Changed()
     {

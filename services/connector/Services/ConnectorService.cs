@@ -28,6 +28,9 @@ public sealed class ConnectorService(
     /// <summary>Timeout for resolving a path. Callers wait a minute, and would not know the reason.</summary>
     public TimeSpan ResolveTimeout { get; init; } = TimeSpan.FromSeconds(50);
 
+    /// <summary>The name of this peer, for errors that reach the users of other peers.</summary>
+    public string PeerName { get; init; } = "";
+
     /// <inheritdoc/>
     public override Task<IpfsId> Id(ConnectorIdRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
         ConnectorMapper.Id(await health.IdAsync(TimeSpan.FromMilliseconds(request.MaxAgeMs), cancelled)));
@@ -111,6 +114,7 @@ public sealed class ConnectorService(
         IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         using var upload = await uploads.BeginAsync(cancelled);
+        await ThrowIfFullAsync(cancelled);
         using var session = pins.BeginUpload();
         UploadEnd? end = null;
         var claims = new UploadClaims(() => end);
@@ -118,7 +122,7 @@ public sealed class ConnectorService(
         {
             var storing = client.StoreBlocksAsync(
                 claims.ObserveAsync(ReadBlocksAsync(requestStream, received => end = received, cancelled), cancelled),
-                (anchor, isLast, token) => session.ClaimAsync(claims.Create(anchor, isLast), token),
+                (anchor, isLast, token) => ClaimAsync(session, claims.Create(anchor, isLast), token),
                 cancelled);
             await foreach (var written in storing)
                 await responseStream.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
@@ -139,6 +143,7 @@ public sealed class ConnectorService(
     {
         // A call that breaks removes no pin: the upload goes on without it.
         using var upload = await uploads.BeginAsync(cancelled);
+        await ThrowIfFullAsync(cancelled);
         using var session = pins.BeginUpload();
         observer.BlockStreamOpened();
         try
@@ -148,7 +153,7 @@ public sealed class ConnectorService(
             {
                 var response = new KeepUploadResponse();
                 if (request.Claim is { } claim)
-                    response.Pins.Add((await session.ClaimAsync(claim, cancelled)).Select(static pin => pin.ToByteString()));
+                    response.Pins.Add((await ClaimAsync(session, claim, cancelled)).Select(static pin => pin.ToByteString()));
                 else if (request.Stored is { } stored)
                     observer.BlocksWritten(stored.Blocks, (long)stored.Bytes);
                 else if (request.Failed is not null)
@@ -238,6 +243,17 @@ public sealed class ConnectorService(
     });
 
     /// <inheritdoc/>
+    public override Task<Empty> AddPeering(SwarmConnectRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        await client.AddPeeringAsync(request.Addresses, cancelled);
+        return EmptyResponse;
+    });
+
+    /// <inheritdoc/>
+    public override Task<AgentResponse> Agent(Empty request, ServerCallContext context) => CallAsync(context, async cancelled =>
+        new AgentResponse { Agent = await client.GetAgentAsync(cancelled) });
+
+    /// <inheritdoc/>
     public override Task<ConfigKeyResponse> ConfigKey(ConfigKeyRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
         new ConfigKeyResponse { Json = await client.ConfigKeyAsync(request.Path, cancelled) });
 
@@ -245,13 +261,20 @@ public sealed class ConnectorService(
     public override Task<RepoStatResponse> RepoStat(Empty request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         var stat = await pins.Room.GetStatAsync(cancelled);
-        return new RepoStatResponse { RepoSize = stat.RepoSize, StorageMax = stat.StorageMax };
+        return new RepoStatResponse
+        {
+            RepoSize = stat.RepoSize,
+            StorageMax = stat.StorageMax,
+            WantedBytes = pins.Room.WantedBytes,
+            Unpins = observer.Unpins,
+        };
     });
 
     /// <inheritdoc/>
     public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         using var collection = await uploads.BeginCollectionAsync(cancelled);
+        await context.WriteResponseHeadersAsync([]);
         var response = new RepoGcResponse();
         await foreach (var item in health.ReportCollectionAsync(pins.CollectGarbageAsync(cancelled)))
         {
@@ -286,6 +309,22 @@ public sealed class ConnectorService(
             if (request.End is { } end)
                 ended(end);
         }
+    }
+
+    private async Task ThrowIfFullAsync(CancellationToken cancellationToken)
+    {
+        if (await pins.Room.FindFullAsync(cancellationToken) is { } stat)
+            throw FullPeerError.Create(PeerName, stat);
+    }
+
+    /// <summary>Returns the CIDs that an upload must pin now. An upload that has filled the repository fails, and loses its pins.</summary>
+    private async Task<IReadOnlyList<Cid>> ClaimAsync(
+        UploadSession session, KeepUploadRequest.Types.Claim claim, CancellationToken cancellationToken)
+    {
+        if (await pins.Room.FindFullAsync(cancellationToken) is not { } stat)
+            return await session.ClaimAsync(claim, cancellationToken);
+        await pins.FailAsync(session, cancellationToken);
+        throw FullPeerError.Create(PeerName, stat);
     }
 
     /// <summary>A shutdown of Kubo ends a listing early without an error. A request for any CID then fails.</summary>

@@ -4,7 +4,7 @@ using KuboRpc;
 namespace Cluster.Connector.Space;
 
 /// <summary>
-/// Keeps the IPFS daemon from fetching allocated content that does not fit, and notices a disk that is full before
+/// Keeps the IPFS daemon from fetching or importing content that does not fit, and notices a disk that is full before
 /// <c>Datastore.StorageMax</c> is reached. Thread-safe.
 /// </summary>
 public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILogger logger)
@@ -18,26 +18,65 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     // The stated size is chosen by the author of the content, and sums of sizes must not overflow.
     private const ulong MaxPlausibleSize = 1UL << 44;
 
+    // Kubo writes this limit into every new repository and does not enforce it. Many that hold far more have never had it changed, so it
+    // limits only pins with allocations, as it does in v1.1.6.
+    private const ulong KuboDefaultStorageMax = 10_000_000_000;
+
     private static readonly TimeSpan CheckDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SizeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FullTtl = TimeSpan.FromMinutes(15);
 
     private readonly Lock _lock = new();
     private (long At, ulong RepoSize)? _full;
+    private (long At, ulong Bytes)? _wanted;
     private volatile bool _isTight;
+    private volatile bool _hasDefaultLimit;
+
+    /// <summary>The bytes that the last rejected pin needs; 0 once they are free, or if that was long ago.</summary>
+    public ulong WantedBytes
+    {
+        get
+        {
+            lock (_lock)
+                return _wanted?.Bytes ?? 0;
+        }
+    }
 
     /// <summary>Returns the size of the repository. After "no space left" it counts as full until it shrinks or time passes.</summary>
     public async Task<RepoStat> GetStatAsync(CancellationToken cancellationToken)
     {
         var stat = await client.RepoStatAsync(cancellationToken);
         _isTight = GetRoom(stat) < AmpleRoom;
+        _hasDefaultLimit = stat.StorageMax == KuboDefaultStorageMax;
         lock (_lock)
         {
+            if (_wanted is var (since, bytes) && (bytes <= GetRoom(stat) || timeProvider.GetElapsedTime(since) >= FullTtl))
+                _wanted = null;
             if (_full is not var (at, size))
                 return stat;
             var hasRoom = timeProvider.GetElapsedTime(at) >= FullTtl || stat.RepoSize + MinFreedBytes <= size;
             _full = hasRoom ? null : (at, Math.Max(size, stat.RepoSize));
             return hasRoom ? stat : stat with { StorageMax = Math.Min(stat.StorageMax, stat.RepoSize) };
+        }
+    }
+
+    /// <summary>
+    /// Returns the size of the repository if it has reached its limit, so that an upload must not begin or be kept. Returns null if there
+    /// is room, or if that is unknown. The IPFS daemon is asked only if the last known room was small.
+    /// </summary>
+    public async ValueTask<RepoStat?> FindFullAsync(CancellationToken cancellationToken)
+    {
+        if (!_isTight || _hasDefaultLimit)
+            return null;
+        try
+        {
+            var stat = await client.RepoStatAsync(cancellationToken);
+            return GetRoom(stat) == 0 ? stat : null;
+        }
+        catch (KuboException error)
+        {
+            SpaceLog.RoomUnknown(logger, error.Message);
+            return null;
         }
     }
 
@@ -55,17 +94,17 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     }
 
     /// <summary>Pins. An allocated pin that needs no <c>pin/add</c> reports its stated size as its progress.</summary>
-    /// <exception cref="NoRoomException">The pin is allocated and does not fit.</exception>
+    /// <exception cref="NoRoomException">The pin does not fit.</exception>
     public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(request);
         try
         {
-            if (request is not { IsAllocated: true, MaxDepth: not 0, Cid.Codec: Multicodec.DagPb or Multicodec.Raw })
+            if (!NeedsCheck(request))
             {
                 await client.PinAsync(request, progress, cancellationToken);
             }
-            else if (await PinIfItFitsAsync(request, progress, cancellationToken) != KuboPinOutcome.Added
+            else if (await PinIfItFitsAsync(request, progress, cancellationToken) != KuboPinOutcome.Added && request.IsAllocated
                 && await GetSizeAsync(request.Cid, cancellationToken) is > 0 and < MaxPlausibleSize and var size)
             {
                 progress?.Report(new KuboPinProgress(0, (long)size));
@@ -84,12 +123,16 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     private static ulong GetRoom(RepoStat stat) =>
         stat.StorageMax == 0 ? ulong.MaxValue : stat.StorageMax - Math.Min(stat.StorageMax, stat.RepoSize);
 
+    /// <summary>Only UnixFS states a size. A pin that may only join a batch fetches nothing.</summary>
+    private bool NeedsCheck(KuboPinRequest request) => request is { MaxDepth: not 0, Cid.Codec: Multicodec.DagPb or Multicodec.Raw }
+        && (request.IsAllocated || !(_hasDefaultLimit || request.IsBatchOnly));
+
     private async Task<KuboPinOutcome> PinIfItFitsAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
         // If the root is not found at once, the pin connects to its origins, and the later check applies.
         if (_isTight && await GetSizeAsync(request.Cid, cancellationToken) > 0
-            && await FindShortageAsync(request.Cid, cancellationToken) is { } early)
+            && await FindShortageAsync(request, cancellationToken) is { } early)
         {
             throw early;
         }
@@ -97,7 +140,7 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var fetch = new FetchWatcher(progress);
         var pinning = client.PinAsync(request, fetch, ended.Token);
-        var checking = FindShortageLaterAsync(request.Cid, fetch.RootStored, ended.Token);
+        var checking = FindShortageLaterAsync(request, fetch.RootStored, ended.Token);
         if (await Task.WhenAny(pinning, checking) == checking && await checking is null)
             return await pinning;
         await ended.CancelAsync();
@@ -105,25 +148,34 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
         return pinning.IsCanceled && await checking is { } shortage ? throw shortage : await pinning;
     }
 
-    private async Task<NoRoomException?> FindShortageLaterAsync(Cid cid, Task rootStored, CancellationToken cancellationToken)
+    private async Task<NoRoomException?> FindShortageLaterAsync(
+        KuboPinRequest request, Task rootStored, CancellationToken cancellationToken)
     {
         // A second request for a root that nobody has would double the connections of stalled pins.
         await rootStored.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.Delay(CheckDelay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return cancellationToken.IsCancellationRequested ? null : await FindShortageAsync(cid, cancellationToken);
+        return cancellationToken.IsCancellationRequested ? null : await FindShortageAsync(request, cancellationToken);
     }
 
     /// <returns>Null if the content fits, or if that is unknown: the pin then has its own result.</returns>
-    private async Task<NoRoomException?> FindShortageAsync(Cid cid, CancellationToken cancellationToken)
+    private async Task<NoRoomException?> FindShortageAsync(KuboPinRequest request, CancellationToken cancellationToken)
     {
+        var cid = request.Cid;
         try
         {
             var size = await client.GetStatedSizeAsync(cid, missingOnly: false, cancellationToken);
-            var room = GetRoom(await client.RepoStatAsync(cancellationToken));
+            var stat = await client.RepoStatAsync(cancellationToken);
+            var room = request.IsAllocated || stat.StorageMax != KuboDefaultStorageMax ? GetRoom(stat) : ulong.MaxValue;
             if (size <= room || await client.IsPinnedAsync(cid, cancellationToken))
                 return null;
             var needed = await client.GetStatedSizeAsync(cid, missingOnly: true, cancellationToken);
-            return needed > room ? new NoRoomException(needed, room) : null;
+            if (needed <= room)
+                return null;
+
+            // No garbage collection helps content that is larger than the whole repository may be.
+            lock (_lock)
+                _wanted = needed < stat.StorageMax ? (timeProvider.GetTimestamp(), needed) : _wanted;
+            return new NoRoomException(needed, room);
         }
         catch (Exception error) when (error is KuboException or OperationCanceledException)
         {

@@ -17,7 +17,6 @@ internal sealed class PinGate
         Pin,
         Removal,
         Upload,
-        Pause,
     }
 
     /// <summary>Pins after the running removals and uploads, and again whenever an upload interrupts.</summary>
@@ -57,17 +56,9 @@ internal sealed class PinGate
 
     /// <summary>Interrupts running pins, then holds a CID until the result is disposed.</summary>
     /// <returns>The hold, and whether a removal is still running.</returns>
-    public Task<(IDisposable Hold, bool IsBeingRemoved)> HoldAsync(Cid cid, CancellationToken cancellationToken) =>
-        InterruptAsync(cid, Purpose.Upload, cancellationToken);
-
-    /// <summary>Interrupts running pins of a CID until the result is disposed. Removals go on.</summary>
-    public async Task<IDisposable> PauseAsync(Cid cid, CancellationToken cancellationToken) =>
-        (await InterruptAsync(cid, Purpose.Pause, cancellationToken)).Hold;
-
-    private async Task<(IDisposable Hold, bool IsBeingRemoved)> InterruptAsync(
-        Cid cid, Purpose purpose, CancellationToken cancellationToken)
+    public async Task<(IDisposable Hold, bool IsBeingRemoved)> HoldAsync(Cid cid, CancellationToken cancellationToken)
     {
-        var lease = Enter(cid, purpose, out var earlier);
+        var lease = Enter(cid, Purpose.Upload, out var earlier);
         try
         {
             // A removal is not awaited: in Kubo it may wait for a garbage collection, which waits for the upload.

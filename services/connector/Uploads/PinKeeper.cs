@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Cluster.Connector.Healing;
 using Cluster.Connector.Space;
 using Cluster.Contracts;
@@ -36,13 +35,16 @@ public sealed class PinKeeper
     /// <summary>The pins that healing would restore after their unpin; null without healing.</summary>
     public PinSuspender? Suspended { get; init; }
 
+    /// <summary>Pauses the pins while blocks are deleted.</summary>
+    public FetchGate Fetches { get; init; } = new();
+
     /// <summary>The free space of the IPFS daemon.</summary>
     public RoomGuard Room { get; }
 
     /// <summary>Pins a CID. An upload's pin of it is the caller's from now on, and its anchors are removed.</summary>
     public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
-        await _gate.PinAsync(request.Cid, PinOnceAsync, cancellationToken);
+        await _gate.PinAsync(request.Cid, interrupted => Fetches.RunAsync(request.Cid, PinOnceAsync, interrupted), cancellationToken);
         await SweepAsync(_journal.GetByRoot(request.Cid), cancellationToken);
 
         Task PinOnceAsync(CancellationToken interrupted)
@@ -96,24 +98,9 @@ public sealed class PinKeeper
         return AbandonAsync(uploadId.IsEmpty ? [] : _journal.GetAll().Where(entry => entry.UploadId == id), cancellationToken);
     }
 
-    /// <summary>
-    /// Collects garbage. Pins that wait for another part of an upload pause meanwhile: Kubo would wait for them, and that part for Kubo.
-    /// </summary>
-    public async IAsyncEnumerable<RepoGcItem> CollectGarbageAsync([EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var pauses = new List<IDisposable>();
-        try
-        {
-            foreach (var entry in _journal.GetAll().Where(static entry => entry.IsAnchor))
-                pauses.Add(await _gate.PauseAsync(entry.Root, cancellationToken));
-            await foreach (var item in _client.RepoGcAsync(cancellationToken))
-                yield return item;
-        }
-        finally
-        {
-            pauses.ForEach(static pause => pause.Dispose());
-        }
-    }
+    /// <summary>Collects garbage. All pins pause meanwhile, because Kubo would wait for them.</summary>
+    public IAsyncEnumerable<RepoGcItem> CollectGarbageAsync(CancellationToken cancellationToken) =>
+        new GarbageCollector(_client, Fetches, _timeProvider, _logger).CollectAsync(cancellationToken);
 
     /// <summary>Sweeps the journal at intervals.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)

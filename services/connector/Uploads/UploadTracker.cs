@@ -17,6 +17,14 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     /// </summary>
     public static readonly TimeSpan PinDelay = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Time for which a collection waits for a moment without uploads. On a busy peer they overlap without end, so it then holds
+    /// new ones back for <see cref="DrainTimeout"/>. If a long upload outlasts that, they go on until the next attempt.
+    /// </summary>
+    internal static readonly TimeSpan DrainInterval = TimeSpan.FromSeconds(15);
+
+    internal static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     // The oldest are forgotten first. They have been pinned long ago, unless thousands of uploads a minute are never pinned.
@@ -55,7 +63,6 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     {
         while (true)
         {
-            Task changed;
             UnpinnedUpload? unpinned = null;
             lock (_lock)
             {
@@ -66,14 +73,55 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
                     _collections++;
                     return new Collection(this);
                 }
-                changed = _changed.Task;
             }
             if (unpinned == null)
-                await changed.WaitAsync(cancellationToken);
+            {
+                if (!await WaitUntilNoneIsOpenAsync(DrainInterval, cancellationToken)
+                    && await TryDrainAsync(cancellationToken) is { } drained)
+                {
+                    return drained;
+                }
+            }
             else if (await IsPinnedAsync(unpinned, cancellationToken))
                 Forget(unpinned);
             else
                 await Task.Delay(CheckInterval, time, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Holds new uploads back for a moment. Returns the collection if all others have ended by then and left nothing unpinned.
+    /// </summary>
+    private async Task<IDisposable?> TryDrainAsync(CancellationToken cancellationToken)
+    {
+        lock (_lock)
+            _collections++;
+        using var hold = new Collection(this);
+        await WaitUntilNoneIsOpenAsync(DrainTimeout, cancellationToken);
+        lock (_lock)
+        {
+            if (_open > 0 || _unpinned.Count > 0)
+                return null;
+            _collections++;
+            return new Collection(this);
+        }
+    }
+
+    private async Task<bool> WaitUntilNoneIsOpenAsync(TimeSpan limit, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Task changed;
+            lock (_lock)
+            {
+                if (_open == 0 || timeout.IsCancellationRequested)
+                    return _open == 0;
+                changed = _changed.Task;
+            }
+            await changed.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -14,8 +14,18 @@ namespace Cluster.Consensus.HostedServices;
 public sealed class ClusterLeaver(
     PeerId self, IConsensus consensus, DepartureGuard guard, ClusterOptions settings, Readiness readiness, ILogger logger) : IStopPreparation
 {
+    /// <summary>Time from the request to stop until the removal is given up. The supervisor ends the process some seconds later.</summary>
+    internal static readonly TimeSpan DepartureTimeout = IStopPreparation.Timeout + TimeSpan.FromSeconds(5);
+
     private bool _leaves;
     private volatile bool _mayLeave;
+    private long _stopRequestedAt;
+
+    /// <summary>The clock for <see cref="DepartureTimeout"/>.</summary>
+    public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>Called if the peer was to leave a Raft cluster and could not, so that the others still count it as a member.</summary>
+    public Action? OnFailure { get; init; }
 
     /// <summary>The others have removed this peer already.</summary>
     public void MarkRemoved() => _leaves = true;
@@ -28,6 +38,7 @@ public sealed class ClusterLeaver(
     {
         if (_leaves || !settings.LeaveOnShutdown || !readiness.IsReady)
             return;
+        _stopRequestedAt = TimeProvider.GetTimestamp();
         try
         {
             if ((await consensus.PeersAsync(cancellationToken)).All(peer => peer == self))
@@ -44,26 +55,39 @@ public sealed class ClusterLeaver(
         catch (Exception e) when (e is ClusterException or OperationCanceledException)
         {
             PlacementLog.CopiesUncounted(logger, e.Message);
+            if (consensus.HasExplicitPeerset)
+                OnFailure?.Invoke();
         }
     }
 
-    /// <summary>Leaves if <see cref="PrepareAsync"/> has decided so.</summary>
+    /// <summary>
+    /// Leaves if <see cref="PrepareAsync"/> has decided so. Without a confirmed removal the peer keeps its data: it may still be a member,
+    /// and the others rely on the entries and votes that it has stored.
+    /// </summary>
     public async Task LeaveAsync(CancellationToken cancellationToken)
     {
         if (_leaves || !_mayLeave)
             return;
+        var left = DepartureTimeout - TimeProvider.GetElapsedTime(_stopRequestedAt);
+        using var timeout = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, TimeProvider);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            _leaves = true;
             ClusterLog.Leaving(logger);
 
             // In CRDT mode membership ends with the metrics. v1.1.6 tries to leave nevertheless and logs the error.
             if (consensus.HasExplicitPeerset)
-                await consensus.RemovePeerAsync(self, cancellationToken);
+                await consensus.RemovePeerAsync(self, ended.Token);
+            _leaves = true;
         }
-        catch (ClusterException e)
+        catch (Exception e) when (e is ClusterException or OperationCanceledException)
         {
-            ClusterLog.LeavingFailed(logger, e.Message);
+            var reason = e is ClusterException ? e.Message : "the removal was not confirmed in time";
+            ClusterLog.LeavingFailed(
+                logger,
+                $"{reason}. This peer keeps its data and may still be a member: start it again, "
+                + $"or run \"ipfs-cluster-ctl peers rm {self}\" on another peer");
+            OnFailure?.Invoke();
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting;
 using Cluster.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -50,20 +51,22 @@ internal sealed class StateHostedService : IHostedService, IDisposable
         // Each step is taken whatever became of those before it: what was accepted is written, the database is closed.
         try
         {
-            await _departure.LeaveAsync(cancellationToken);
+            // An election can take longer than the host allows for a stop, so the departure has a timeout of its own.
+            await _departure.LeaveAsync(CancellationToken.None);
         }
         finally
         {
+            using var timeout = new CancellationTokenSource(ServiceHost.ShutdownTimeout);
             try
             {
-                await _consensus.ShutdownAsync(cancellationToken);
+                await _consensus.ShutdownAsync(timeout.Token);
             }
             finally
             {
                 try
                 {
                     await _network.DisposeAsync();
-                    await _departure.FinishAsync(cancellationToken);
+                    await _departure.FinishAsync(timeout.Token);
                 }
                 finally
                 {

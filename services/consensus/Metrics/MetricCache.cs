@@ -19,6 +19,9 @@ public sealed record PingValue(string PeerName, string IpfsId, IReadOnlyList<str
     /// <summary>Whether the peer says that its IPFS daemon has stopped answering. Peers of older versions never say so.</summary>
     public bool IsDaemonDown { get; init; }
 
+    /// <summary>Whether the peer says that its IPFS daemon has no free space. Peers of older versions never say so.</summary>
+    public bool IsFull { get; init; }
+
     /// <summary>Reads the value; what cannot be read is unknown.</summary>
     public static PingValue Parse(string value)
     {
@@ -34,6 +37,7 @@ public sealed record PingValue(string PeerName, string IpfsId, IReadOnlyList<str
             return new PingValue(Text(root, "peer_name") is { Length: > 0 } name ? name : Text(root, "peername"), Text(root, "ipfs_id"), addresses)
             {
                 IsDaemonDown = root.TryGetProperty("ipfs_down", out var down) && down.ValueKind == JsonValueKind.True,
+                IsFull = root.TryGetProperty("ipfs_full", out var full) && full.ValueKind == JsonValueKind.True,
             };
         }
         catch (JsonException)

@@ -1,4 +1,7 @@
 using Cluster.Consensus.Alerts;
+using Cluster.Hosting;
+using Cluster.Hosting.Workers;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Peerset;
 
@@ -14,5 +17,9 @@ internal static class MembersRegistration
         services.AddSingleton<PeersetService>();
         services.AddSingleton<AlertList>();
         services.AddSingleton<AlertHandler>();
+        if (!options.ConnectsIpfsDaemons)
+            return;
+        services.AddServiceClient(ServiceName.Connector, static channel => new V1.Connector.ConnectorClient(channel));
+        services.AddWorker<IpfsPeeringWorker>();
     }
 }

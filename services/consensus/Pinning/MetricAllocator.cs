@@ -52,8 +52,26 @@ public sealed class MetricAllocator(
         catch (AllocationException e)
         {
             ClusterLog.NotEnoughCandidates(logger, pin.Cid.IsDefined ? pin.Cid.ToString() : "b", e.Message + Describe(request));
-            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Message, e);
+            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Message + DescribeFullPeers(request), e);
         }
+    }
+
+    /// <summary>Returns the sentences that follow v1.1.6's error if peers are full.</summary>
+    private string DescribeFullPeers(AllocationRequest request)
+    {
+        const int MaxNames = 5;
+        List<string> names =
+        [
+            .. metrics.Latest("ping").Select(ping => ping.Peer).Except(request.Current)
+                .Where(peer => metrics.PingOf(peer).IsFull && IsEligible(peer))
+                .Select(peer => metrics.PingOf(peer).PeerName is { Length: > 0 } name ? $"\"{name}\"" : peer.ToString())
+                .Order(StringComparer.Ordinal),
+        ];
+        if (names.Count == 0)
+            return "";
+        var more = names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "";
+        var subject = names.Count == 1 ? $"Peer {names[0]} is full" : $"Peers {string.Join(", ", names.Take(MaxNames))}{more} are full";
+        return $" {subject}. Free space with \"ipfs-cluster-ctl ipfs gc\", raise Datastore.StorageMax, or add a peer.";
     }
 
     /// <summary>Returns a line for each peer that is up: whether it can be allocated to, and otherwise why not.</summary>

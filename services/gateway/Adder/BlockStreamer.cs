@@ -29,6 +29,8 @@ internal sealed class BlockStreamer : IAsyncDisposable
     // A small add reports the failure of all peers at its end, a larger one immediately.
     private const long EarlyFailureBytes = 4 * 1024 * 1024;
 
+    private const int MaxNamedPeers = 3;
+
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
 
     private readonly List<BlockDestination> _destinations = [];
@@ -172,7 +174,9 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private void ThrowIfAllFailed()
     {
         if (_destinations.Exists(destination => destination.HasActivePeer)) return;
-        // A full disk is the one reason that the user can do something about.
+        // A lack of space is the one reason that the user can do something about.
+        string[] fullPeers = [.. Failures.Select(failure => failure.Reason).Where(IpfsUploads.FullPeerError.Matches).Take(MaxNamedPeers)];
+        if (fullPeers.Length > 0) throw new AddException($"{AllFailed}: {string.Join("; ", fullPeers)}");
         string? full = Failures.Select(failure => failure.Reason).FirstOrDefault(IsDiskFull);
         throw new AddException(full is null ? AllFailed : $"{AllFailed}: the disk of the IPFS daemon is full: {full}");
     }

@@ -26,6 +26,7 @@ public sealed class MonitorWorker : BackgroundService
     private readonly ILogger _logger;
     private readonly InformerLoop _ping;
     private readonly IReadOnlyList<InformerLoop> _informers;
+    private volatile bool _isFull;
 
     public MonitorWorker(
         MonitorOptions settings, PeerMonitor hub, IpfsHealthWatcher daemon, InformerDataSource questions, Meter meter, TimeProvider time, ILogger logger)
@@ -37,7 +38,10 @@ public sealed class MonitorWorker : BackgroundService
         _daemon = daemon;
         _time = time;
         _logger = logger;
-        _ping = Loop(new PingInformer(settings.PeerName, settings.PingInterval, () => _daemon.Identity, () => _daemon.IsUp));
+        _ping = Loop(new PingInformer(settings.PeerName, settings.PingInterval, () => _daemon.Identity, () => _daemon.IsUp)
+        {
+            IsFull = () => _isFull,
+        });
         _informers = [.. Configured(settings, questions, meter).Select(Loop)];
         daemon.IpfsAvailable += () =>
         {
@@ -65,7 +69,7 @@ public sealed class MonitorWorker : BackgroundService
         }
     }
 
-    private static IEnumerable<IInformer> Configured(MonitorOptions settings, InformerDataSource questions, Meter meter)
+    private IEnumerable<IInformer> Configured(MonitorOptions settings, InformerDataSource questions, Meter meter)
     {
         if (settings.Disk is { } disk)
         {
@@ -75,7 +79,11 @@ public sealed class MonitorWorker : BackgroundService
                 disk.MetricType == "reposize" ? DiskMetric.RepoSize : DiskMetric.FreeSpace,
                 disk.MetricTtl.ToTimeSpan(),
                 questions.RepoSizeAsync,
-                published => Volatile.Write(ref weight, published));
+                published =>
+                {
+                    Volatile.Write(ref weight, published);
+                    _isFull = disk.MetricType != "reposize" && published == 0;
+                });
         }
         if (settings.PinQueue is { } queue)
             yield return new PinQueueInformer(queue.WeightBucketSize, queue.MetricTtl.ToTimeSpan(), questions.QueueSizeAsync);

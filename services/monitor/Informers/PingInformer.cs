@@ -20,6 +20,9 @@ public sealed record IpfsIdentity(string Id, IReadOnlyList<string> Addresses);
 /// <param name="isDaemonUp">Returns whether the IPFS daemon responds.</param>
 public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsIdentity?> daemon, Func<bool> isDaemonUp) : IInformer
 {
+    /// <summary>Returns whether the repository of the IPFS daemon was full when it was last measured.</summary>
+    public Func<bool> IsFull { get; init; } = static () => false;
+
     /// <inheritdoc/>
     public string Name => "ping";
 
@@ -52,6 +55,8 @@ public sealed class PingInformer(string peerName, TimeSpan interval, Func<IpfsId
             // A full and a stopped IPFS daemon both lack `freespace`, but only the full one still serves its copies.
             if (identity is not null && !isDaemonUp())
                 json.WriteBoolean("ipfs_down", true);
+            else if (IsFull())
+                json.WriteBoolean("ipfs_full", true);
             json.WriteEndObject();
         }
         return System.Text.Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);

@@ -14,4 +14,11 @@ public sealed class GraceApiService(PinTracker tracker) : GraceService.GraceServ
         await tracker.Sequence.WaitAsync(request.Sequence, context.CancellationToken);
         return new EndGraceResponse { Ended = (uint)tracker.Purge([.. request.Cids.Select(cid => cid.ToCid())]) };
     }
+
+    /// <inheritdoc/>
+    public override Task<EndOldestGraceResponse> EndOldestGrace(EndOldestGraceRequest request, ServerCallContext context)
+    {
+        var (count, bytes) = tracker.EndOldestGrace(long.CreateSaturating(request.Bytes), long.CreateSaturating(request.RepoSize));
+        return Task.FromResult(new EndOldestGraceResponse { Ended = (ulong)count, Bytes = (ulong)bytes });
+    }
 }

@@ -55,6 +55,16 @@ public sealed class FullHolderTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("""{"peer_name":"one","ipfs_id":"ipfs1","ipfs_full":true}""", " Peer \"one\" is full. Free space with")]
+    [InlineData("""{"peer_name":"one","ipfs_id":"ipfs1"}""", "")]
+    public async Task A_rejected_pin_names_the_peers_that_say_they_are_full(string ping, string addition)
+    {
+        Ping(ping);
+        var error = await Assert.ThrowsAsync<ClusterException>(() => _peer.PinAsync(Request(2, Factors(4, 4))));
+        Assert.Equal(addition, error.Message.Split("See logs for more info.")[1].Split(" \"ipfs-cluster-ctl")[0]);
+    }
+
+    [Theory]
     [InlineData("""{"ipfs_id":"ipfs1","ipfs_down":true}""")]
     [InlineData("""{"peer_name":"never had an IPFS daemon"}""")]
     [InlineData(null)]

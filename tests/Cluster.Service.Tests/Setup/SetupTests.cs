@@ -121,9 +121,63 @@ public sealed class SetupTests : IDisposable
         Assert.False(repository.ReadConfiguration().HasUnsyncedBlocks);
         var kubo = JsonNode.Parse(repository.ReadConfiguration().ToString())!;
         Assert.Equal(network == "public", kubo["Bootstrap"]!.AsArray().Count > 0);
+        Assert.Equal(network == "public", kubo["Swarm"]!["AddrFilters"] is JsonArray { Count: > 0 });
         Assert.Equal($"http://127.0.0.1:{_ports.First + 1}", _services["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"]);
         Assert.Contains($"is {network}, not {other}", await RejectAsync(Options() with { Network = other }));
     }
+
+    [KuboTheory]
+    [InlineData("private", false)]
+    [InlineData("private", true)]
+    [InlineData("local", false)]
+    public async Task An_upgrade_of_Kubo_adds_no_public_nodes_to_a_repository(string network, bool whileRunning)
+    {
+        var repository = await PrepareAsync(Options() with { Network = network });
+        var setup = new KuboSetup(Initialize(Options()).Configuration, Options(), _environment, static _ => { });
+        var running = await setup.PrepareAsync([], default);
+
+        // As Kubo 0.36 wrote it.
+        var old = JsonNode.Parse(repository.ReadConfiguration().ToString())!.AsObject();
+        old.Remove("AutoConf");
+        old.Remove("Provide");
+        old["Ipns"]!.AsObject().Remove("DelegatedPublishers");
+        old["Routing"]!.AsObject().Remove("DelegatedRouters");
+        await File.WriteAllTextAsync(Path.Combine(repository.Root, "config"), old.ToString());
+        await File.WriteAllTextAsync(Path.Combine(repository.Root, "version"), "16\n");
+
+        await (whileRunning ? running.BeforeRestart(default) : PrepareAsync(Options()));
+
+        Assert.NotEqual("16", (await File.ReadAllTextAsync(Path.Combine(repository.Root, "version"))).Trim());
+        var upgraded = repository.ReadConfiguration().ToString();
+        Assert.DoesNotContain("\"auto\"", upgraded);
+        Assert.False((bool)JsonNode.Parse(upgraded)!["AutoConf"]!["Enabled"]!);
+    }
+
+    [Theory]
+    [InlineData(true, null, 24)]
+    [InlineData(true, "2h", 2)]
+    [InlineData(false, null, 0)]
+    public void A_new_peer_collects_garbage_only_in_its_own_Kubo(bool withIpfs, string? variable, int hours)
+    {
+        _environment["CLUSTER_KUBO_BINARY"] = Environment.ProcessPath!;
+        if (variable is not null)
+            _environment["CLUSTER_REPLICAS_GCINTERVAL"] = _environment["CLUSTER_REPLICAS_UNPINGRACE"] = variable;
+
+        var replicas = Initialize(Options() with { WithIpfs = withIpfs }).Configuration.Replicas;
+
+        Assert.Equal((hours, hours), (replicas.GcInterval.ToTimeSpan().TotalHours, replicas.UnpinGrace.ToTimeSpan().TotalHours));
+    }
+
+    [Theory]
+    [InlineData("kubo/0.38.2/9fd105a", true)]
+    [InlineData("kubo/0.36.0-rc1/", true)]
+    [InlineData("go-ipfs/0.12.0/06191df", true)]
+    [InlineData("kubo/0.39.0", false)]
+    [InlineData("kubo/0.100.0-dev/abc/docker", false)]
+    [InlineData("js-ipfs/0.18.1", false)]
+    [InlineData("", false)]
+    public void Doctor_names_a_Kubo_that_is_too_old(string agent, bool isTooOld) =>
+        Assert.Equal(isTooOld ? "version" : null, VersionDiagnosis.Check(agent)?.Topic);
 
     [KuboFact]
     public async Task A_lost_repository_is_made_again_only_with_init_and_stays_private()

@@ -15,6 +15,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         new("scrub_bytes_per_second", SettingKind.Integer),
         new("unpin_history", SettingKind.Text),
         new("unpin_grace", SettingKind.Text),
+        new("gc_interval", SettingKind.Text),
     ]);
 
     static Schema ISection<ReplicasSection>.Schema => Keys;
@@ -49,6 +50,12 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
     /// <summary>Time for which the content of a removed pin stays pinned in the IPFS daemon.</summary>
     public GoDuration UnpinGrace { get; init; }
 
+    /// <summary>
+    /// Interval at which the peer collects the garbage of its IPFS daemon; zero for never. With an interval it also collects when space is
+    /// short, and then ends <see cref="UnpinGrace"/> early if that is not enough.
+    /// </summary>
+    public GoDuration GcInterval { get; init; }
+
     /// <summary>Time for which removed records are kept: content in its grace needs its record too.</summary>
     public TimeSpan HistoryTtl => (UnpinHistory > UnpinGrace ? UnpinHistory : UnpinGrace).ToTimeSpan();
 
@@ -68,6 +75,7 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
             ScrubBytesPerSecond = raw["scrub_bytes_per_second"] as long? ?? ScrubBytesPerSecond,
             UnpinHistory = raw.Duration("unpin_history", "replicas", UnpinHistory),
             UnpinGrace = raw.Duration("unpin_grace", "replicas", UnpinGrace),
+            GcInterval = raw.Duration("gc_interval", "replicas", GcInterval),
         };
         if (section.RepairDelay < GoDuration.Zero)
             throw new ConfigurationException("replicas.repair_delay is negative; use 0s or more");
@@ -77,6 +85,8 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
             throw new ConfigurationException("replicas.unpin_history is negative; use 0s or more");
         if (section.UnpinGrace < GoDuration.Zero)
             throw new ConfigurationException("replicas.unpin_grace is negative; use 0s or more");
+        if (section.GcInterval < GoDuration.Zero)
+            throw new ConfigurationException("replicas.gc_interval is negative; use 0s to disable automatic garbage collection");
         if (section.ScrubInterval < GoDuration.Zero)
             throw new ConfigurationException("replicas.scrub_interval is negative; use 0s to disable scrubs");
         if (section.ScrubBytesPerSecond <= 0)
@@ -98,5 +108,6 @@ public sealed record ReplicasSection : ISection<ReplicasSection>
         ["scrub_bytes_per_second"] = ScrubBytesPerSecond,
         ["unpin_history"] = UnpinHistory.ToString(),
         ["unpin_grace"] = UnpinGrace.ToString(),
+        ["gc_interval"] = GcInterval.ToString(),
     };
 }

@@ -1,0 +1,56 @@
+using System.Runtime.CompilerServices;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Space;
+
+/// <summary>
+/// Collects garbage without waiting for running fetches and without undoing them. Their blocks are not pinned yet, so their roots are
+/// linked into Kubo's MFS for the time of the collection. Otherwise a fetch that takes days would begin anew after each one. Thread-safe.
+/// </summary>
+internal sealed class GarbageCollector(KuboClient client, FetchGate fetches, TimeProvider timeProvider, ILogger logger)
+{
+    private const string FetchesPath = "/ipfs-cluster-fetching";
+
+    private static readonly TimeSpan LinkTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Runs a collection and streams what it removes. The caller keeps uploads away.</summary>
+    public async IAsyncEnumerable<RepoGcItem> CollectAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var pause = await fetches.PauseAsync(cancellationToken);
+
+        // A raw block is whole or absent. This also removes the link of a collection that a crash has cut off.
+        Cid[] roots = [.. pause.Interrupted.Where(static cid => cid.Codec != Multicodec.Raw)];
+        await KeepAsync(roots, cancellationToken);
+        try
+        {
+            await foreach (var item in client.RepoGcAsync(cancellationToken))
+                yield return item;
+        }
+        finally
+        {
+            if (roots.Length > 0)
+                await KeepAsync([], CancellationToken.None);
+        }
+    }
+
+    /// <summary>Replaces the linked roots. A failure is only logged, because it costs no more than a second download.</summary>
+    private async Task KeepAsync(Cid[] roots, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(LinkTimeout, timeProvider);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            await client.RemoveFileAsync(FetchesPath, ended.Token);
+            if (roots.Length == 0)
+                return;
+            var directory = LinkDirectory.Create(roots);
+            await client.PutBlockAsync(directory, ended.Token);
+            await client.LinkFileAsync(directory.Cid, FetchesPath, ended.Token);
+        }
+        catch (Exception error) when (error is KuboException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            SpaceLog.FetchesNotKept(logger, roots.Length > 0 ? LogLevel.Warning : LogLevel.Debug, FetchesPath, error.Message);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Space;
+using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Model;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Space;
+
+/// <summary>Three peers that share one view of the cluster and call each other in memory.</summary>
+public sealed class CollectionTurnTests : IAsyncLifetime
+{
+    private readonly PeerId[] _ids = [TestPeer.Id(1), TestPeer.Id(2), TestPeer.Id(3)];
+    private readonly TestPeer _peer = new(wrap: static inner => new FakePeersetConsensus(inner, TestPeer.Id(1)));
+    private readonly Dictionary<PeerId, CollectionTurn> _turns = [];
+    private readonly Dictionary<PeerId, PeerFailure> _failures = [];
+
+    private FakePeersetConsensus Consensus => (FakePeersetConsensus)_peer.Consensus;
+
+    public Task InitializeAsync()
+    {
+        foreach (var id in _ids)
+        {
+            Consensus.Members.Add(id);
+            Consensus.Trust(id);
+            var ping = new Metric { Name = "ping", Peer = id, Value = """{"ipfs_id":"ipfs"}""", Valid = true, Expire = long.MaxValue };
+            _peer.Metrics.Update([ping], []);
+            _turns[id] = new CollectionTurn(new FakePeerCalls(id, this), Consensus, _peer.Metrics);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task Peers_that_keep_claiming_the_turn_all_get_it_but_never_together()
+    {
+        var collecting = 0;
+        await Task.WhenAll(_ids.Select(id => Task.Run(async () =>
+        {
+            for (var done = 0; done < 50;)
+            {
+                done += await _turns[id].TryRunAsync(CollectAsync, default) ? 1 : 0;
+                await Task.Delay(Random.Shared.Next(3));
+            }
+        }))).WaitAsync(TimeSpan.FromMinutes(1));
+
+        async Task CollectAsync()
+        {
+            Assert.Equal(1, Interlocked.Increment(ref collecting));
+            await Task.Yield();
+            Interlocked.Decrement(ref collecting);
+        }
+    }
+
+    [Fact]
+    public async Task The_turn_is_free_again_after_a_failure_and_an_untrusted_peer_cannot_keep_it()
+    {
+        var end = new TaskCompletionSource();
+        var running = _turns[_ids[1]].TryRunAsync(() => end.Task, default);
+        Assert.False(await TryFirstAsync());
+        Consensus.Trusted.Remove(_ids[1]);
+        Assert.True(await TryFirstAsync());
+
+        Consensus.Trust(_ids[1]);
+        end.SetException(new IOException());
+        await Assert.ThrowsAsync<IOException>(() => running);
+        Assert.True(await TryFirstAsync());
+    }
+
+    [Theory]
+    [InlineData(PeerFailure.Unsupported, true)]
+    [InlineData(PeerFailure.Unreachable, true)]
+    [InlineData(PeerFailure.Busy, false)]
+    [InlineData(PeerFailure.TimedOut, false)]
+    public async Task A_slow_peer_puts_a_collection_off_but_an_old_or_dead_one_does_not(PeerFailure failure, bool collects)
+    {
+        _failures[_ids[2]] = failure;
+        Assert.Equal(collects, await TryFirstAsync());
+    }
+
+    private Task<bool> TryFirstAsync() => _turns[_ids[0]].TryRunAsync(static () => Task.CompletedTask, default);
+
+    private sealed class FakePeerCalls(PeerId self, CollectionTurnTests cluster) : IPeerCalls
+    {
+        public PeerId LocalPeer => self;
+
+        public bool IsConnected(PeerId peer) => true;
+
+        public async Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
+            where TRequest : class
+            where TResponse : class
+        {
+            await Task.Yield();
+            return cluster._failures.TryGetValue(peer, out var failure)
+                ? new(new PeerError(failure, "failed"))
+                : new((TResponse)(object)await cluster._turns[peer].HandleAsync(self, new V1.Empty(), cancellationToken));
+        }
+
+        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
+            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
+            where TRequest : class
+            where TResponse : class => throw new NotSupportedException();
+    }
+}
