@@ -45,6 +45,18 @@ public sealed class CopyCommandTests
     }
 
     [Theory]
+    [InlineData("""{"ok":true}""", 0, "2 left")]
+    [InlineData("""{"lastCopies":"2","verifying":"1"}""", 1, "1 pin has no reliable copy")]
+    public async Task A_stop_waits_for_the_copies_that_are_being_hashed(string second, int exit, string error)
+    {
+        var hashing = StubPeer.Json("""{"lastCopies":"2","verifying":"2"}""");
+        await using var peer = new StubPeer(StubPeer.Json(Names), hashing, StubPeer.Json(second));
+        var run = await CtlResult.OfAsync("--host", peer.Host, "peers", "ok-to-stop", "a");
+        Assert.Equal(exit, run.Exit);
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("twin", "Use an ID: x, y")]
     [InlineData("b", "Known peers: a, x, y")]
     [InlineData("", "give the name or the ID")]

@@ -43,7 +43,17 @@ public sealed class MembershipTests(ThreePeerFixture three)
             await Cluster.RemoveAsync(fourth);
         }
 
+        // The others count the fourth peer as a member that is away until it is drained. Later tests need two peers to be a majority.
         await Cluster.WaitUntilCompleteAsync();
+        var drain = new Uri($"api/v1/peers/{fourth.Id}/drain", UriKind.Relative);
+        (await three.First.Peer.Http.PostAsync(drain, null)).EnsureSuccessStatusCode();
+        foreach (var member in Cluster.Members)
+        {
+            await Eventually.HoldsAsync(limit, async () =>
+                (await member.Peer.JsonAsync("api/v1/jobs"))!.ToJsonString().Contains(fourth.Id) ? null : $"{member} lacks the drain");
+        }
+
+        (await three.First.Peer.Http.DeleteAsync(drain)).EnsureSuccessStatusCode();
     }
 
     [Fact]

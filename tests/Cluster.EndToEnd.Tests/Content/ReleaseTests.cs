@@ -115,7 +115,9 @@ public sealed class ReleaseTests : IAsyncLifetime
         await _cluster.WaitUntilCompleteAsync();
         await _cluster.SamePinsetAsync(TimeSpan.FromMinutes(1));
         await AssertKeptAsync();
-        await AssertMovedAsync();
+
+        // One of two peers is no majority, so its allocation was only temporary.
+        await UntilAsync(async () => (await Target.Peer.AllocationsAsync(cid)).SequenceEqual([Source.Id]));
     }
 
     [KuboFact, Trait("Category", "Long")]

@@ -32,6 +32,8 @@ public sealed class OverviewTests
     [Theory]
     [InlineData("", "Unknown")]
     [InlineData("'pins':{'pending':1,'misplaced':1}", "Healthy")]
+    [InlineData("'pins':{'healthy':1},'countOutdated':true", "Unknown")]
+    [InlineData("'pins':{},'problems':[{'type':'PROBLEM_TYPE_NOT_JOINED','severity':'VERDICT_WARNING'}]", "Warning NotJoined:0")]
     [InlineData("'pins':{'degraded':2,'unavailable':1}", "Critical PinsUnavailable:1 PinsDegraded:2")]
     [InlineData("'pins':{},'peers':[{'space':{'usedBytes':899,'capacityBytes':1000}}]", "Healthy")]
     [InlineData("'peers':[{'space':{'usedBytes':900,'capacityBytes':1000},'counts':{'failed':3}}]", "Warning CopiesFailed:3 PeerFull:90")]

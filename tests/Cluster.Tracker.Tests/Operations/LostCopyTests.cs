@@ -1,0 +1,78 @@
+using Cluster.Tracker.Copies;
+using Cluster.Tracker.Operations;
+using Cluster.Tracker.Services;
+using static Cluster.Tracker.Tests.Operations.OperationTrackerFixture;
+
+namespace Cluster.Tracker.Tests.Operations;
+
+/// <summary>What a tracker tells other peers about copies that were lost, were healed or must outlast a stop.</summary>
+public sealed class LostCopyTests
+{
+    private readonly OperationTrackerFixture _peer = new();
+
+    [Fact]
+    public void A_pin_from_before_the_start_may_be_lost_until_it_is_fetched()
+    {
+        _peer.Pass(TimeSpan.FromHours(1));
+        _peer.Restart();
+        _peer.Track(1, created: Start);
+        _peer.Track(2);
+        Assert.Equal((true, false), (MayBeLost(1), MayBeLost(2)));
+
+        // Neither another restart nor a new write of the record changes what is known.
+        _peer.Pass(TimeSpan.FromHours(1));
+        _peer.Restart();
+        _peer.Track(1);
+        Assert.Equal((true, false), (MayBeLost(1), MayBeLost(2)));
+        _peer.Complete(1);
+        Assert.False(MayBeLost(1));
+    }
+
+    [Fact]
+    public void A_copy_that_the_IPFS_daemon_has_lost_stays_lost_while_it_is_fetched_again()
+    {
+        _peer.Track(1);
+        _peer.Complete(1);
+        _peer.Tracker.Observe(CidOf(1), IpfsPinStatus.Unpinned, _peer.Now, _peer.Now);
+        Assert.True(MayBeLost(1));
+        _peer.Recover(1);
+        Assert.Equal((TrackedPinState.Pinning, true), (_peer.State(1), MayBeLost(1)));
+    }
+
+    [Fact]
+    public void A_stop_needs_a_recent_hash_but_not_one_after_each_restart()
+    {
+        var stop = new StopTerms(AfterReleaseDelay: false, TimeSpan.Zero);
+        _peer.Track(1);
+        _peer.Complete(1);
+        Assert.Equal(CopyStatus.Unverified, Confirm(stop));
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty));
+        Assert.Equal((CopyStatus.Confirmed, CopyStatus.TooRecent), (Confirm(stop), Confirm(stop with { AfterReleaseDelay = true })));
+
+        _peer.Pass(TimeSpan.FromHours(1));
+        Assert.Equal((CopyStatus.Confirmed, CopyStatus.Unverified), (Confirm(stop), Confirm(null)));
+        _peer.Pass(_peer.Settings.VerificationTtl);
+        var patient = stop with { Waited = TimeSpan.FromHours(2) };
+        Assert.Equal((CopyStatus.Unverified, CopyStatus.Confirmed), (Confirm(stop), Confirm(patient)));
+        _peer.Tracker.RequestCheck(CidOf(1));
+        Assert.Equal(CopyStatus.Unverified, Confirm(patient));
+
+        CopyStatus Confirm(StopTerms? terms) => _peer.Tracker.ConfirmCopy(CidOf(1), false, ipfsUpSince: _peer.Now, _peer.Now, terms);
+    }
+
+    [Fact]
+    public void Healings_are_counted_from_the_start_of_a_scrub_and_listed_once()
+    {
+        var healings = new HealingHistory(new FakeTimeProvider());
+        healings.TryRecord(CidOf(1), "rot", static () => true);
+        healings.OnScrubStarted(null);
+        healings.TryRecord(CidOf(2), "rot", static () => true);
+        Assert.False(healings.TryRecord(CidOf(3), "rot", static () => false));
+        healings.OnScrubStarted(CidOf(1));
+        Assert.Equal((1UL, 0UL, 1UL), (healings.Count(null), healings.Count(CidOf(1)), healings.Count(CidOf(2))));
+        var all = healings.ListAfter(0);
+        Assert.Equal([all[1]], healings.ListAfter(all[0].Number));
+    }
+
+    private bool MayBeLost(int number) => CopyReportMapper.ToMessage(_peer.View(number).Pin!, TimeSpan.Zero, _peer.Now)!.MayBeLost;
+}
