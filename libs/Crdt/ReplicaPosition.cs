@@ -15,11 +15,20 @@ public static class ReplicaPosition
         // A root may become a head between two scans, and a head may be covered by a root.
         var heads = HeadsBroadcast.Encode(
             [.. Scan(store, CrdtKeys.Roots).Union(Scan(store, CrdtKeys.Heads)).Union(Scan(store, CrdtKeys.Roots))]);
-        var missing = HeadsBroadcast.Encode([.. Scan(store, CrdtKeys.Missing).Take(HeadsBroadcast.MaxHeads)]);
+        return FromHeads(heads, ReadMissing(store));
+    }
+
+    /// <summary>Returns the position of a replica that has these heads and lacks these blocks, both given as broadcasts.</summary>
+    public static byte[] FromHeads(ReadOnlySpan<byte> heads, ReadOnlySpan<byte> missing = default)
+    {
         byte[] position = [0, 0, 0, 0, .. heads, .. missing];
         BinaryPrimitives.WriteInt32LittleEndian(position, heads.Length);
         return position;
     }
+
+    /// <summary>Returns the blocks that a replica lacks, as a broadcast.</summary>
+    public static byte[] ReadMissing(ICrdtTransaction store) =>
+        HeadsBroadcast.Encode([.. Scan(store, CrdtKeys.Missing).Take(HeadsBroadcast.MaxHeads)]);
 
     /// <summary>Returns whether a replica has merged all nodes of a position. False in doubt, and for a malformed position.</summary>
     public static bool IsIncluded(ICrdtTransaction store, ReadOnlySpan<byte> position)

@@ -8,6 +8,9 @@ public sealed record ClusterOptions
     /// <summary>Shown in ids and statuses.</summary>
     public string PeerName { get; init; } = string.Empty;
 
+    /// <summary>The secret of the cluster; empty if it has none.</summary>
+    public ReadOnlyMemory<byte> Secret { get; init; }
+
     /// <summary>Default for replication factors of 0 in a request.</summary>
     public ReplicationFactors DefaultReplication { get; init; } = ReplicationFactors.AllPeers;
 

@@ -155,6 +155,7 @@ internal static class ConsensusRegistration
         return new ClusterOptions
         {
             PeerName = cluster.PeerName,
+            Secret = cluster.Secret,
             DefaultReplication = cluster.Replication,
             FollowerMode = cluster.FollowerMode,
             DisableRepinning = cluster.DisableRepinning,

@@ -45,6 +45,6 @@ public static class FeatureRegistration
         services.AddUndo();
         services.AddSpace(options);
         services.AddEvents(identity);
-        services.AddUsers(options);
+        services.AddUsers(identity, options);
     }
 }

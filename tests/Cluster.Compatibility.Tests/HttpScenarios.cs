@@ -14,7 +14,14 @@ internal static class HttpScenarios
         [("rest/ipfs-down", "now the daemon unpins")] = Allocations,
         [("rest3/peer-killed", "#37 list")] = "a holder that has left the peerset is listed with an error; v1.1.6 shows its pins as remote only",
         [("rest3/status", "the same, local")] = Allocations,
+        [("rest/routing", "semicolon in the query")] = IgnoredFilter,
+        [("rest/routing", "bad percent encoding in the query")] = IgnoredFilter,
+        [("rest/status-filters", "the first of two filters counts")] = IgnoredFilter,
+        [("rest/status-filters", "cids: the filter is ignored")] = IgnoredFilter,
+        [("rest/status-filters", "cids: even a bad filter")] = IgnoredFilter,
     };
+
+    private const string IgnoredFilter = "a filter is applied or rejected; v1.1.6 skips it and lists too much";
 
     private const string Allocations = "the allocations of what is not in the pinset are an empty list, not null";
 

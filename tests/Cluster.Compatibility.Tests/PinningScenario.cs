@@ -8,12 +8,17 @@ namespace Cluster.Compatibility.Tests;
 /// </summary>
 internal static class PinningScenario
 {
+    private const string IgnoredFilter = "a filter is applied or rejected; v1.1.6 skips what it does not understand";
+
     // Single steps that differ, with the status that is right here and the reason.
     private static readonly Dictionary<string, (int Status, string Reason)> Steps = new()
     {
         ["DELETE /pins"] = (405, "the path exists, the method does not; v1.1.6 answers 404 here and 405 for other methods"),
         ["GET /"] = (404, "v1.1.6 redirects to the same address for ever"),
         ["GET /token"] = (405, "the path exists, the method does not"),
+        ["list: name=apple&match=nonsense"] = (400, IgnoredFilter),
+        ["list: status=pinned,nonsense"] = (400, IgnoredFilter),
+        ["list: nonsense=x"] = (400, IgnoredFilter),
     };
 
     // Lists that v1.1.6 answers by rules of its own.

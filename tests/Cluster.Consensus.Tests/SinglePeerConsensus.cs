@@ -31,6 +31,12 @@ public sealed class SinglePeerConsensus : IConsensus
     /// <inheritdoc/>
     public PinStore State { get; }
 
+    /// <summary>Stands in for the other peers when the peer catches up.</summary>
+    public Func<Task<PeerContact>> CatchUp { get; set; } = () => Task.FromResult(PeerContact.Current);
+
+    /// <inheritdoc/>
+    public Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken) => CatchUp();
+
     /// <inheritdoc/>
     public Task ReadyAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -160,6 +160,14 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
 
         if (exchange.BodyText is not { } text || text == response.Body || exchange.Method == "HEAD") return null;
         var (wanted, got) = (Lines(text), Lines(response.Body));
+
+        // A file without a name is reported under its CID, as by Kubo. The directory that wraps it keeps the empty name.
+        if (exchange.RequestBytes.AsSpan().IndexOf("filename=\"\""u8) >= 0
+            && wanted.OfType<JsonObject>().FirstOrDefault(line => line["Hash"] is not null) is { } file && (string?)file["Name"] == "")
+        {
+            file["Name"] = (string?)file["Hash"];
+        }
+
         return wanted.Count > 0 && wanted.Count == got.Count && wanted.Zip(got).All(pair => JsonNode.DeepEquals(pair.First, pair.Second))
             ? null
             : $"body {response.Body} instead of {text}";

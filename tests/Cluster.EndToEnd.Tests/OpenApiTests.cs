@@ -9,6 +9,9 @@ public sealed class OpenApiTests
     [Fact]
     public Task The_OpenAPI_file_and_the_reference_are_not_stale() => RunAsync("--check");
 
+    [Fact]
+    public Task The_OpenAPI_files_pass_the_default_rules_of_Redocly() => RunAsync("--lint");
+
     [KuboFact]
     public async Task Every_operation_responds_as_the_served_OpenAPI_file_says()
     {

@@ -32,6 +32,24 @@ public sealed class FuzzTests
     public void Queries_of_an_add() => FuzzRunner.Run(
         Query, [.. Texts("name=x&replication=1&raw-leaves=true&cid-version=1&chunker=size-1&expire-in=1h&meta-a=b", "shard=1&shard-size=5&origins=/ip4/1.2.3.4/tcp/1/p2p/12D3KooWHfVCWrdyYBK6RtzKWwcUJv2mZTfLHi4aRXhpHZrgKpsf")], Iterations, 5);
 
+    [Fact]
+    public void Queries_of_a_list_of_requests() => FuzzRunner.Run(ListQuery, [.. Texts("meta[a]=b&meta={\"c\":\"d\"}&status=pinned&status=failed&cid=bafkqaalb&limit=3&match=exact")], Iterations, 6);
+
+    [Fact]
+    public void Upload_urls() => FuzzRunner.Run(static data => Gateway.PublicApi.Uploads.UploadEndpoint.ParseSecret(Encoding.Latin1.GetString(data)), [.. Texts("CgQKAggBEgJhYhoCCAEiAQA")], Iterations, 7);
+
+    private static void ListQuery(ReadOnlySpan<byte> data)
+    {
+        try
+        {
+            Assert.InRange(PinningService.PinListQuery.Parse(GoQuery.Parse(Encoding.UTF8.GetString(data))).Limit, 0u, 1000u);
+        }
+        catch (FormatException error)
+        {
+            Assert.NotEqual("", error.Message);
+        }
+    }
+
     private static IEnumerable<byte[]> Texts(params string[] texts) => texts.Select(Encoding.UTF8.GetBytes);
 
     private static void Multipart(ReadOnlySpan<byte> data)

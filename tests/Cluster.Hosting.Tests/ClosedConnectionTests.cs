@@ -1,17 +1,21 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Reflection;
 using Cluster.Hosting.Clients;
+using Google.Protobuf.Reflection;
 
 namespace Cluster.Hosting.Tests;
 
 public class ClosedConnectionTests
 {
+    private const string Idempotent = "http://localhost/ipfscluster.v1.Cluster/Id";
+
     [Fact]
     public async Task A_unary_call_on_a_connection_that_is_just_closed_is_sent_again()
     {
         using var closing = new FailFirstRequestHandler(new HttpProtocolException(0, "closed", null));
         using var invoker = new HttpMessageInvoker(new ConnectionRetryHandler(closing));
-        using var request = new HttpRequestMessage(HttpMethod.Post, "http://localhost/") { Content = new PushUnaryContentOfTest() };
+        using var request = new HttpRequestMessage(HttpMethod.Post, Idempotent) { Content = new PushUnaryContentOfTest() };
         using var response = await invoker.SendAsync(request, CancellationToken.None);
         Assert.Equal((HttpStatusCode.OK, 2), (response.StatusCode, closing.Requests));
     }
@@ -21,7 +25,7 @@ public class ClosedConnectionTests
     {
         using var breaking = new FailFirstRequestHandler(new IOException("broken pipe"));
         using var invoker = new HttpMessageInvoker(new ConnectionRetryHandler(breaking));
-        using var request = new HttpRequestMessage(HttpMethod.Post, "http://localhost/") { Content = new PushUnaryContentOfTest() };
+        using var request = new HttpRequestMessage(HttpMethod.Post, Idempotent) { Content = new PushUnaryContentOfTest() };
         using var response = await invoker.SendAsync(request, CancellationToken.None);
         Assert.Equal((HttpStatusCode.OK, 2), (response.StatusCode, breaking.Requests));
     }
@@ -31,7 +35,7 @@ public class ClosedConnectionTests
     {
         using var breaking = new FailFirstRequestHandler(new SocketException((int)SocketError.NotConnected));
         using var invoker = new HttpMessageInvoker(new ConnectionRetryHandler(breaking));
-        using var request = new HttpRequestMessage(HttpMethod.Post, "http://localhost/") { Content = new PushUnaryContentOfTest() };
+        using var request = new HttpRequestMessage(HttpMethod.Post, Idempotent) { Content = new PushUnaryContentOfTest() };
         using var response = await invoker.SendAsync(request, CancellationToken.None);
         Assert.Equal((HttpStatusCode.OK, 2), (response.StatusCode, breaking.Requests));
     }
@@ -41,10 +45,29 @@ public class ClosedConnectionTests
     {
         using var closing = new FailFirstRequestHandler(new HttpProtocolException(0, "closed", null));
         using var invoker = new HttpMessageInvoker(new ConnectionRetryHandler(closing));
-        using var request = new HttpRequestMessage(HttpMethod.Post, "http://localhost/") { Content = new ByteArrayContent([1]) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, Idempotent) { Content = new ByteArrayContent([1]) };
         var error = await Assert.ThrowsAsync<HttpRequestException>(() => invoker.SendAsync(request, CancellationToken.None));
         Assert.Equal(1, closing.Requests);
         Assert.Equal(SocketError.ConnectionReset, Assert.IsType<SocketException>(error.InnerException).SocketErrorCode);
+    }
+
+    [Fact]
+    public async Task A_call_that_is_not_idempotent_is_sent_once()
+    {
+        using var breaking = new FailFirstRequestHandler(new IOException("broken pipe"));
+        using var invoker = new HttpMessageInvoker(new ConnectionRetryHandler(breaking));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "http://localhost/ipfscluster.api.v1.UserService/CreateKey") { Content = new PushUnaryContentOfTest() };
+        await Assert.ThrowsAsync<HttpRequestException>(() => invoker.SendAsync(request, CancellationToken.None));
+        Assert.Equal(1, breaking.Requests);
+    }
+
+    [Fact]
+    public void Every_name_that_is_marked_idempotent_exists()
+    {
+        var services = typeof(Contracts.KeySecret).Assembly.GetTypes().Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static))
+            .Where(property => property?.PropertyType == typeof(ServiceDescriptor)).Select(property => (ServiceDescriptor)property!.GetValue(null)!).ToArray();
+        Assert.Empty(IdempotentMethods.Services.Except(services.Select(service => service.FullName)));
+        Assert.Empty(IdempotentMethods.Methods.Except(services.SelectMany(service => service.Methods, (service, method) => $"{service.FullName}/{method.Name}")));
     }
 
     [Fact]
@@ -52,7 +75,7 @@ public class ClosedConnectionTests
     {
         using var closing = new FailFirstRequestHandler(new HttpProtocolException(2, "a fault", null));
         using var invoker = new HttpMessageInvoker(new ConnectionRetryHandler(closing));
-        using var request = new HttpRequestMessage(HttpMethod.Post, "http://localhost/") { Content = new PushUnaryContentOfTest() };
+        using var request = new HttpRequestMessage(HttpMethod.Post, Idempotent) { Content = new PushUnaryContentOfTest() };
         var error = await Assert.ThrowsAsync<HttpRequestException>(() => invoker.SendAsync(request, CancellationToken.None));
         Assert.IsType<HttpProtocolException>(error.InnerException);
         Assert.Equal(1, closing.Requests);

@@ -126,6 +126,19 @@ public sealed class LoggingTests
         Assert.EndsWith(string.Format(CultureInfo.InvariantCulture, end, line), Encoding.UTF8.GetString(stream.ToArray()), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("got {0}", "a\n2026\tERROR\r\u001b[2J\u0085\u202eü", "got a\\n2026\\tERROR\\r\\u001b[2J\\u0085\\u202eü\n")]
+    [InlineData("{0}", "access\n", "access\n\n")]
+    [InlineData("listening on:\n{0}", "  a\n  b\u001b", "listening on:\n  a\n  b\\u001b\n")]
+    public void Only_the_template_of_a_message_can_add_lines(string template, string value, string end)
+    {
+        using var stream = new MemoryStream();
+        using (var output = new LogOutput([stream], LogFormat.Plain, [], TimeProvider.System))
+        using (var provider = new FacilityLoggerProvider(LogLevels.Default, output))
+            LoggerMessage.Define<string>(LogLevel.Error, default, template)(provider.CreateLogger("restapi"), value, null);
+        Assert.EndsWith($"\t{end}", Encoding.UTF8.GetString(stream.ToArray()), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_log_that_is_not_read_neither_blocks_nor_loses_lines_silently()
     {

@@ -1,4 +1,5 @@
 using Cluster.Pinset.RaftStore;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Pinset.Transfer;
 
 namespace Cluster.Pinset.Tests;
@@ -37,9 +38,33 @@ public sealed class DamageTests : IDisposable
         bytes[bytes.Length / 2] ^= 1;
         File.WriteAllBytes(table, bytes);
 
-        var (count, errors) = StateSalvage.Run(_fixture.Database.Path, Stream.Null, CancellationToken.None);
+        var (count, errors, _) = StateSalvage.Run(_fixture.Database.Path, Stream.Null, CancellationToken.None);
         Assert.InRange(count, 4700, 4999);
         Assert.NotEmpty(errors);
+    }
+
+    [Fact]
+    public async Task A_salvage_has_users_but_no_keys_and_keeps_the_apis_closed()
+    {
+        var user = new User("root", UserRole.Admin, DateTimeOffset.UnixEpoch);
+        _fixture.Put(user.ToPin(), new ApiKey(new('a', 64), user.Name, user.Created, user.Created).ToPin());
+        using MemoryStream export = new(), salvaged = new();
+        await StateExport.RunAsync(_fixture.Store, export, CancellationToken.None);
+        _fixture.Database.Dispose();
+        Assert.True(StateSalvage.Run(_fixture.Database.Path, salvaged, CancellationToken.None).IsClosed);
+
+        using var fresh = new StoreFixture();
+        Assert.Equal(0, await ImportAsync(salvaged));
+        Assert.True(fresh.Store.Access.Current is { IsClosed: true, Keys: [], Users.Count: 1 });
+        Assert.Equal(1, await ImportAsync(export));
+
+        async Task<int> ImportAsync(MemoryStream input)
+        {
+            var keys = 0;
+            input.Position = 0;
+            await StateImport.RunAsync(fresh.Store, input, new() { OnKey = () => keys++ }, CancellationToken.None);
+            return keys;
+        }
     }
 
     [Fact]

@@ -18,6 +18,8 @@ const unknown = CID.parse('bafkreiczzz7f5svxhq5pz2m3v5oxvt5rzhpvlzqvqbwlbqcmrzb5
 const plain = value => JSON.parse(JSON.stringify(value ?? null, (key, v) => CID.asCID(v)?.toString() ?? (v?.['/'] && Object.keys(v).length === 1 ? v['/'] : typeof v === 'bigint' ? Number(v) : v)))
 
 const added = ({ path, cid, size }) => ({ path, cid, size })
+// Content without a name is reported under its CID, as by Kubo. v1.1.6 left the path empty.
+const nameless = call => ({ ...recorded.get(call), path: recorded.get(call).cid })
 let hello, dag
 let failed = 0
 
@@ -39,11 +41,11 @@ async function check (call, perform, expected = recorded.get(call)) {
   }
 }
 
-await check("add('hello')", async () => { const one = await ipfs.add(`hello ${name}`); hello = one.cid; return added(one) })
+await check("add('hello')", async () => { const one = await ipfs.add(`hello ${name}`); hello = one.cid; return added(one) }, nameless("add('hello')"))
 await check('add({path, content})', async () => added(await ipfs.add({ path: 'x.txt', content: `named ${name}` })))
 await check('add(..., {wrapWithDirectory, cidVersion: 1, rawLeaves})',
   async () => added(await ipfs.add({ path: 'x.txt', content: `named ${name}` }, { wrapWithDirectory: true, cidVersion: 1, rawLeaves: true })))
-await check('add(..., {pin: false})', async () => added(await ipfs.add(`unpinned ${name}`, { pin: false })))
+await check('add(..., {pin: false})', async () => added(await ipfs.add(`unpinned ${name}`, { pin: false })), nameless('add(..., {pin: false})'))
 // v1.1.6 sent an error and the result in one response.
 await check('add(..., {onlyHash: true})', () => ipfs.add(`hash only ${name}`, { onlyHash: true }),
   { name: 'HTTPError', message: 'only-hash is not supported when adding to cluster', status: 500 })
@@ -56,7 +58,8 @@ await check('addAll(directory, {wrapWithDirectory, hashAlg, chunker, trickle})',
   [{ path: 'top/a.txt', content: 'js a' }, { path: 'top/sub/b.txt', content: 'js b' }], { wrapWithDirectory: true, chunker: 'size-2', trickle: true }))).map(added))
 await check('add with mode and mtime', async () => added(await ipfs.add({ path: 'm', content: 'mm', mode: 0o644, mtime: { secs: 1700000000, nsecs: 5 } })))
 await check("add(..., {chunker: 'bogus'})", () => ipfs.add('x', { chunker: 'bogus' }))
-await check('add a stream', async () => added(await ipfs.add((async function * () { yield Buffer.from('part1 '); yield Buffer.from('part2') })())))
+await check('add a stream', async () => added(await ipfs.add((async function * () { yield Buffer.from('part1 '); yield Buffer.from('part2') })())),
+  nameless('add a stream'))
 
 await check('pin.add(cid)', () => ipfs.pin.add(hello))
 await check('pin.add(cid, {recursive: false})', () => ipfs.pin.add(hello, { recursive: false }))

@@ -45,6 +45,8 @@ internal static class StateImportCommand
         var peer = await OfflinePeer.LoadAsync(invocation, run, invocation.Text("consensus"), cancellationToken);
         await using var input = await OpenAsync(invocation, cancellationToken);
         var options = OptionsOf(invocation) with { Defaults = new(peer.Configuration.Cluster.Replication, peer.Id) };
+        var keys = 0;
+        options = options with { OnKey = () => Interlocked.Increment(ref keys) };
         ulong count;
         try
         {
@@ -62,6 +64,8 @@ internal static class StateImportCommand
 
         StateCommandLog.Imported(logger);
         StateCommandLog.ImportedPins(logger, count);
+        if (keys > 0)
+            StateCommandLog.ImportedKeys(logger, keys);
         if (count == 0)
             StateCommandLog.EmptyInput(logger);
         return 0;

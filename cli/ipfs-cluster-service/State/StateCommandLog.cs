@@ -50,6 +50,16 @@ internal static partial class StateCommandLog
     [LoggerMessage(8215, LogLevel.Warning, "salvaged {Count} entries; pins may be missing, and removed ones may be among them")]
     internal static partial void Salvaged(ILogger service, int count);
 
+    [LoggerMessage(
+        8290,
+        LogLevel.Warning,
+        "the export has no keys, because revoked ones could be among them. After the import, set basic_auth_credentials in api.restapi, "
+        + "sign in with that password, check 'users ls' and create new keys")]
+    internal static partial void KeysLeftOut(ILogger service);
+
+    [LoggerMessage(8291, LogLevel.Warning, "imported {Count} keys. Any that were revoked since the export work again: check 'keys ls'")]
+    internal static partial void ImportedKeys(ILogger service, int count);
+
     [LoggerMessage(8216, LogLevel.Information, "imported {Count} pins")]
     internal static partial void ImportedPins(ILogger service, ulong count);
 

@@ -66,10 +66,12 @@ internal static class StateManager
     /// <summary>Exports what is readable of a damaged pinset; returns the number of entries.</summary>
     public static long Salvage(OfflinePeer peer, Stream output, ILogger service, CancellationToken cancellationToken)
     {
-        var (count, errors) = StateSalvage.Run(peer.DatabasePath, output, cancellationToken);
+        var (count, errors, isClosed) = StateSalvage.Run(peer.DatabasePath, output, cancellationToken);
         foreach (var error in errors)
             StateCommandLog.Skipped(service, error);
         StateCommandLog.Salvaged(service, count);
+        if (isClosed)
+            StateCommandLog.KeysLeftOut(service);
         return count;
     }
 

@@ -5,8 +5,8 @@ namespace Cluster.Hosting.Clients;
 
 /// <summary>
 /// Repeats unary calls whose connection is lost because the other service restarts: broken, or closed gracefully (GOAWAY with NO_ERROR, which gRPC would report
-/// as an internal error). Other calls fail with UNAVAILABLE, as callers expect for a restart. Calls between the services are idempotent, so that repeating them
-/// is safe.
+/// as an internal error). Other calls fail with UNAVAILABLE, as callers expect for a restart. A call that may have arrived is repeated only if it is one of the
+/// <see cref="IdempotentMethods"/>.
 /// </summary>
 internal sealed class ConnectionRetryHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
@@ -23,7 +23,7 @@ internal sealed class ConnectionRetryHandler(HttpMessageHandler inner) : Delegat
             {
                 return await base.SendAsync(request, cancellationToken);
             }
-            catch (HttpRequestException e) when (attempt < Attempts && (IsGracefulClose(e) || IsBroken(e)) && IsRetryable(request))
+            catch (HttpRequestException e) when (attempt < Attempts && (IsGracefulClose(e) || IsBroken(e)) && IsRetryable(request) && IsIdempotent(request))
             {
                 // Over another connection: the next attempt waits until the service listens again.
             }
@@ -44,6 +44,8 @@ internal sealed class ConnectionRetryHandler(HttpMessageHandler inner) : Delegat
     /// <summary>Whether an existing connection was lost. Failed connects have been retried already.</summary>
     private static bool IsBroken(HttpRequestException e) =>
         e.HttpRequestError != HttpRequestError.ConnectionError && e.InnerException is IOException and not HttpProtocolException;
+
+    private static bool IsIdempotent(HttpRequestMessage request) => IdempotentMethods.Contains(request.RequestUri!.AbsolutePath);
 
     /// <summary>Whether the request can be sent again: only the single message of a unary call can.</summary>
     private static bool IsRetryable(HttpRequestMessage request) =>

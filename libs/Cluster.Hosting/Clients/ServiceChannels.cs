@@ -104,7 +104,7 @@ public sealed class ServiceChannels : IDisposable
         }
 
         var channel = GrpcChannel.ForAddress(address, options);
-        var invoker = channel.Intercept(new DeadlineInterceptor(clock), new EndedStreamInterceptor());
+        var invoker = channel.Intercept(new DeadlineInterceptor(clock), new EndedStreamInterceptor(), new InterruptedCallInterceptor());
         if (endpoint is ServiceEndpoint.Tcp && token is { } bearer)
             invoker = invoker.Intercept(headers => CopyWith(headers, "authorization", "Bearer " + bearer.Value));
         if (Tracing.IsEnabled)

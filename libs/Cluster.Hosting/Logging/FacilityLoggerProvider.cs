@@ -47,7 +47,7 @@ public sealed class FacilityLoggerProvider : ILoggerProvider
         {
             if (!IsEnabled(logLevel))
                 return;
-            output.Write(logLevel, facility, LogPlaces.Find(eventId), formatter(state, exception), Fields(exception, logLevel));
+            output.Write(logLevel, facility, LogPlaces.Find(eventId), LogText.Escape(formatter(state, exception), state), Fields(exception, logLevel));
         }
 
         private IReadOnlyList<KeyValuePair<string, string>> Fields(Exception? exception, LogLevel logLevel)

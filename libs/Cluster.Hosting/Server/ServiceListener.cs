@@ -17,8 +17,8 @@ internal sealed class ServiceListener(
         kestrel.Limits.MaxRequestBodySize = null;
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;
-        // One connection carries all calls of another service.
-        kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
+        // One connection carries all calls of another service, among them one for each watch of the gateway's clients.
+        kestrel.Limits.Http2.MaxStreamsPerConnection = 10_000;
         kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
         kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
         kestrel.RequestHeaderEncodingSelector = AuthorityEncoding.Select;

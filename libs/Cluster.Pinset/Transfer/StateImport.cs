@@ -22,8 +22,13 @@ public sealed record StateImportOptions
     /// <summary>Bytes of one entry at most.</summary>
     public int MaxEntryBytes { get; init; } = 16 << 20;
 
+    /// <summary>Called for each key of a user in the input, from any thread.</summary>
+    public Action? OnKey { get; init; }
+
     internal Pin Apply(Pin pin)
     {
+        if (OnKey is not null && SystemRecords.AccessRecordCodec.ReadKey(pin) is not null)
+            OnKey();
         if (ReplicationMinimum > 0)
             pin = pin with { Options = pin.Options with { Replication = pin.Options.Replication with { Minimum = ReplicationMinimum } } };
         if (ReplicationMaximum > 0)

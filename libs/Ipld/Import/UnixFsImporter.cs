@@ -121,7 +121,9 @@ internal sealed class UnixFsImporter
         var slash = stored.LastIndexOf('/');
         var parent = slash < 0 ? root : await root.MakePathAsync(stored[..slash], cancellationToken).ConfigureAwait(false);
         parent.Put(stored[(slash + 1)..], added.Cid, added.CumulativeSize);
-        await OutputAsync(path, added.Cid, added.CumulativeSize, cancellationToken).ConfigureAwait(false);
+        // Kubo reports a file without a name under its CID, and JavaScript clients build their links from that.
+        var reported = _options.FollowsKubo && _outputPrefix.Length == 0 ? stored : path;
+        await OutputAsync(reported, added.Cid, added.CumulativeSize, cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask<DagRoot> AddFileAsync(string path, ImportPart part, CancellationToken cancellationToken)

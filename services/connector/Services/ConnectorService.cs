@@ -102,6 +102,10 @@ public sealed class ConnectorService(
             var resolved = await client.ResolveAsync(request.Path, limit.Token);
             return new ResolveResponse { Cid = resolved.Cid.ToByteString(), Path = resolved.Path };
         }
+        catch (KuboResponseException error) when (PathErrors.GetCode(error.DaemonMessage ?? "") is { } code)
+        {
+            throw new RpcException(new Status(code, error.Message));
+        }
         catch (OperationCanceledException) when (!cancelled.IsCancellationRequested)
         {
             throw new RpcException(new Status(
@@ -220,7 +224,12 @@ public sealed class ConnectorService(
     public override Task<ProvidersResponse> FindProviders(ProvidersRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         var providers = await client.FindProvidersAsync(request.Cid.ToCid(), MaxProviders, ProvidersTimeout, cancelled);
-        return new ProvidersResponse { Providers = { providers.Select(node => new IpfsId { Id = node.Key, Addresses = { node.Value } }) } };
+
+        // Kubo remembers that it has announced a CID, also after it has collected the blocks.
+        var absent = providers.Count > 0 && await client.ReadLocalBlockAsync(request.Cid.ToCid(), cancelled) is null
+            ? (await client.IdAsync(cancelled)).Id.ToString()
+            : null;
+        return new ProvidersResponse { Providers = { providers.Where(node => node.Key != absent).Select(node => new IpfsId { Id = node.Key, Addresses = { node.Value } }) } };
     });
 
     /// <inheritdoc/>

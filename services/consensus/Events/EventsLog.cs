@@ -6,6 +6,9 @@ internal static partial class EventsLog
     [LoggerMessage(3501, LogLevel.Warning, "could not deliver events to the webhook {Name}, retrying: {Reason}")]
     internal static partial void DeliveryFailed(ILogger logger, string name, string reason);
 
+    [LoggerMessage(3520, LogLevel.Warning, "disabled the webhook {Name}: {Reason}")]
+    internal static partial void WebhookDisabled(ILogger logger, string name, string reason);
+
     [LoggerMessage(3502, LogLevel.Error, "gave up the event {Id} for the webhook {Name}: {Reason}")]
     internal static partial void DeliveryAbandoned(ILogger logger, string id, string name, string reason);
 

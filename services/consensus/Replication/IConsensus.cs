@@ -30,6 +30,15 @@ public interface IConsensus : IAsyncDisposable
     /// <exception cref="ClusterException">As for <see cref="ReadyAsync"/>.</exception>
     Task CaughtUpAsync(CancellationToken cancellationToken) => ReadyAsync(cancellationToken);
 
+    /// <summary>Asks other peers for their changes, and waits until <see cref="State"/> has them. This can take as long as a join.</summary>
+    /// <exception cref="ClusterException">In Raft mode, there is no leader.</exception>
+    async Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken)
+    {
+        await ReadyAsync(cancellationToken);
+        await SynchronizeAsync(cancellationToken);
+        return PeerContact.Current;
+    }
+
     /// <summary>Completes when no merge of another peer's state is due. Until then <see cref="State"/> is too stale for automatic writes.</summary>
     Task StateMergedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

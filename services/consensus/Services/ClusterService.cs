@@ -37,6 +37,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     : V1.Cluster.ClusterBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
+    private readonly PinEditor _editor = new(parts.Operations);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
@@ -102,6 +103,10 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
         (await parts.Operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage());
+
+    /// <summary>See the contract.</summary>
+    public override Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+        (await _editor.EditAsync(context.GetScope(), request, context.CancellationToken)).ToMessage());
 
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>

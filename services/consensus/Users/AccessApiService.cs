@@ -1,3 +1,4 @@
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Pinset;
@@ -8,6 +9,7 @@ namespace Cluster.Consensus.Users;
 
 /// <summary>The contract <c>ipfscluster.v1.AccessService</c>.</summary>
 public sealed class AccessApiService(
+    IConsensus consensus,
     PinStore state,
     IClosureWatcher closure,
     INetworkView network,
@@ -21,12 +23,15 @@ public sealed class AccessApiService(
     private readonly long _started = timeProvider.GetTimestamp();
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
     private readonly long _run = Random.Shared.NextInt64();
+    private readonly Lock _lock = new();
+    private Task? _catchingUp;
 
     public override Task WatchAccess(
         WatchAccessRequest request, IServerStreamWriter<WatchAccessResponse> responseStream, ServerCallContext context) =>
         _logger.WithErrorHandlingAsync(() => lifetime.RunUntilStoppingAsync(context, async cancellationToken =>
         {
             await WaitForContactAsync(cancellationToken);
+            await GetCatchUp().WaitAsync(cancellationToken);
             while (true)
             {
                 // In this order: the keys are in the pinset before the watcher stops missing them.
@@ -49,10 +54,31 @@ public sealed class AccessApiService(
             await await Task.WhenAny(closure.WhenContacted, timeout);
     }
 
+    private Task GetCatchUp()
+    {
+        lock (_lock)
+            return _catchingUp ??= state.Access.Current.IsClosed ? CatchUpAsync(lifetime.ApplicationStopping) : Task.CompletedTask;
+    }
+
+    /// <summary>Delays the first list until the peer knows which of its stored keys were revoked while it was down.</summary>
+    private async Task CatchUpAsync(CancellationToken cancellationToken)
+    {
+        await network.NamesPeers.WaitAsync(cancellationToken);
+        try
+        {
+            if (await consensus.CatchUpWithPeersAsync(cancellationToken) != PeerContact.Current)
+                UsersLog.KeysUnconfirmed(_logger, "no other peer responds");
+        }
+        catch (ClusterException error)
+        {
+            UsersLog.KeysUnconfirmed(_logger, error.Message);
+        }
+    }
+
     private static WatchAccessResponse.Types.Grant ToMessage(ApiKey key, User user) => new()
     {
         Hash = key.Hash,
-        Caller = new Caller { User = user.Name, Role = (Role)user.Role },
+        Caller = new Caller { User = user.Name, Role = (Role)user.Role, KeyId = key.Id },
         Expires = key.Expires?.ToMessage(),
         MaxRequestsPerSecond = user.MaxRequestsPerSecond,
     };

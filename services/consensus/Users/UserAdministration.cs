@@ -19,6 +19,9 @@ public sealed class UserAdministration(
     private const int MaxLabelBytes = 100;
     private const int MaxRemovalsPerCommit = 1000;
 
+    // The gateway waits a minute for the response.
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(52);
+
     private readonly SemaphoreSlim _lock = new(1);
 
     private AccessList Access => consensus.State.Access.Current;
@@ -27,6 +30,7 @@ public sealed class UserAdministration(
 
     public Task<Api.User> CreateUserAsync(
         Caller? caller, Api.CreateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
+        caller,
         () =>
         {
             var user = new User(UserMapper.CheckName(request.Name), UserRole.Pin, Now).Apply(request.Role, request.Limits);
@@ -40,6 +44,7 @@ public sealed class UserAdministration(
 
     public Task<Api.User> UpdateUserAsync(
         Caller? caller, Api.UpdateUserRequest request, CancellationToken cancellationToken) => ChangeAsync(
+        caller,
         () =>
         {
             var user = GetUser(request.Name).Apply(request.Role, request.Limits);
@@ -52,7 +57,7 @@ public sealed class UserAdministration(
     public async Task<Api.DeleteUserResponse> DeleteUserAsync(
         Caller? caller, Api.DeleteUserRequest request, CancellationToken cancellationToken)
     {
-        var owned = await ChangeAsync(() => RemoveUserAsync(caller, request, cancellationToken), cancellationToken);
+        var owned = await ChangeAsync(caller, () => RemoveUserAsync(caller, request, cancellationToken), cancellationToken);
 
         // Outside the lock: a revocation must not wait for a million unpins.
         return request.Unpin
@@ -62,9 +67,10 @@ public sealed class UserAdministration(
 
     public Task<Api.CreateKeyResponse> CreateKeyAsync(
         Caller? caller, Api.CreateKeyRequest request, CancellationToken cancellationToken) =>
-        ChangeAsync(() => AddKeyAsync(caller, request, cancellationToken), cancellationToken);
+        ChangeAsync(caller, () => AddKeyAsync(caller, request, cancellationToken), cancellationToken);
 
     public Task<Api.Key> RevokeKeyAsync(Caller? caller, string id, CancellationToken cancellationToken) => ChangeAsync(
+        caller,
         async () =>
         {
             // The text may be a secret, so it is not repeated.
@@ -75,7 +81,8 @@ public sealed class UserAdministration(
             await WriteAsync(caller, $"revoked the key {key.Id} of {key.User}", removal, cancellationToken);
             return key.ToMessage();
         },
-        cancellationToken);
+        cancellationToken,
+        PeerContact.Lost); // A leaked key must not stay valid because the other peers have just gone down.
 
     /// <exception cref="ClusterException">There is no such user.</exception>
     public User GetUser(string name) => Access.Users.GetValueOrDefault(UserMapper.CheckName(name))
@@ -89,18 +96,57 @@ public sealed class UserAdministration(
 
     private static bool IsLastingAdminKey(ApiKey key, User user) => key.Expires is null && user.Role == UserRole.Admin;
 
-    private async Task<T> ChangeAsync<T>(Func<Task<T>> change, CancellationToken cancellationToken)
+    private async Task<T> ChangeAsync<T>(
+        Caller? caller, Func<Task<T>> change, CancellationToken cancellationToken, PeerContact needed = PeerContact.Current)
     {
         planner.ThrowIfFollower();
+        var wasClosed = Access.IsClosed;
+
+        // Another peer may have revoked the caller's key. A password is this peer's own, so it needs no other peer.
+        if (await CatchUpAsync(cancellationToken) < needed && !HasPassword(caller))
+        {
+            throw new ClusterException(
+                ClusterErrorKind.Unavailable,
+                "this peer has not caught up with its cluster, so it cannot change users or keys. Try again when it reaches another peer, "
+                + "or sign in with a password from basic_auth_credentials");
+        }
+
         await _lock.WaitAsync(cancellationToken);
         try
         {
-            await consensus.SynchronizeAsync(cancellationToken);
+            ThrowIfAccessEnded(caller, wasClosed);
             return await change();
         }
         finally
         {
             _lock.Release();
+        }
+    }
+
+    private async Task<PeerContact> CatchUpAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(CatchUpTimeout, timeProvider);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            return await consensus.CatchUpWithPeersAsync(ended.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return PeerContact.None;
+        }
+    }
+
+    /// <summary>Checks the caller again, because the gateway has admitted it by the keys from before the peer caught up.</summary>
+    private void ThrowIfAccessEnded(Caller? caller, bool wasClosed)
+    {
+        var access = Access;
+        if (caller is null && access.IsClosed && !wasClosed)
+            throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the cluster requires credentials now");
+        if (caller is { KeyId.Length: > 0 }
+            && !access.Keys.Any(key => key.Id == caller.KeyId && access.Users[key.User].Role == UserRole.Admin))
+        {
+            throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the key is revoked, or no longer an administrator's");
         }
     }
 

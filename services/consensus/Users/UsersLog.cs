@@ -8,6 +8,9 @@ internal static partial class UsersLog
     [LoggerMessage(3050, LogLevel.Information, "{Author} {Change}")]
     internal static partial void AccessChanged(ILogger logger, string author, string change);
 
+    [LoggerMessage(3059, LogLevel.Warning, "could not check for revoked keys, so the stored ones apply for now: {Reason}")]
+    internal static partial void KeysUnconfirmed(ILogger logger, string reason);
+
     [LoggerMessage(3051, LogLevel.Warning, "gave up the request of {Owner} for {Cid}: {Reason}")]
     internal static partial void RequestFailed(ILogger logger, string owner, Cid cid, string reason);
 

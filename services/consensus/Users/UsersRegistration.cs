@@ -8,13 +8,19 @@ namespace Cluster.Consensus.Users;
 /// <summary>Adds users, keys and quotas.</summary>
 internal static class UsersRegistration
 {
-    public static void AddUsers(this IServiceCollection services, ClusterOptions options)
+    public static void AddUsers(this IServiceCollection services, Identity identity, ClusterOptions options)
     {
         // Keys and holds came with the same version.
         services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<UserAdministration>(
             provider, (PeerId peer) => provider.GetRequiredService<INetworkView>().HasAnnounced(peer, StateOperationKind.Hold)));
         services.AddGrpcService<AccessApiService>();
         services.AddGrpcService<UserApiService>();
+        services.AddSingleton(provider =>
+        {
+            var consensus = provider.GetRequiredService<IConsensus>();
+            return new UploadSigner(identity.Key, options.Secret, peer => consensus.IsTrusted(peer) && consensus.IsMember(peer));
+        });
+        services.AddGrpcService<SigningApiService>();
         if (options.FollowerMode)
             return;
         services.AddSingleton<RequestAuditor>();

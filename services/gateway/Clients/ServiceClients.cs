@@ -12,8 +12,8 @@ using Monitor = Cluster.Contracts.V1.Monitor;
 namespace Cluster.Gateway.Clients;
 
 /// <summary>
-/// Clients of the other services. All calls have a deadline, and are retried while a service restarts, because they are idempotent.
-/// They carry the <see cref="CurrentCaller"/>.
+/// Clients of the other services. All calls have a deadline, and wait while a service restarts. A call that the restart has interrupted
+/// is sent again only if it is one of the <see cref="IdempotentMethods"/>. All calls carry the <see cref="CurrentCaller"/>.
 /// </summary>
 public sealed class ServiceClients
 {
@@ -51,6 +51,7 @@ public sealed class ServiceClients
         Events = new(WithCaller(channels, ServiceName.Consensus));
         Webhooks = new(WithCaller(channels, ServiceName.Consensus));
         Access = new(WithCaller(channels, ServiceName.Consensus));
+        Signing = new(WithCaller(channels, ServiceName.Consensus));
         Users = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
@@ -100,6 +101,9 @@ public sealed class ServiceClients
 
     /// <summary>Client for the keys that the APIs accept.</summary>
     public AccessService.AccessServiceClient Access { get; }
+
+    /// <summary>Client for the signatures of upload URLs.</summary>
+    public SigningService.SigningServiceClient Signing { get; }
 
     /// <summary>Client for the administration of users.</summary>
     public Contracts.Api.V1.UserService.UserServiceClient Users { get; }

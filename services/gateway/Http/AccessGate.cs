@@ -15,17 +15,9 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
     private readonly bool _hasPasswords = passwords is not null;
     private readonly Authentication _passwords = passwords ?? new(new Dictionary<string, string>(), timeProvider);
 
-    /// <summary>Returns whether a request can be decided only after <see cref="WaitForKeysAsync"/>.</summary>
+    /// <summary>Returns whether a request can be decided only after <see cref="KeyRing.WaitUntilKnownAsync"/>.</summary>
     public bool LacksKeys(RequestContext context) =>
         keys is { WhenKnown.IsCompleted: false } && (!_hasPasswords || ReadKey(context) is not null);
-
-    /// <summary>Waits as long as a call to consensus would, and returns whether the keys have arrived.</summary>
-    public async Task<bool> WaitForKeysAsync(CancellationToken cancellationToken)
-    {
-        await keys!.WhenKnown.WaitAsync(ServiceClients.CallDeadline, timeProvider, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return keys.WhenKnown.IsCompleted;
-    }
 
     /// <summary>Sets the <see cref="CurrentCaller"/> and returns null, or returns the error for the client.</summary>
     public (int Status, string Message)? Admit(RequestContext context, Permission permission)
@@ -35,8 +27,12 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
 
         // A key that this peer has not received must not pass as an administrator of an open API.
         var grant = ReadKey(context) is { } key ? keys?.Find(key) : !_hasPasswords ? keys!.OpenGrant : null;
-        if (grant is null)
-            return AdmitPassword(context);
+        return grant is null ? AdmitPassword(context) : Admit(context, grant, permission);
+    }
+
+    /// <summary>Sets the <see cref="CurrentCaller"/> of a known key and returns null, or returns the error for the client.</summary>
+    public static (int Status, string Message)? Admit(RequestContext context, KeyGrant grant, Permission permission)
+    {
         if (grant.Caller is { } caller)
         {
             (context.User, CurrentCaller.Value) = (caller.User, caller);
@@ -49,7 +45,7 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
             }
         }
 
-        context.Revocation = grant.Ended.Token.UnsafeRegister(static state => ((RequestContext)state!).Abort(), context);
+        context.AbortWhenAccessEnds(grant.Ended.Token);
         return null;
     }
 
@@ -61,8 +57,16 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
         _ => false,
     };
 
-    private static string? ReadKey(RequestContext context) => context.RequestHeaders.Authorization is [{ } header, ..]
-        && header.StartsWith(Scheme + KeySecret.Prefix, StringComparison.OrdinalIgnoreCase) ? header[Scheme.Length..] : null;
+    /// <summary>Returns the key that a request has as its bearer token or as its password. The key alone says who the user is.</summary>
+    private static string? ReadKey(RequestContext context)
+    {
+        if (context.RequestHeaders.Authorization is not [{ } header, ..])
+            return null;
+        var secret = header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? header[Scheme.Length..]
+            : Authentication.TryReadBasic(header, out _, out var password) ? password
+            : "";
+        return secret.StartsWith(KeySecret.Prefix, StringComparison.OrdinalIgnoreCase) ? secret : null;
+    }
 
     private (int, string)? AdmitPassword(RequestContext context)
     {

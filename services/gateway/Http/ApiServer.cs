@@ -196,7 +196,6 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             }
             catch (LimitException error) when (!context.HasStarted)
             {
-                if (error.Status == 503) context.ResponseHeaders.RetryAfter = "5";
                 await context.SendErrorAsync(error.Status, error.Message).ConfigureAwait(false);
             }
             catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } response)
@@ -216,7 +215,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         }
         finally
         {
-            await context.Revocation.DisposeAsync().ConfigureAwait(false);
+            context.IgnoreRevocation();
         }
 
         span?.SetTag("http.response.status_code", context.Status);
@@ -264,7 +263,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             if (gate.Admit(exchange, permission) is { } denial) return exchange.SendErrorAsync(denial.Status, denial.Message);
         }
 
-        WebPagePolicy? policy = isPublicApi ? publicApiPages : pages;
+        WebPagePolicy? policy = route is { AllowsAnyOrigin: true } ? null : isPublicApi ? publicApiPages : pages;
         bool isOpen = exchange.User is null && permission != Permission.Public;
         if (policy?.Check(exchange.Method, request, isOpen) is { } reason) return exchange.SendErrorAsync(403, reason);
         CorsPolicy? cors = policy?.Cors;
@@ -295,8 +294,8 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
 
     private async ValueTask HandleWithKeysAsync(RequestContext exchange)
     {
-        if (await gate.WaitForKeysAsync(exchange.Aborted).ConfigureAwait(false)) await HandleRequestAsync(exchange).ConfigureAwait(false);
-        else await exchange.SendErrorAsync(503, "a service of this peer is unavailable, try again: consensus has not sent the keys").ConfigureAwait(false);
+        if (await options.Keys!.WaitUntilKnownAsync(exchange.Aborted).ConfigureAwait(false)) await HandleRequestAsync(exchange).ConfigureAwait(false);
+        else await exchange.SendErrorAsync(503, "a service of this peer is unavailable, try again: consensus is down, or is still catching up on the keys").ConfigureAwait(false);
     }
 
     private static ValueTask RefuseAsync(RequestContext exchange, int status, string text)

@@ -66,7 +66,7 @@ public sealed class Authentication
         return same && user.Length > 0 && password.Length > 0;
     }
 
-    private static bool TryReadBasic(string header, out string user, out string password)
+    internal static bool TryReadBasic(string header, out string user, out string password)
     {
         user = password = "";
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)) return false;

@@ -13,6 +13,9 @@ internal sealed class Http2Switch(TimeProvider timeProvider)
 {
     private const int MaxFrameSize = 256 * 1024;
 
+    // Clients queue further calls without a word, so all watches of a user must fit, with room for its other calls.
+    private const int MaxStreams = 1024;
+
     private ConnectionDelegate? _http2;
     private TimeSpan _idleTimeout;
 
@@ -27,6 +30,7 @@ internal sealed class Http2Switch(TimeProvider timeProvider)
         var idleTimeout = kestrel.Limits.KeepAliveTimeout;
         _idleTimeout = idleTimeout.TotalMilliseconds > int.MaxValue ? Timeout.InfiniteTimeSpan : idleTimeout;
         kestrel.Limits.Http2.MaxFrameSize = MaxFrameSize;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreams;
         // A proxy that ends TLS may pass on the scheme "https".
         kestrel.AllowAlternateSchemes = true;
         kestrel.Listen(Transport.EndPoint, listener =>

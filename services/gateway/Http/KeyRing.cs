@@ -54,8 +54,19 @@ public sealed class KeyRing(TimeProvider timeProvider) : IDisposable
 
     public void Dispose() => _expiry?.Dispose();
 
+    /// <summary>Waits as long as a call to consensus would, and returns whether the keys have arrived.</summary>
+    internal async Task<bool> WaitUntilKnownAsync(CancellationToken cancellationToken)
+    {
+        await WhenKnown.WaitAsync(Clients.ServiceClients.CallDeadline, timeProvider, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return WhenKnown.IsCompleted;
+    }
+
     /// <summary>Returns null for a key that is unknown or has expired.</summary>
-    internal KeyGrant? Find(string secret) => _grants.TryGetValue(KeySecret.Hash(secret), out var grant)
+    internal KeyGrant? Find(string secret) => FindByHash(KeySecret.Hash(secret));
+
+    /// <inheritdoc cref="Find"/>
+    internal KeyGrant? FindByHash(string hash) => _grants.TryGetValue(hash, out var grant)
         && timeProvider.GetUtcNow() < grant.Expires && !grant.Ended.IsCancellationRequested ? grant : null;
 
     private void EndExpired()

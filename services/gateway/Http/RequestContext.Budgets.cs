@@ -33,6 +33,7 @@ public sealed partial class RequestContext
     /// <summary>Releases the memory of a completed request, which an idle connection must not keep.</summary>
     internal void End()
     {
+        EndRevocation();
         _lease?.Dispose();
         (_lease, _output) = (null, null);
         if (buffer.Capacity > MaxRetainedBufferSize)

@@ -36,9 +36,6 @@ public sealed partial class RequestContext(ApiErrors errors)
     /// <summary>The errors of the API that the request belongs to.</summary>
     internal ApiErrors Errors { get; set; } = null!;
 
-    /// <summary>Aborts the request when its access ends, until it is disposed.</summary>
-    internal CancellationTokenRegistration Revocation { get; set; }
-
     /// <summary>The method, as sent.</summary>
     public string Method => request.Method;
 
@@ -144,6 +141,7 @@ public sealed partial class RequestContext(ApiErrors errors)
     {
         response.StatusCode = status;
         if (json) SetJsonHeaders();
+        SuggestRetry();
         if (status is not (204 or 304)) response.Headers.ContentLength = 0;
     }
 
@@ -239,8 +237,15 @@ public sealed partial class RequestContext(ApiErrors errors)
         if (!HasStarted) CloseConnection();
     }
 
+    /// <summary>Tells the client of a busy peer when to come back, unless the handler has done so.</summary>
+    private void SuggestRetry()
+    {
+        if (Status is 429 or 503 && response.Headers.RetryAfter.Count == 0) response.Headers.RetryAfter = "5";
+    }
+
     private async ValueTask SendAsync(PooledBufferWriter bytes)
     {
+        SuggestRetry();
         bool isLarge = bytes.Length > BudgetLease.FreeBytes;
         // A write has taken effect, and must not be reported as rejected.
         if (isLarge && Method == "GET" && !Lease.HasSlot) Lease.ReserveResponse(bytes.Length);

@@ -11,7 +11,11 @@ public delegate ValueTask RequestHandler(RequestContext exchange);
 /// <c>{name*}</c> (the remaining path). A verb may follow a parameter: <c>{name}:verb</c>.</param>
 /// <param name="Permission">The right that a caller needs.</param>
 /// <param name="Handler">The handler.</param>
-public sealed record Route(string Method, string Pattern, Permission Permission, RequestHandler Handler);
+public sealed record Route(string Method, string Pattern, Permission Permission, RequestHandler Handler)
+{
+    /// <summary>Whether pages of all origins may use it, because its URL is the credential. The handler sets the CORS headers.</summary>
+    public bool AllowsAnyOrigin { get; init; }
+}
 
 /// <summary>Finds the handler of a decoded path. A path with a route for another method is "method not allowed"; v1.1.6 sometimes returns "not
 /// found".</summary>

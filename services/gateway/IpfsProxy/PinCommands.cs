@@ -5,7 +5,6 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
 using Google.Protobuf;
-using Grpc.Core;
 using Ipld;
 
 namespace Cluster.Gateway.IpfsProxy;
@@ -93,17 +92,7 @@ internal sealed class PinCommands(ServiceClients peer)
     }
 
     /// <summary>Returns the pin of a CID, or null if it is not in the pinset.</summary>
-    public async ValueTask<Pin?> FindAsync(Cid cid, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await peer.CallAsync(new Call { Allocation = new() { Cid = cid.ToByteString() } }, cancellationToken).ConfigureAwait(false)).Pin;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
-        {
-            return null;
-        }
-    }
+    public ValueTask<Pin?> FindAsync(Cid cid, CancellationToken cancellationToken) => peer.FindExactPinAsync(cid.ToByteString(), cancellationToken);
 
     private static async ValueTask<List<ContentPath>> ReadPathsAsync(RequestContext exchange)
     {
@@ -143,7 +132,7 @@ internal sealed class PinCommands(ServiceClients peer)
 
     private async Task<ByteString> UnpinAsync(ContentPath path, CancellationToken cancellationToken)
     {
-        if (path.Plain is { } cid) return (await peer.CallAsync(new Call { Unpin = new() { Cid = cid.ToByteString() } }, cancellationToken).ConfigureAwait(false)).Pin.Cid;
+        if (path.Plain is { } cid) return (await peer.UnpinAsync(cid.ToByteString(), cancellationToken).ConfigureAwait(false)).Cid;
         var request = new UnpinPathRequest { Path = path.Text };
         return (await peer.UnaryAsync("UnpinPath", o => peer.Cluster.UnpinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false)).Cid;
     }

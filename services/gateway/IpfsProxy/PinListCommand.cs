@@ -54,9 +54,10 @@ internal sealed class PinListCommand(ServiceClients peer, PinCommands pins)
         foreach (string argument in arguments)
         {
             Cid cid = await ReadCidAsync(argument, exchange.Aborted).ConfigureAwait(false);
-            Pin? pin = await pins.FindAsync(cid, exchange.Aborted).ConfigureAwait(false);
+            Pin? pin = await pins.FindAsync(cid, exchange.Aborted).ConfigureAwait(false)
+                ?? await peer.FindSubstituteAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false);
             if (pin is null || !selection.IncludesMode(pin)) throw new ProxyException(500, $"Error: path '{argument}' is not pinned");
-            found.Add(pin);
+            if (selection.Includes(pin)) found.Add(pin);
         }
 
         PooledBufferWriter buffer = exchange.Scratch;

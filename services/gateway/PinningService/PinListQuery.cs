@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Http;
 using Cluster.Model;
 using Ipld;
 
@@ -14,11 +15,18 @@ public static class PinListQuery
     private const int MaxCids = 1000;
     private const int MaxNameLength = 255;
 
+    private static readonly string[] Names = ["cid", "name", "match", "status", "before", "after", "limit", "meta", "meta[KEY]"];
+
     /// <summary>Reads a query.</summary>
     /// <exception cref="FormatException">A parameter is malformed.</exception>
     public static ListPinningRequests Parse(GoQuery query)
     {
         ArgumentNullException.ThrowIfNull(query);
+        if (query.Error is { } malformed) throw new FormatException($"could not read the query: {malformed}");
+        var scalars = new GoQuery();
+        foreach ((string name, string value) in query.Pairs.Where(pair => pair.Key is not ("cid" or "status") && GetMetaKey(pair.Key) is null))
+            scalars.Add(name, value);
+        if (ListParameters.FindError(scalars, Names) is { } wrong) throw new FormatException(wrong);
         var request = new ListPinningRequests
         {
             Name = query.Get("name"),
@@ -27,20 +35,38 @@ public static class PinListQuery
                 "iexact" => NameMatch.Iexact,
                 "partial" => NameMatch.Partial,
                 "ipartial" => NameMatch.Ipartial,
-                _ => NameMatch.Exact,
+                "" or "exact" => NameMatch.Exact,
+                _ => throw new FormatException("error decoding 'match' query param: expected exact, iexact, partial or ipartial"),
             },
             Before = ReadTime(query, "before"),
             After = ReadTime(query, "after"),
             Limit = ReadLimit(query.Get("limit")),
         };
         if (request.Name.EnumerateRunes().Count() > MaxNameLength) throw new FormatException("error in 'name' query param: longer than 255 chars");
-        ReadCids(query.Get("cid"), request);
+        ReadCids(JoinValues(query, "cid"), request);
         ReadMeta(query.Get("meta"), request);
-        ReadStates(query.Get("status"), request);
+        ReadMetaEntries(query, request);
+        ReadStates(JoinValues(query, "status"), request);
 
         // "When no filter is provided, only successful pins are returned." Times only choose the page, and pages must belong together.
         if (request is { States.Count: 0, Cids.Count: 0, Meta.Count: 0, Name.Length: 0 }) request.States.Add(PinningState.Pinned);
         return request;
+    }
+
+    /// <summary>Returns the items of a list with commas between them, also if the client repeats the parameter for each.</summary>
+    private static string JoinValues(GoQuery query, string name) =>
+        string.Join(',', query.Pairs.Where(pair => pair.Key == name && pair.Value.Length > 0).Select(pair => pair.Value));
+
+    private static string? GetMetaKey(string name) => name.StartsWith("meta[", StringComparison.Ordinal) && name[^1] == ']' ? name[5..^1] : null;
+
+    /// <summary>Reads <c>meta[key]=value</c>, which the official JavaScript client sends instead of the specification's JSON.</summary>
+    private static void ReadMetaEntries(GoQuery query, ListPinningRequests request)
+    {
+        foreach ((string name, string value) in query.Pairs)
+        {
+            if (GetMetaKey(name) is { } key && !request.Meta.TryAdd(key, value) && request.Meta[key] != value)
+                throw new FormatException($"error in 'meta' query param: {GoQuote.Quote(key)} has two values");
+        }
     }
 
     private static uint ReadLimit(string text)
@@ -73,7 +99,8 @@ public static class PinListQuery
     private static void ReadStates(string text, ListPinningRequests request)
     {
         if (text.Length == 0) return;
-        foreach (string part in text.Replace(" ", "", StringComparison.Ordinal).Split(','))
+        string? unknown = null;
+        foreach (string part in text.Replace(" ", "", StringComparison.Ordinal).Split(',', StringSplitOptions.RemoveEmptyEntries))
         {
             PinningState state = part switch
             {
@@ -83,10 +110,13 @@ public static class PinListQuery
                 "failed" => PinningState.Failed,
                 _ => PinningState.Unspecified,
             };
-            if (state != PinningState.Unspecified && !request.States.Contains(state)) request.States.Add(state);
+            if (state == PinningState.Unspecified) unknown = part;
+            else if (!request.States.Contains(state)) request.States.Add(state);
         }
 
         if (request.States.Count == 0) throw new FormatException("error decoding 'status' query param: no valid filter");
+        if (unknown is not null)
+            throw new FormatException($"error decoding 'status' query param: {GoQuote.Quote(unknown)} is not queued, pinning, pinned or failed");
     }
 
     private static void ReadMeta(string text, ListPinningRequests request)

@@ -25,7 +25,8 @@ internal sealed class PinningServiceErrors : ApiErrors
         _ when ServiceClients.IsConnectionError(error) => 503,
         _ when Denials.IsQuotaExceeded(error.Status) => 409,
         _ when Denials.IsDenial(error.Status) => 403,
-        StatusCode.InvalidArgument => 400,
+        StatusCode.InvalidArgument or StatusCode.FailedPrecondition => 400,
+        StatusCode.Unavailable => 503,
         StatusCode.NotFound => 404,
         _ => 500,
     };

@@ -40,7 +40,7 @@ paths:
         - {name: name, in: query, schema: *text, description: 'The name, or a part of it.'}
         - {name: match, in: query, schema: {type: string, enum: [exact, iexact, partial, ipartial]}, description: 'An i ignores case.'}
         - {name: status, in: query, schema: *text, description: 'Statuses, separated by commas.'}
-        - {name: meta, in: query, schema: *text, description: 'A JSON object with entries that must all match.'}
+        - {name: meta, in: query, schema: *text, description: 'A JSON object with entries that must all match; or meta[KEY]=VALUE.'}
         - {name: before, in: query, schema: *time, description: 'Only older ones; leads to the next page.'}
         - {name: after, in: query, schema: *time, description: 'Only newer ones.'}
         - {name: limit, in: query, schema: {type: integer, maximum: 1000}, description: 'The size of the page.'}

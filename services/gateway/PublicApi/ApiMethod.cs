@@ -13,4 +13,8 @@ internal sealed record ApiMethod(MethodDescriptor Descriptor, Permission Permiss
 
     /// <summary>The path of its gRPC calls.</summary>
     public string Path { get; } = $"/{Descriptor.Service.FullName}/{Descriptor.Name}";
+
+    /// <summary>Whether the fields of its request narrow down a set of items.</summary>
+    public bool HasFilters { get; } = Descriptor.Name == "RestorePins"
+        || Array.Exists(["List", "Stream", "Watch"], verb => Descriptor.Name.StartsWith(verb, StringComparison.Ordinal));
 }

@@ -56,10 +56,11 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
         var descriptor = service.Descriptor.FindMethodByName(method.Name);
         _methods.Add(new ApiMethod(descriptor, permission, async (requests, responses, context) =>
         {
-            var aborted = context.CancellationToken;
+            var (aborted, request) = (context.CancellationToken, context.GetRequest());
             // A stream may never end, and would delay the shutdown.
-            using var ended = descriptor.IsServerStreaming ? CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping) : null;
-            ((ApiCallContext)context).Cancellation = ended?.Token ?? aborted;
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted, descriptor.IsServerStreaming ? stopping : default);
+            ((ApiCallContext)context).Cancellation = ended.Token;
+            request.CancelWhenAccessEnds(ended);
             try
             {
                 await handler(requests, responses, context);
@@ -68,7 +69,11 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             {
                 throw new RpcException(Status.DefaultCancelled);
             }
-            catch (Exception) when (ended is { IsCancellationRequested: true })
+            catch (Exception) when (ended.IsCancellationRequested && request.AccessEnded.IsCancellationRequested)
+            {
+                throw ApiStatus.FromHttp(401, "unauthorized: the credentials were revoked, have expired or have another role now");
+            }
+            catch (Exception) when (ended.IsCancellationRequested)
             {
                 throw ApiStatus.Create(StatusCode.Unavailable, "SHUTTING_DOWN", "the peer is shutting down");
             }
@@ -88,6 +93,10 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             {
                 GatewayLog.HandlerFailed(logger, "call", method.FullName, error);
                 throw ApiStatus.Create(StatusCode.Internal, "INTERNAL", error.Message);
+            }
+            finally
+            {
+                request.IgnoreRevocation();
             }
         }));
     }

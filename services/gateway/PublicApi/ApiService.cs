@@ -8,4 +8,8 @@ namespace Cluster.Gateway.PublicApi;
 /// <param name="Descriptor">The contract, whose HTTP rules become the JSON routes.</param>
 /// <param name="Bind">Calls the generated <c>BindService</c> with the handlers.</param>
 /// <param name="Permissions">The permission of each method, by its name.</param>
-internal sealed record ApiService(ServiceDescriptor Descriptor, Action<ServiceBinderBase> Bind, Dictionary<string, Permission> Permissions);
+internal sealed record ApiService(ServiceDescriptor Descriptor, Action<ServiceBinderBase> Bind, Dictionary<string, Permission> Permissions)
+{
+    /// <summary>Creates further HTTP routes, which may call the methods of all services.</summary>
+    public Func<ApiMethod[], Route[]> CreateRoutes { get; init; } = _ => [];
+}

@@ -14,6 +14,8 @@ internal static class ApiStatus
     /// <summary>The trailer that holds a <c>google.rpc.Status</c>.</summary>
     public const string DetailsTrailer = "grpc-status-details-bin";
 
+    private const string TooLarge = "REQUEST_TOO_LARGE";
+
     // Clients accept 8 KB of trailers, which hold the text up to three times, encoded.
     private const int MaxMessageLength = 400;
 
@@ -63,8 +65,11 @@ internal static class ApiStatus
             408 or 504 => StatusCode.DeadlineExceeded,
             _ => StatusCode.Internal,
         };
-        return Create(code, GetName(code), message);
+        return Create(code, status == 413 ? TooLarge : GetName(code), message);
     }
+
+    /// <summary>Returns the HTTP status of an error. A request that is too large must not get 429, which invites a retry.</summary>
+    public static int ToHttp(RpcException error) => GetReason(WithDetails(error)) == TooLarge ? 413 : ToHttp(error.StatusCode);
 
     public static int ToHttp(StatusCode code) => code switch
     {

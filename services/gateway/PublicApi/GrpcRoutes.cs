@@ -48,7 +48,7 @@ internal sealed class GrpcRoutes : IServiceMethodProvider<GrpcRoutes>, IEndpoint
         foreach (var method in _methods)
         {
             var descriptor = method.Descriptor;
-            var marshaller = Marshallers.Create<IMessage>(Serialize, input => Deserialize(descriptor.InputType.Parser, input));
+            var marshaller = Marshallers.Create<IMessage>(Serialize, input => Deserialize(method, input));
             context.AddDuplexStreamingMethod<IMessage, IMessage>(
                 new(MethodType.DuplexStreaming, descriptor.Service.FullName, descriptor.Name, marshaller, marshaller),
                 [method],
@@ -74,12 +74,17 @@ internal sealed class GrpcRoutes : IServiceMethodProvider<GrpcRoutes>, IEndpoint
         output.Complete();
     }
 
-    private static IMessage Deserialize(MessageParser parser, DeserializationContext input)
+    private static IMessage Deserialize(ApiMethod method, DeserializationContext input)
     {
         try
         {
-            var payload = input.PayloadAsReadOnlySequence();
-            return (parser == AddRequest.Parser ? PooledAddData.Parse(payload) : null) ?? parser.ParseFrom(payload);
+            var (parser, payload) = (method.Descriptor.InputType.Parser, input.PayloadAsReadOnlySequence());
+            var request = (parser == AddRequest.Parser ? PooledAddData.Parse(payload) : null) ?? parser.ParseFrom(payload);
+
+            // Protobuf skips the fields of a newer client. If one is a filter, the client would get too much and not know.
+            return method.HasFilters && !request.Equals(parser.WithDiscardUnknownFields(true).ParseFrom(payload))
+                ? throw ApiStatus.InvalidArgument("request", "it has a field that this peer does not know; upgrade the peer")
+                : request;
         }
         catch (InvalidProtocolBufferException error)
         {

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Cluster.Gateway.Http;
@@ -35,6 +36,7 @@ internal static class JsonRequestParser
     /// <summary>Sets the fields that a query names.</summary>
     public static void MergeQuery(IMessage request, string query)
     {
+        var given = new Dictionary<string, string>();
         foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var parts = pair.Split('=', 2);
@@ -45,6 +47,9 @@ internal static class JsonRequestParser
             }
 
             SetField(request, name, value);
+            var field = JsonErrorLocator.FindField(request.Descriptor, name);
+            if (field is { IsRepeated: false } && !given.TryAdd(field.Name, value) && given[field.Name] != value)
+                throw ApiStatus.InvalidArgument(name, "it takes one value, and was given two");
         }
     }
 
@@ -84,8 +89,13 @@ internal static class JsonRequestParser
 
     private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
 
-    private static string ToJson(FieldDescriptor field, string text) =>
-        field.FieldType == FieldType.Bool && text is "true" or "false" ? text : Quote(text);
+    private static string ToJson(FieldDescriptor field, string text) => field.FieldType switch
+    {
+        FieldType.Bool when text is "true" or "false" => text,
+        FieldType.Enum when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) =>
+            number.ToString(CultureInfo.InvariantCulture),
+        _ => Quote(text),
+    };
 
     private static object ParseValue(FieldDescriptor field, string json) =>
         field.Accessor.GetValue(Parse(field.ContainingType, $"{{\"{field.Name}\":{json}}}", field.Name));

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Gateway.Http;
 using Google.Api;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi;
@@ -14,6 +15,22 @@ internal static class JsonRoutes
         .OrderBy(route => route.Pattern.Count('{'))
         .ThenBy(route => route.Pattern.EndsWith('}'));
 
+    /// <summary>Calls a method, and sends its response or its error as JSON; or the bytes of one field, if that is named.</summary>
+    public static async ValueTask InvokeAsync(
+        RequestContext context, ApiMethod method, IAsyncStreamReader<IMessage> requests, string bytesField, TimeProvider timeProvider)
+    {
+        using var responses = new JsonResponseWriter(context, method.Descriptor, bytesField);
+        var call = new ApiCallContext(context, method, DateTime.MaxValue, _ => responses.StartAsync()) { Cancellation = context.Aborted };
+        try
+        {
+            await responses.CompleteAsync(method.Invoke(requests, responses, call), timeProvider);
+        }
+        catch (RpcException error) when (!context.Aborted.IsCancellationRequested)
+        {
+            await responses.FailAsync(error);
+        }
+    }
+
     private static HttpRule[] GetRules(ApiMethod method) =>
         method.Descriptor.GetOptions()?.GetExtension(AnnotationsExtensions.Http) is { } rule
             ? [rule, new HttpRule { Post = ApiJson.GetCallPath(method.Descriptor), Body = "*" }]
@@ -24,22 +41,7 @@ internal static class JsonRoutes
         // Only one of them is set.
         var pattern = rule.Get + rule.Put + rule.Post + rule.Delete + rule.Patch;
         string[] pathFields = [.. pattern.Split('{').Skip(1).Select(part => part.Split('}')[0])];
-        return new Route(rule.PatternCase.ToString().ToUpperInvariant(), pattern, method.Permission, async context =>
-        {
-            var requests = new JsonRequestReader(context, method.Descriptor, rule.Body, pathFields);
-            using var responses = new JsonResponseWriter(context, method.Descriptor, rule.ResponseBody);
-            var call = new ApiCallContext(context, method, DateTime.MaxValue, _ => responses.StartAsync())
-            {
-                Cancellation = context.Aborted,
-            };
-            try
-            {
-                await responses.CompleteAsync(method.Invoke(requests, responses, call), timeProvider);
-            }
-            catch (RpcException error) when (!context.Aborted.IsCancellationRequested)
-            {
-                await responses.FailAsync(error);
-            }
-        });
+        return new Route(rule.PatternCase.ToString().ToUpperInvariant(), pattern, method.Permission, context => InvokeAsync(
+            context, method, new JsonRequestReader(context, method.Descriptor, rule.Body, pathFields), rule.ResponseBody, timeProvider));
     }
 }

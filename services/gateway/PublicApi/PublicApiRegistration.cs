@@ -42,6 +42,7 @@ internal static class PublicApiRegistration
             new Events.EventApi(peer).Service,
             new Events.WebhookApi(peer).Service,
             new Users.UserApi(peer, provider.GetRequiredService<KeyRing>()).Service,
+            new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Pins.PinApi(peer).Service,
         ];
     }

@@ -21,8 +21,12 @@ internal sealed class PublicApiRouter : IApiExtension, IDisposable
         ILogger logger)
     {
         var services = new Lazy<ApiService[]>(createServices);
-        _json = new(() => new Router(
-            createPlainRoutes().UnionBy(JsonRoutes.Create(Bind(services.Value), timeProvider), route => (route.Method, route.Pattern))));
+        _json = new(() =>
+        {
+            var methods = Bind(services.Value);
+            var plain = createPlainRoutes().Concat(services.Value.SelectMany(service => service.CreateRoutes(methods)));
+            return new Router(plain.UnionBy(JsonRoutes.Create(methods, timeProvider), route => (route.Method, route.Pattern)));
+        });
         _grpc = new(() => new GrpcRoutes(Bind(StandardServices.AddTo(services.Value, lifetime))));
 
         ApiMethod[] Bind(ApiService[] all) =>

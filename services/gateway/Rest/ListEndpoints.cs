@@ -4,6 +4,7 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Json;
 using Cluster.Model;
+using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Gateway.Rest;
@@ -36,6 +37,7 @@ internal sealed class ListEndpoints(ServiceClients peer)
 
     private ValueTask AllocationsAsync(RequestContext exchange)
     {
+        if (ListParameters.FindError(exchange.Query, ["filter", "local"]) is { } wrong) return exchange.SendErrorAsync(400, wrong);
         string filter = exchange.Query.Get("filter");
         var request = new AllocationsRequest();
         if (filter.Length > 0)
@@ -60,30 +62,63 @@ internal sealed class ListEndpoints(ServiceClients peer)
         });
     }
 
-    private ValueTask StatusesAsync(RequestContext exchange)
+    private async ValueTask StatusesAsync(RequestContext exchange)
     {
-        var request = new StatusAllRequest { Local = PinEndpoints.IsLocal(exchange) };
-        string cids = exchange.Query.Get("cids");
-        if (cids.Length > 0)
+        if (ReadStatusQuery(exchange, out StatusAllRequest request) is { } error)
         {
-            foreach (Range range in cids.AsSpan().Split(','))
-            {
-                if (!Cid.TryParse(cids.AsSpan(range), out Cid cid, out string error)) return exchange.SendErrorAsync(400, $"error decoding Cid: {error}");
-                request.Cids.Add(cid.ToByteString());
-                if (request.Cids.Count > MaxCids) return exchange.SendErrorAsync(400, $"more than {MaxCids} cids");
-            }
-        }
-        else
-        {
-            if (!TrackerStatuses.TryParseFilter(exchange.Query.Get("filter"), out Model.TrackerStatus filter)) return exchange.SendErrorAsync(400, "invalid filter value");
-            request.StatusMask = (int)filter;
+            await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+            return;
         }
 
-        return NdjsonResponse.WriteAsync<GlobalPinInfoBatch>(exchange, peer, "StatusAll", options => peer.Cluster.StatusAll(request, options), WriteStatuses, isShort: cids.Length > 0);
+        bool hasCids = request.Cids.Count > 0;
+        ByteString[] cids = await Task.WhenAll(request.Cids.Select(SubstituteAsync)).ConfigureAwait(false);
+        request.Cids.Clear();
+        request.Cids.Add(cids);
+        await NdjsonResponse.WriteAsync<GlobalPinInfoBatch>(exchange, peer, "StatusAll", options => peer.Cluster.StatusAll(request, options), Write, isShort: hasCids).ConfigureAwait(false);
+
+        async Task<ByteString> SubstituteAsync(ByteString cid) =>
+            await peer.FindSubstituteAsync(cid, exchange.Aborted).ConfigureAwait(false) is { } other
+            && await peer.FindExactPinAsync(cid, exchange.Aborted).ConfigureAwait(false) is null ? other.Cid : cid;
+
+        int Write(PooledBufferWriter to, GlobalPinInfoBatch message, List<string> failures) =>
+            WriteStatuses(to, hasCids && request.StatusMask != 0 ? Filter(message, (Model.TrackerStatus)request.StatusMask) : message, failures);
+    }
+
+    /// <summary>Parses the query of <c>GET /pins</c>, and returns its error or null.</summary>
+    private static string? ReadStatusQuery(RequestContext exchange, out StatusAllRequest request)
+    {
+        request = new StatusAllRequest { Local = PinEndpoints.IsLocal(exchange) };
+        if (ListParameters.FindError(exchange.Query, ["filter", "cids", "local"]) is { } wrong) return wrong;
+        if (!TrackerStatuses.TryParseFilter(exchange.Query.Get("filter"), out Model.TrackerStatus filter)) return "invalid filter value";
+        request.StatusMask = (int)filter;
+        string cids = exchange.Query.Get("cids");
+        if (cids.Length == 0) return null;
+        foreach (Range range in cids.AsSpan().Split(','))
+        {
+            if (!Cid.TryParse(cids.AsSpan(range), out Cid cid, out string error)) return $"error decoding Cid: {error}";
+            request.Cids.Add(cid.ToByteString());
+            if (request.Cids.Count > MaxCids) return $"more than {MaxCids} cids";
+        }
+
+        return null;
+    }
+
+    /// <summary>Applies a filter to the statuses of named CIDs, which consensus returns whole.</summary>
+    private static GlobalPinInfoBatch Filter(GlobalPinInfoBatch message, Model.TrackerStatus filter)
+    {
+        foreach (Contracts.V1.GlobalPinInfo status in message.Items)
+        {
+            Contracts.V1.PinInfo[] matching = [.. status.Peers.Where(entry => ((Model.TrackerStatus)(int)entry.Status).Matches(filter))];
+            status.Peers.Clear();
+            status.Peers.Add(matching);
+        }
+
+        return new GlobalPinInfoBatch { Items = { message.Items.Where(status => status.Peers.Count > 0) }, Failures = { message.Failures } };
     }
 
     private ValueTask RecoverAsync(RequestContext exchange)
     {
+        if (ListParameters.FindError(exchange.Query, ["local"]) is { } wrong) return exchange.SendErrorAsync(400, wrong);
         var request = new RecoverAllRequest { Local = PinEndpoints.IsLocal(exchange) };
         return NdjsonResponse.WriteAsync<GlobalPinInfoBatch>(exchange, peer, "RecoverAll", options => peer.Cluster.RecoverAll(request, options), WriteStatuses);
     }

@@ -30,8 +30,10 @@ internal sealed class PinEndpoints(ServiceClients peer)
         if (!TryRead(exchange, out Cid cid, out _, out string error)) await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
         else
         {
-            CallResult result = await peer.CallAsync(new Call { Allocation = new() { Cid = cid.ToByteString() } }, exchange.Aborted).ConfigureAwait(false);
-            await SendStoredPinAsync(exchange, result.Pin).ConfigureAwait(false);
+            Contracts.V1.Pin pin = await peer.FindExactPinAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false)
+                ?? await peer.FindSubstituteAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false)
+                ?? throw PinLookup.CreateNotFound();
+            await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
         }
     }
 
@@ -42,6 +44,8 @@ internal sealed class PinEndpoints(ServiceClients peer)
         {
             var call = new Call { Status = new() { Cid = cid.ToByteString(), Local = IsLocal(exchange) } };
             CallResult result = await peer.CallAsync(call, exchange.Aborted).ConfigureAwait(false);
+            if (!result.Status.InPinset && await peer.FindSubstituteAsync(call.Status.Cid, exchange.Aborted).ConfigureAwait(false) is { } pin)
+                result = await peer.CallAsync(new Call { Status = new(call.Status) { Cid = pin.Cid } }, exchange.Aborted).ConfigureAwait(false);
             await SendStatusAsync(exchange, result.Status).ConfigureAwait(false);
         }
     }
@@ -116,8 +120,8 @@ internal sealed class PinEndpoints(ServiceClients peer)
 
     private async ValueTask UnpinAsync(RequestContext exchange, Cid cid)
     {
-        CallResult result = await peer.CallAsync(new Call { Unpin = new() { Cid = cid.ToByteString() } }, exchange.Aborted).ConfigureAwait(false);
-        await SendStoredPinAsync(exchange, result.Pin).ConfigureAwait(false);
+        Contracts.V1.Pin pin = await peer.UnpinAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false);
+        await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
     }
 
     /// <summary>Parses the CID in the path and the options. As in v1.1.6, invalid options are rejected on all routes with a CID.</summary>

@@ -15,7 +15,7 @@ public sealed class RestErrors : ApiErrors
 
     /// <summary>Maps the error of a service to 404 if the CID is not in the pinset, to 403 for a denial, otherwise to 500.</summary>
     public override (int Status, string Message)? Map(Exception exception) =>
-        exception is RpcException error ? (error.Status.Detail == NotPinned ? 404 : Denials.IsDenial(error.Status) ? 403 : 500, MessageFor(error)) : null;
+        exception is RpcException error ? (error.Status.Detail.StartsWith(NotPinned, StringComparison.Ordinal) ? 404 : Denials.IsDenial(error.Status) ? 403 : 500, MessageFor(error)) : null;
 
     /// <inheritdoc/>
     public override void Write(IBufferWriter<byte> output, int status, string message) => ApiJsonWriter.WriteError(output, status, message);

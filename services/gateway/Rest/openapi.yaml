@@ -11,7 +11,7 @@ tags: [{name: REST, description: The routes of IPFS Cluster v1.1.6.}]
 components:
   securitySchemes:
     bearer: {type: http, scheme: bearer, description: A key or a token.}
-    basic: {type: http, scheme: basic, description: A user of basic_auth_credentials.}
+    basic: {type: http, scheme: basic, description: 'A user of basic_auth_credentials, or any name with a key as its password.'}
   responses:
     ApiError: {description: An error., content: {application/json: {schema: {$ref: '#/components/schemas/ApiError'}}}}
     RestError: {description: An error., content: {application/json: {schema: {$ref: '#/components/schemas/RestError'}}}}

@@ -17,7 +17,8 @@ public sealed class LocalStatusListing(PinTracker tracker, PinInfoFactory status
     /// <summary>Number of items in the first message, which is sent early.</summary>
     private const int FirstPage = 16;
 
-    private const int Page = 512;
+    /// <summary>Number of items in the others. The pages of all concurrent lists must die young, here and in the gateway.</summary>
+    private const int Page = 128;
 
     private const TrackerStatus VerifiedStatuses =
         TrackerStatus.Pinned | TrackerStatus.UnexpectedlyUnpinned;

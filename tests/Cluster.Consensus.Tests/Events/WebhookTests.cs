@@ -83,6 +83,51 @@ public sealed class WebhookTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_receiver_that_is_gone_gets_nothing_more_also_after_a_restart()
+    {
+        var attempts = 0;
+        _receiver.Respond = _ => Task.FromResult(Interlocked.Increment(ref attempts) == 1 ? 410 : 204);
+        await CreateAsync("one");
+        await _peer.ForceAsync(Request(1));
+        await UntilAsync(hook => hook is { Disabled: true, QueuedCount: 0, AbandonedCount: 1 } && hook.LastError.Contains("410"));
+        await _webhooks.StopAsync(default);
+        await StartAsync();
+
+        await CreateAsync("two");
+        await _peer.ForceAsync(Request(2));
+        await UntilAsync(_ => _webhooks.List()[1].DeliveredCount == 1);
+        await _webhooks.StopAsync(default);
+        Assert.Equal((2, 0), (attempts, _webhooks.List()[0].QueuedCount));
+    }
+
+    [Theory]
+    [InlineData(429, "300", 300)]
+    [InlineData(503, "60", 60)]
+    [InlineData(429, null, 5)]
+    [InlineData(429, "Fri, 31 Dec 2100 00:00:00 GMT", 86_400)]
+    public async Task A_busy_receiver_gets_no_event_until_its_pause_is_over(int status, string? retryAfter, int seconds)
+    {
+        var times = new System.Collections.Concurrent.ConcurrentQueue<TimeSpan>();
+        _receiver.RetryAfter = retryAfter;
+        _receiver.Respond = _ =>
+        {
+            times.Enqueue(_peer.Clock.GetUtcNow() - _peer.Clock.Start);
+            return Task.FromResult(times.Count == 1 ? status : 204);
+        };
+        await CreateAsync("one");
+        await _peer.ForceAsync(Request(1));
+        var pause = TimeSpan.FromSeconds(seconds);
+        await UntilAsync(hook => hook.ResumeTime?.ToDateTimeOffset() == _peer.Clock.Start + pause);
+        await _webhooks.StopAsync(default);
+        await StartAsync();
+        await _peer.ForceAsync(Request(2));
+        await UntilAsync(hook => hook.QueuedCount == 2);
+
+        await _peer.Clock.PassUntilAsync(UntilAsync(hook => hook.DeliveredCount == 2), pause / 4);
+        Assert.All(times.Skip(1), time => Assert.True(time >= pause));
+    }
+
+    [Fact]
     public async Task A_request_that_hangs_holds_up_neither_other_events_nor_the_removal()
     {
         var response = new TaskCompletionSource<int>();

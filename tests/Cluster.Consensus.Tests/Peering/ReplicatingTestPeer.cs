@@ -119,6 +119,8 @@ internal sealed class ReplicatingTestPeer : IAsyncDisposable
 
         public void Announce(ReadOnlyMemory<byte> message) => network.Announce(message);
 
+        public Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken) => network.RequestHeadsAsync(cancellationToken);
+
         public void Stored(IReadOnlyCollection<BlockId> blocks) => network.Stored(blocks);
 
         public Task<ReadOnlyMemory<byte>> FetchAsync(Cid block, PeerId? announcedBy, CancellationToken cancellationToken)

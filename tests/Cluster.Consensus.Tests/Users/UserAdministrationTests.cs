@@ -1,3 +1,4 @@
+using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.CrdtReplication;
 using Cluster.Consensus.Users;
 using Cluster.Pinset.SystemRecords;
@@ -19,6 +20,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
         _users = new(_peer.Consensus, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
 
     private AccessList Access => _peer.State.Access.Current;
+
+    private SinglePeerConsensus Consensus => (SinglePeerConsensus)_peer.Consensus;
 
     public async Task InitializeAsync()
     {
@@ -64,6 +67,51 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_peer_that_has_not_caught_up_changes_users_and_keys_only_for_a_password()
+    {
+        var caller = await CreateAdminAsync();
+        var leaked = await CreateAdminAsync();
+        Func<Task>[] changes =
+        [
+            () => _users.CreateKeyAsync(caller, new() { User = "root" }, default),
+            () => _users.CreateUserAsync(caller, new() { Name = "eve" }, default),
+            () => _users.UpdateUserAsync(caller, new() { Name = "alice", Role = Api.UserRole.Admin }, default),
+            () => _users.DeleteUserAsync(caller, new() { Name = "alice" }, default),
+        ];
+
+        Consensus.CatchUp = () => Task.FromResult(PeerContact.None);
+        foreach (var change in changes.Append(RevokeAsync))
+            await AssertFailsAsync(ClusterErrorKind.Unavailable, "has not caught up", change());
+        await _users.CreateUserAsync(new V1.Caller { User = "operator" }, new() { Name = "bob" }, default);
+
+        Consensus.CatchUp = () => Task.FromResult(PeerContact.Lost);
+        foreach (var change in changes)
+            await AssertFailsAsync(ClusterErrorKind.Unavailable, "has not caught up", change());
+        await RevokeAsync();
+        Assert.Equal(caller.KeyId, Assert.Single(Access.Keys).Id);
+
+        Task RevokeAsync() => _users.RevokeKeyAsync(caller, leaked.KeyId, default);
+    }
+
+    [Fact]
+    public async Task Access_that_ends_while_the_peer_catches_up_creates_no_key()
+    {
+        ReceiveWhileCatchingUp(StateOperation.Put(AccessRecordCodec.CreateClosingPin()));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "requires credentials", CreateAdminAsync());
+
+        var revoked = await CreateAdminAsync();
+        ReceiveWhileCatchingUp(StateOperation.Remove(Access.Keys[0].ToPin().Cid));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "revoked", _users.CreateKeyAsync(revoked, new() { User = "root" }, default));
+        Assert.Empty(Access.Keys);
+
+        void ReceiveWhileCatchingUp(StateOperation change) => Consensus.CatchUp = async () =>
+        {
+            await Consensus.CommitAsync([change], default);
+            return PeerContact.Current;
+        };
+    }
+
+    [Fact]
     public async Task Removing_a_user_needs_a_decision_and_spares_shared_content()
     {
         await _peer.PinAsync(TestPeer.Request(1));
@@ -101,6 +149,9 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
         foreach (var (request, text) in cases)
             await AssertFailsAsync(ClusterErrorKind.InvalidArgument, text, _users.CreateUserAsync(_caller, request, default));
     }
+
+    private async Task<V1.Caller> CreateAdminAsync() =>
+        new() { User = "root", Role = V1.Role.Admin, KeyId = (await _users.CreateKeyAsync(null, new() { User = "root" }, default)).Key.Id };
 
     private static Task RejectAsync(string text, Task call) => AssertFailsAsync(ClusterErrorKind.FailedPrecondition, text, call);
 }

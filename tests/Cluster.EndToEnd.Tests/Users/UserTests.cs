@@ -6,7 +6,7 @@ using Cluster.Testing.LocalIpfs;
 namespace Cluster.EndToEnd.Tests.Users;
 
 [Trait("Category", "Slow")]
-public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture>
+public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture>
 {
     private const string Unavailable = "bafkreicz44ewevuc3ds2k4ncwep2is2uyojynhz2jg5wppvbqax4ne3zoi";
 
@@ -110,7 +110,8 @@ public sealed class UserTests(UsersFixture fixture) : IClassFixture<UsersFixture
         await using var events = await client.GetStreamAsync(new Uri(Second.Rest, "api/v1/events"));
         var id = (await First.RunAsAsync(Root, "keys ls frank")).Split('\n')[1].Split(' ')[0];
         await First.RunAsAsync(Root, $"keys revoke {id}");
-        await Assert.ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null).WaitAsync(Limit));
+        using var rest = new StreamReader(events);
+        Assert.Contains("\"status\":\"UNAUTHENTICATED\"", await rest.ReadToEndAsync().WaitAsync(Limit));
         foreach (var url in new[] { $"{Second.Rest}pins", $"{Second.PinningService}pins", $"{Second.Proxy}api/v0/pin/ls" })
         {
             Assert.StartsWith("401", await SendAsync(key, "GET", url));

@@ -68,6 +68,20 @@ public sealed class KeyTests : IDisposable
     }
 
     [Fact]
+    public async Task A_key_serves_as_a_password_with_its_own_role()
+    {
+        await using var server = await StartAsync(new() { ["bob"] = "cmk_password" });
+        _keys.Apply(CreateAccess());
+        string[] logins = [$"ann:{Secret}", $"project:{Secret}", $":{Secret}", "bob:cmk_password", "ann:cmk_2", $"{Secret}:"];
+        Assert.Equal([200, 200, 200, 200, 401, 401], logins.Select(GetStatus));
+        _keys.Apply(CreateAccess(V1.Role.Pin));
+        Assert.Equal(403, GetStatus($"bob:{Secret}"));
+
+        int GetStatus(string login) =>
+            server.Get("/version", $"Authorization: Basic {Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(login))}").Status;
+    }
+
+    [Fact]
     public async Task A_rate_outlasts_other_changes_and_recovers_with_time()
     {
         await using var server = await StartAsync();

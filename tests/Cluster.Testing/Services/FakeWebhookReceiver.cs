@@ -16,6 +16,9 @@ public sealed class FakeWebhookReceiver(WebApplication application) : IAsyncDisp
     /// <summary>Returns the status for a body. A redirection leads to another path here, which accepts all.</summary>
     public Func<string, Task<int>> Respond { get; set; } = _ => Task.FromResult(204);
 
+    /// <summary>The header <c>Retry-After</c> of all responses, if it is set.</summary>
+    public string? RetryAfter { get; set; }
+
     public static async Task<FakeWebhookReceiver> StartAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -38,6 +41,7 @@ public sealed class FakeWebhookReceiver(WebApplication application) : IAsyncDisp
         using var reader = new StreamReader(http.Request.Body);
         var body = await reader.ReadToEndAsync();
         http.Response.Headers.Location = "/moved";
+        http.Response.Headers.RetryAfter = RetryAfter;
         http.Response.StatusCode = http.Request.Path == "/hook" ? await Respond(body) : 204;
         if (http.Response.StatusCode == 204)
             _accepted.Writer.TryWrite((body, new HeaderDictionary(http.Request.Headers.ToDictionary(StringComparer.OrdinalIgnoreCase))));

@@ -24,7 +24,7 @@ function check(schema, value, id) {
 }
 
 function send(operation, fields) {
-  const { form, ...rest } = fields;
+  const { form, key, ...rest } = fields;
   const query = new URLSearchParams();
   for (const { name, schema, style, in: place } of (operation.parameters ?? []).filter((parameter) => parameter.name in fields)) {
     check(schema, fields[name], operation.operationId);
@@ -36,7 +36,7 @@ function send(operation, fields) {
   check(body?.schema ?? { maxProperties: 0 }, rest, operation.operationId);
   return fetch(`${new URL(server).origin}${operation.path.replace(/{(\w+)}/g, (_, name) => fields[name])}?${query}`, {
     method: operation.verb.toUpperCase(),
-    headers: { authorization, ...(type && { 'content-type': type }) },
+    headers: { authorization: key ? `Bearer ${key}` : authorization, ...(type && { 'content-type': type }) },
     body: form ?? (body && JSON.stringify(rest)),
     signal: AbortSignal.timeout(60_000),
   });

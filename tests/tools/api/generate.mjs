@@ -26,6 +26,16 @@ function readSource(folder, error, complete = () => {}) {
   return source;
 }
 
+// Viewers show a summary in their lists, and generated clients look for the response to a client's mistake.
+function addCommonParts(document) {
+  document.info.license = { name: 'MIT OR Apache-2.0', url: 'https://spdx.org/licenses/MIT.html' };
+  for (const operation of Object.values(document.paths).flatMap(Object.values)) {
+    operation.summary = operation.description.split(/\.(?: |$)/)[0];
+    operation.responses['4XX'] = operation.responses.default;
+  }
+  return document;
+}
+
 // The other ports have files of their own, because their paths collide with those of the REST API.
 function readOtherPort(folder, rest, sharedPaths) {
   return readSource(folder, 'Error', (source) => {
@@ -44,7 +54,7 @@ const documents = {
 };
 const files = { 'docs/reference/api.md': formatReference(contract) };
 for (const [name, document] of Object.entries(documents)) {
-  const text = `${format(document, 4)}\n`;
+  const text = `${format(addCommonParts(document), 4)}\n`;
   await SwaggerParser.validate(JSON.parse(text), { resolve: { external: false } });
   files[`services/gateway/PublicApi/${name}`] = text;
 }

@@ -18,6 +18,30 @@ const SCALARS = {
 const schemaOf = (type) => SCALARS[type] ?? { $ref: `#/components/schemas/${type}` };
 const describe = (description) => (description ? { description } : {});
 
+// The only operation that is no method: browsers post forms and files, not messages.
+const BINARY = { type: 'string', format: 'binary' };
+const SIGNED_UPLOAD = {
+  tags: ['UploadService'],
+  operationId: 'Upload',
+  description: 'Adds and pins files through a URL from CreateUploadUrl. It takes no credentials, and pages of any origin may call it.',
+  security: [],
+  parameters: [
+    { name: 'secret', in: 'query', required: true, description: 'The signed part of the URL.', schema: SCALARS.string },
+    { name: 'filename', in: 'query', description: 'The name of the file, if the body is not a form.', schema: SCALARS.string },
+  ],
+  requestBody: {
+    required: true,
+    content: {
+      'multipart/form-data': { schema: { type: 'object', properties: { file: { type: 'array', items: BINARY } } } },
+      'application/octet-stream': { schema: BINARY },
+    },
+  },
+  responses: {
+    200: { description: 'Success.', content: { 'application/json': { schema: schemaOf('AddResponse') } } },
+    default: { $ref: '#/components/responses/ApiError' },
+  },
+};
+
 export function addMethods(document, { services, types }) {
   for (const service of services) {
     document.tags.push({ name: service.name, description: service.comment });
@@ -26,6 +50,8 @@ export function addMethods(document, { services, types }) {
       document.paths[method.path][method.verb] = { tags: [service.name], ...operation(method, types) };
     }
   }
+
+  document.paths['/api/v1/upload'] = { post: SIGNED_UPLOAD };
 
   // Most requests become parameters, so only the types that something refers to get a schema.
   const { schemas } = document.components;

@@ -30,6 +30,7 @@ async function callPins(call, each) {
   const [{ cid }] = (await call('Add', { options: { pin: options, wait }, path: 'notes/a.txt', data: btoa('text') })).roots;
   await call('ReadContent', { cid, path: 'a.txt' });
   await each('GetContentInfo CreateContentLink', { cid, path: 'a.txt' });
+  await call('UpdatePin', { cid, options: { name: 'renamed' }, updateMask: 'name' });
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
   await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins BatchRestorePins BatchDeletePins', { cids: [cid] });
@@ -83,8 +84,17 @@ async function callUsers(call, each) {
   await call('CreateUser', { name: 'root', role: 'USER_ROLE_ADMIN' });
   await call('CreateKey', { user: 'root' });
   await each('CreateUser UpdateUser', { name: 'anna', role: 'USER_ROLE_PIN', limits: { maxPins: '5' } });
-  const { key } = await call('CreateKey', { user: 'anna', ttl: '600s' });
+  const { key, secret } = await call('CreateKey', { user: 'anna', ttl: '600s' });
+  await callUploads(call, secret);
   await each('GetCaller ListUsers ListKeys');
   await call('RevokeKey', { id: key.id });
-  await call('DeleteUser', { name: 'anna' });
+  await call('DeleteUser', { name: 'anna', unpin: true });
+}
+
+async function callUploads(call, key) {
+  const { url } = await call('CreateUploadUrl', { key, maxBytes: '100' });
+  const form = new FormData();
+  form.append('file', new Blob(['from a browser']), 'c.txt');
+  await call('Upload', { form, secret: new URL(url).searchParams.get('secret') });
+  await call('Upload', { form, secret: 'wrong' }, FAILS);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Cluster.Contracts;
@@ -26,8 +27,8 @@ internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvid
     /// <summary>Returns the secret in the form for receivers.</summary>
     public string GetSecret(Webhook webhook) => "whsec_" + Convert.ToBase64String(GetKey(webhook));
 
-    /// <summary>Makes one attempt. Returns the reason why it failed, which holds nothing of a response's body; null on success.</summary>
-    public async Task<string?> SendAsync(Webhook webhook, Event message, CancellationToken cancellationToken)
+    /// <summary>Makes one attempt. Returns null on success.</summary>
+    public async Task<WebhookFailure?> SendAsync(Webhook webhook, Event message, CancellationToken cancellationToken)
     {
         var time = message.EventTime.ToDateTime().ToString("O", CultureInfo.InvariantCulture);
         var body = $$"""{"type":"{{message.Type}}","timestamp":"{{time}}","data":{{ApiJson.Formatter.Format(message)}}}""";
@@ -44,18 +45,18 @@ internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvid
         try
         {
             using var response = await _http.Value.SendAsync(request, ended.Token);
-            return response.IsSuccessStatusCode ? null : $"the receiver responded with status {(int)response.StatusCode}";
+            return response.IsSuccessStatusCode ? null : Describe(response);
         }
         catch (HttpRequestException error)
         {
             // The text of this kind quotes what the server has sent.
-            return error.HttpRequestError == HttpRequestError.InvalidResponse
+            return new(error.HttpRequestError == HttpRequestError.InvalidResponse
                 ? "the receiver does not speak HTTP"
-                : error.GetBaseException().Message;
+                : error.GetBaseException().Message);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"the receiver did not respond within {RequestTimeout.Seconds} s";
+            return new($"the receiver did not respond within {RequestTimeout.Seconds} s");
         }
     }
 
@@ -63,6 +64,19 @@ internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvid
     {
         if (_http.IsValueCreated)
             _http.Value.Dispose();
+    }
+
+    private WebhookFailure Describe(HttpResponseMessage response)
+    {
+        // A date is compared with the receiver's own clock, if it sends that.
+        var wanted = response.Headers.RetryAfter;
+        var retryAfter = wanted?.Delta ?? (wanted?.Date - (response.Headers.Date ?? timeProvider.GetUtcNow()));
+        return new($"the receiver responded with status {(int)response.StatusCode}")
+        {
+            IsGone = response.StatusCode == HttpStatusCode.Gone,
+            IsBusy = response.StatusCode == HttpStatusCode.TooManyRequests || retryAfter is not null,
+            RetryAfter = retryAfter,
+        };
     }
 
     private byte[] GetKey(Webhook webhook)

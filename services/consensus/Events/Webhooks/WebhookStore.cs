@@ -69,6 +69,13 @@ internal sealed class WebhookStore(Database database, string name)
         batch.Put(_description, webhook.ToByteArray());
     });
 
+    /// <summary>Stores a disabled webhook and drops its queue.</summary>
+    public void Disable(Webhook webhook) => Write(Durability.Buffered, batch =>
+    {
+        batch.Put(_description, webhook.ToByteArray());
+        batch.DeletePrefix(_queue);
+    });
+
     private byte[] GetKey(string id) => [.. _queue, .. Encoding.ASCII.GetBytes(id)];
 
     private void Write(Durability durability, Action<WriteBatch> fill)

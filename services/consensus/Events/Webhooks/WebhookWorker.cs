@@ -1,10 +1,14 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Pinset.Journal;
+using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Consensus.Events;
 
-/// <summary>Delivers the events of one webhook. Each has its own backoff, so one that is rejected holds up no other.</summary>
+/// <summary>
+/// Delivers the events of one webhook. Each has its own backoff, so one that is rejected holds up no other. As Standard Webhooks asks,
+/// the status 429 or <c>Retry-After</c> pauses all of them, and the status 410 ends the deliveries.
+/// </summary>
 internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies dependencies) : BackgroundService
 {
     /// <summary>About three days with the backoff.</summary>
@@ -17,25 +21,28 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
 
     private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromDays(1);
 
     private readonly WebhookStore _store = new(dependencies.State.Database, webhook.Name);
     private readonly EventFilter _filter = new(EventTypes.Select(webhook.Types_));
     private readonly ILogger _logger = dependencies.Loggers.CreateLogger("cluster");
     private readonly Queue<string> _new = new();
     private readonly PriorityQueue<(string Id, int Failures), DateTimeOffset> _retries = new();
-    private readonly List<(Task<string?> Error, Event Event, int Failures)> _running = [];
+    private readonly List<(Task<WebhookFailure?> Error, Event Event, int Failures)> _running = [];
     private Webhook _webhook = webhook;
     private JournalPosition _position;
     private IDisposable? _interest;
 
-    private bool CanRead => _new.Count == 0 && _webhook.QueuedCount < MaxQueued;
+    private bool CanRead => !_webhook.Disabled && _new.Count == 0 && _webhook.QueuedCount < MaxQueued;
+
+    private DateTimeOffset ResumeTime => _webhook.ResumeTime?.ToDateTimeOffset() ?? DateTimeOffset.MinValue;
 
     /// <summary>Half of the requests are kept for new events, in case the receiver hangs on the repeated ones.</summary>
     private bool CanRetry => _running.Count < MaxRunning && _running.Count(attempt => attempt.Failures > 0) < MaxRunning / 2;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        _interest = _filter.NeedsCopies ? dependencies.Demand.Hold() : null;
+        _interest = _filter.NeedsCopies && !_webhook.Disabled ? dependencies.Demand.Hold() : null;
         return base.StartAsync(cancellationToken);
     }
 
@@ -98,6 +105,8 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
 
     private void Send(CancellationToken cancellationToken)
     {
+        if (ResumeTime > dependencies.Time.GetUtcNow())
+            return;
         while (CanRetry && _retries.TryPeek(out var retry, out var due) && due <= dependencies.Time.GetUtcNow())
             Begin(_retries.Dequeue().Id, retry.Failures);
         while (_running.Count < MaxRunning && _new.TryDequeue(out var id))
@@ -116,6 +125,15 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
         {
             _running.Remove(attempt);
             var (error, failures) = (attempt.Error.GetAwaiter().GetResult(), attempt.Failures + 1);
+            if (error is { IsGone: true } || _webhook.Disabled)
+            {
+                Disable();
+                continue;
+            }
+
+            var backoff = TimeSpan.FromSeconds(Math.Min(MinBackoff.TotalSeconds * Math.Pow(2, attempt.Failures), MaxBackoff.TotalSeconds));
+            if (error is { IsBusy: true })
+                Pause(error.RetryAfter ?? backoff);
             var isRepeated = error is not null && failures < MaxAttempts;
             if (error is null)
             {
@@ -123,28 +141,56 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
             }
             else if (isRepeated)
             {
-                var seconds = Math.Min(MinBackoff.TotalSeconds * Math.Pow(2, attempt.Failures), MaxBackoff.TotalSeconds);
-                var due = dependencies.Time.GetUtcNow().AddSeconds(seconds * (1 + (Random.Shared.NextDouble() / 10)));
+                var due = dependencies.Time.GetUtcNow() + (backoff * (1 + (Random.Shared.NextDouble() / 10)));
                 _retries.Enqueue((attempt.Event.Id, failures), due);
                 if (_webhook.LastError.Length == 0)
-                    EventsLog.DeliveryFailed(_logger, _webhook.Name, error);
+                    EventsLog.DeliveryFailed(_logger, _webhook.Name, error.Reason);
             }
             else
             {
                 _webhook.AbandonedCount++;
-                EventsLog.DeliveryAbandoned(_logger, attempt.Event.Id, _webhook.Name, error);
+                EventsLog.DeliveryAbandoned(_logger, attempt.Event.Id, _webhook.Name, error.Reason);
             }
 
             _webhook.QueuedCount -= isRepeated ? 0 : 1;
-            _webhook.LastError = error ?? (_webhook.QueuedCount == 0 ? string.Empty : _webhook.LastError);
+            _webhook.LastError = error?.Reason ?? (_webhook.QueuedCount == 0 ? string.Empty : _webhook.LastError);
             _store.Update(_webhook, attempt.Event, isRepeated ? failures : null);
         }
+    }
+
+    private void Pause(TimeSpan pause)
+    {
+        var end = dependencies.Time.GetUtcNow() + (pause < MaxPause ? pause : MaxPause);
+        if (end > ResumeTime)
+            _webhook.ResumeTime = end.ToTimestamp();
+    }
+
+    private void Disable()
+    {
+        if (_webhook.Disabled)
+            return;
+        _new.Clear();
+        _retries.Clear();
+        _webhook.Disabled = true;
+        _webhook.LastError = "the receiver responded with status 410, so it gets no further events. Remove the webhook and add it again";
+        (_webhook.AbandonedCount, _webhook.QueuedCount) = (_webhook.AbandonedCount + _webhook.QueuedCount, 0);
+        _store.Disable(_webhook);
+        Interlocked.Exchange(ref _interest, null)?.Dispose();
+        EventsLog.WebhookDisabled(_logger, _webhook.Name, _webhook.LastError);
+    }
+
+    /// <summary>Returns the time at which <see cref="Send"/> has work; null if only a response or a new event can bring that.</summary>
+    private DateTimeOffset? GetNextAttempt()
+    {
+        if (_new.Count > 0 && _running.Count < MaxRunning)
+            return ResumeTime;
+        return CanRetry && _retries.TryPeek(out _, out var due) ? (due > ResumeTime ? due : ResumeTime) : null;
     }
 
     private async Task WaitAsync(CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var delay = CanRetry && _retries.TryPeek(out _, out var due)
+        var delay = GetNextAttempt() is { } due
             ? TimeSpan.FromMilliseconds(Math.Clamp((due - dependencies.Time.GetUtcNow()).TotalMilliseconds, 1, int.MaxValue))
             : Timeout.InfiniteTimeSpan;
         List<Task> signals = [Task.Delay(delay, dependencies.Time, ended.Token), .. _running.Select(attempt => attempt.Error)];

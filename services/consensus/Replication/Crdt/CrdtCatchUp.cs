@@ -11,6 +11,8 @@ internal sealed class CrdtCatchUp
 
     private readonly TaskCompletionSource _headsReceived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasHeardPeer;
+    private volatile bool _isFetching;
 
     /// <param name="isEmpty">Whether the replica is empty. It then has nothing outdated, and receives the newest changes first.</param>
     internal CrdtCatchUp(bool isEmpty)
@@ -19,12 +21,20 @@ internal sealed class CrdtCatchUp
             _completed.SetResult();
     }
 
+    /// <summary>Whether another peer's heads have arrived since the start, however late. Thread-safe.</summary>
+    internal bool HasHeardPeer => _hasHeardPeer;
+
+    /// <summary>Whether nodes or a state were awaited at the last write. Thread-safe.</summary>
+    internal bool IsFetching => _isFetching;
+
     /// <summary>Handles a committed write. Called by one thread at a time.</summary>
     internal void OnWritten(List<CrdtInput> inputs, bool isFetching)
     {
+        _isFetching = isFetching;
+        _hasHeardPeer = _hasHeardPeer || inputs.Exists(static input => input is CrdtInput.HeadsReceived);
         if (_completed.Task.IsCompleted)
             return;
-        if (inputs.Exists(static input => input is CrdtInput.HeadsReceived))
+        if (_hasHeardPeer)
             _headsReceived.TrySetResult();
         if (_headsReceived.Task.IsCompleted && !isFetching)
             _completed.TrySetResult();

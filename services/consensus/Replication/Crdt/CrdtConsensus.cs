@@ -101,6 +101,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         if (Interlocked.Exchange(ref _started, 1) != 0)
             throw new InvalidOperationException("the replicated set is connected already");
         _capabilities = network.Capabilities;
+        _network = network;
         _fetcher = new BlockFetcher(network, _reader, _clock, _logger, Deliver);
         _writer.Connect(new CrdtNetworking(network, _fetcher));
         _loops = Task.WhenAll(

@@ -52,6 +52,9 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
     internal AncestorProtocol Ancestors { get; }
 
     /// <inheritdoc/>
+    public Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken) => _heads.RequestAllAsync(cancellationToken);
+
+    /// <inheritdoc/>
     public void Announce(ReadOnlyMemory<byte> message) => _network.Gossip.Publish(HeadsTopic, message);
 
     /// <inheritdoc/>

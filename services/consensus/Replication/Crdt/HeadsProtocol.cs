@@ -16,7 +16,12 @@ internal sealed class HeadsProtocol : IHostObserver, IAsyncDisposable
     /// <summary>As many bytes as a gossiped broadcast may have.</summary>
     private const int MaxResponseBytes = 1 << 20;
 
+    private const int MaxAskedPeers = 32;
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Time for the other peers after the first has responded, which may itself have been away.</summary>
+    private static readonly TimeSpan StragglerTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Libp2pHost _host;
     private readonly ICrdtReplica _replica;
@@ -79,6 +84,30 @@ internal sealed class HeadsProtocol : IHostObserver, IAsyncDisposable
         await Task.WhenAll(asking);
     }
 
+    /// <inheritdoc cref="ICrdtNetwork.RequestHeadsAsync"/>
+    internal async Task<IReadOnlyList<byte[]>?> RequestAllAsync(CancellationToken cancellationToken)
+    {
+        using var limit = new CancellationTokenSource(RequestTimeout, _host.Options.Time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        var peers = _host.ConnectedPeers.Union(_host.Peerstore.PeersWithAddresses()).Where(CanBeAsked).Take(MaxAskedPeers).ToArray();
+        var responses = await Task.WhenAll(peers.Select(AskAsync));
+        cancellationToken.ThrowIfCancellationRequested();
+
+        // The attempt may have shown that all of them run v1.1.6, which changes no users or keys.
+        return peers.Any(CanBeAsked) ? [.. responses.OfType<byte[]>()] : null;
+
+        async Task<byte[]?> AskAsync(PeerId peer)
+        {
+            var heads = await RequestHeadsAsync(peer, token => _host.NewStreamAsync(peer, Protocol, token), both.Token);
+            if (heads is not null)
+                limit.CancelAfter(StragglerTimeout);
+            return heads;
+        }
+    }
+
+    private bool CanBeAsked(PeerId peer) =>
+        peer != _host.Id && _replica.IsTrusted(peer) && _host.Peerstore.Protocols(peer) is var known && (known.Count == 0 || known.Contains(Protocol));
+
     private async Task SendHeadsAsync(PeerStream stream, CancellationToken cancellationToken)
     {
         stream.Output.WriteFrame(_replica.CurrentHeads().Span);
@@ -89,17 +118,26 @@ internal sealed class HeadsProtocol : IHostObserver, IAsyncDisposable
     {
         using var limit = new CancellationTokenSource(RequestTimeout, _host.Options.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _stopping.Token);
+        await RequestHeadsAsync(connection.RemotePeer, token => connection.NewStreamAsync(Protocol, token), both.Token);
+    }
+
+    /// <summary>Passes the heads of a peer to the replica and returns them; null if it does not respond.</summary>
+    private async Task<byte[]?> RequestHeadsAsync(PeerId peer, Func<CancellationToken, Task<PeerStream>> openAsync, CancellationToken cancellationToken)
+    {
         try
         {
-            await using var stream = await connection.NewStreamAsync(Protocol, both.Token);
+            await using var stream = await openAsync(cancellationToken);
             await stream.CloseWriteAsync();
-            if (await stream.Input.ReadFrameBytesAsync(MaxResponseBytes, both.Token) is { Length: > 0 } heads)
-                _replica.HeadsAnnounced(connection.RemotePeer, heads);
+            var heads = await stream.Input.ReadFrameBytesAsync(MaxResponseBytes, cancellationToken);
+            if (heads is { Length: > 0 })
+                _replica.HeadsAnnounced(peer, heads);
+            return heads;
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or TimeoutException)
         {
             // The next broadcast contains the same heads.
-            PeeringLog.HeadsNotTold(_logger, connection.RemotePeer, e.Message);
+            PeeringLog.HeadsNotTold(_logger, peer, e.Message);
+            return null;
         }
     }
 }

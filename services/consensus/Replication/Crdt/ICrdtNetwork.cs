@@ -14,6 +14,10 @@ public interface ICrdtNetwork
     /// <summary>Whether other peers are connected, or have a known address.</summary>
     bool KnowsPeers => false;
 
+    /// <summary>Requests the heads of trusted peers and passes them to the replica.</summary>
+    /// <returns>The broadcast of each peer that has responded; null if there is no peer that could be asked.</returns>
+    Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<byte[]>?>(null);
+
     /// <summary>Broadcasts heads on the cluster's topic. Does not block.</summary>
     /// <param name="message">The encoded broadcast.</param>
     void Announce(ReadOnlyMemory<byte> message);

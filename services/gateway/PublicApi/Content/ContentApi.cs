@@ -80,7 +80,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             Tar = info.Type == EntryType.Directory,
             Car = info.Type == EntryType.Unspecified,
         };
-        var (secret, expires) = links.Add(read, CurrentCaller.Value, context.GetRequest().Revocation.Token);
+        var (secret, expires) = links.Add(read, CurrentCaller.Value, context.GetRequest().AccessEnded);
         return new() { Url = ContentRoutes.GetLinkUrl(target, secret), ExpireTime = expires.ToTimestamp(), Info = info };
     }
 

@@ -10,6 +10,9 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
 {
     private const int MaxWatchesPerUser = 256;
 
+    // Each watch takes one of the streams of the connection to consensus, which other calls need too.
+    private const int MaxWatches = 8192;
+
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The events of a client that takes longer for a message wait in the journal, not in the buffers of the gateway.</summary>
@@ -17,6 +20,7 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, int> _watches = [];
+    private int _allWatches;
 
     public ApiService Service => new(EventService.Descriptor, binder => EventService.BindService(binder, this), new()
     {
@@ -35,6 +39,8 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
         {
             if (Count(user, 1) > MaxWatchesPerUser)
                 throw ApiStatus.Create(StatusCode.ResourceExhausted, "TOO_MANY_WATCHES", $"a user has at most {MaxWatchesPerUser} watches");
+            if (Volatile.Read(ref _allWatches) > MaxWatches)
+                throw ApiStatus.Create(StatusCode.ResourceExhausted, "TOO_MANY_WATCHES", $"a peer serves at most {MaxWatches} watches");
             for (; ; await Task.Delay(ReconnectDelay, peer.Time, context.CancellationToken))
                 await RelayAsync(request, responseStream, context.CancellationToken);
         }
@@ -80,6 +86,7 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
     {
         lock (_lock)
         {
+            _allWatches += change;
             _watches.Remove(user, out var count);
             return count + change == 0 ? 0 : _watches[user] = count + change;
         }

@@ -68,7 +68,8 @@ internal sealed class CopyApi(ServiceClients clients) : CopyService.CopyServiceB
 
     public override async Task<CountedPin> GetCopies(GetCopiesRequest request, ServerCallContext context)
     {
-        var query = new V1.GetCopiesRequest { Cid = ApiFields.ParseCid(request.Cid, "cid") };
+        var cid = await clients.GetPinnedCidAsync(ApiFields.ParseCid(request.Cid, "cid"), context.CancellationToken);
+        var query = new V1.GetCopiesRequest { Cid = cid };
         return CopyMapper.ToMessage((await clients.SendLongAsync(clients.Census.GetCopiesAsync, query, context.CancellationToken)).Pin);
     }
 
@@ -85,7 +86,7 @@ internal sealed class CopyApi(ServiceClients clients) : CopyService.CopyServiceB
     {
         var request = new V1.ScrubPeersRequest { Scrub = new() { Start = start }, Peer = OperationFields.ParseOptionalPeer(peer) };
         if (cid.Length > 0)
-            request.Scrub.Cid = ApiFields.ParseCid(cid, "cid");
+            request.Scrub.Cid = await clients.GetPinnedCidAsync(ApiFields.ParseCid(cid, "cid"), cancellationToken);
         var response = await clients.SendAsync(clients.Scrubs.ScrubPeersAsync, request, cancellationToken);
         return new() { Peers = { response.Items.Select(CopyMapper.ToMessage) } };
     }

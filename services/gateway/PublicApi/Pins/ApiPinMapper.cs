@@ -72,7 +72,7 @@ internal static class ApiPinMapper
         Peer = request.Peer.Length > 0 ? ApiFields.ParsePeer(request.Peer, "peer") : ByteString.Empty,
         States = { request.States.Distinct().Where(state => state != PinCopyState.Pinning).Select(ToMessage) },
         Fetching = request.States.Contains(PinCopyState.Pinning),
-        Types_ = { request.Types_.Distinct().Select(type => (V1.PinType)type) },
+        Types_ = { request.Types_.Distinct().Select(ToMessage) },
         Owner = request.Owner,
         Author = request.Author,
         StartTime = ToMessage(request.StartTime, "start_time"),
@@ -107,6 +107,9 @@ internal static class ApiPinMapper
     private static V1.PinHealth ToMessage(PinHealth health) => health != PinHealth.Unspecified && System.Enum.IsDefined(health)
         ? (V1.PinHealth)health
         : throw ApiStatus.InvalidArgument("health", "unknown value");
+
+    private static V1.PinType ToMessage(PinType type) =>
+        type is >= PinType.Data and <= PinType.Shard ? (V1.PinType)type : throw ApiStatus.InvalidArgument("types", "unknown value");
 
     private static V1.Time? ToMessage(Timestamp? time, string field)
     {

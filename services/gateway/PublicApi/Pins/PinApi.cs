@@ -24,6 +24,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     {
         [nameof(CreatePin)] = Permission.WritePins,
         [nameof(GetPin)] = Permission.ReadOwnPins,
+        [nameof(UpdatePin)] = Permission.WritePins,
         [nameof(DeletePin)] = Permission.WritePins,
         [nameof(RetryPin)] = Permission.WritePins,
         [nameof(ListPins)] = Permission.ReadOwnPins,
@@ -48,6 +49,13 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         var pin = page.Pins is [var found] ? ApiPinMapper.ToApi(found) : throw CreateNotFound();
         pin.Status = await _statuses.ReadAsync(pin.Cid, null, context.CancellationToken);
         return pin;
+    }
+
+    public override async Task<Pin> UpdatePin(UpdatePinRequest request, ServerCallContext context)
+    {
+        var edit = PinEdits.Parse(request);
+        edit.Cid = await peer.GetPinnedCidAsync(edit.Cid, context.CancellationToken);
+        return ApiPinMapper.ToApi(await CallAsync("EditPin", call => peer.Cluster.EditPinAsync(edit, call), context.CancellationToken));
     }
 
     public override async Task<Pin> DeletePin(DeletePinRequest request, ServerCallContext context)
@@ -112,7 +120,9 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         await batch.SendAsync(index => CreateUnpinCall(cids[index]), cancellationToken);
         return await RunBatchAsync(cids, WriteAsync, IsPath, request.Wait, _statuses.WaitForUnpinsAsync, cancellationToken);
 
-        ValueTask<V1.Pin> WriteAsync(int index) => batch.GetPin(index) is { } pin ? new(pin) : UnpinAsync(cids[index], cancellationToken);
+        async ValueTask<V1.Pin> WriteAsync(int index) => batch.IsNotFound(index)
+            ? throw await peer.ExplainNotFoundAsync(ApiFields.ParseCid(cids[index], "cid"), cancellationToken)
+            : batch.GetPin(index) ?? await UnpinAsync(cids[index], cancellationToken);
     }
 
     public override Task<BatchPinsResponse> BatchRetryPins(BatchRetryPinsRequest request, ServerCallContext context)
@@ -181,12 +191,14 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     }
 
     private async ValueTask<V1.Pin> UnpinAsync(string text, CancellationToken cancellationToken) => CreateUnpinCall(text) is { } unpin
-        ? (await peer.CallAsync(unpin, cancellationToken)).Pin
+        ? await peer.UnpinAsync(unpin.Unpin.Cid, cancellationToken)
+        : text.TrimEnd('/').Split('/') is ["", "ipfs", var root]
+        ? await peer.UnpinAsync(ApiFields.ParseCid(root, "cid"), cancellationToken)
         : await CallAsync("UnpinPath", call => peer.Cluster.UnpinPathAsync(new() { Path = text }, call), cancellationToken);
 
     private async ValueTask<V1.Pin> RetryAsync(string text, CancellationToken cancellationToken)
     {
-        var cid = ApiFields.ParseCid(text, "cid");
+        var cid = await peer.GetPinnedCidAsync(ApiFields.ParseCid(text, "cid"), cancellationToken);
         var status = (await peer.CallAsync(new() { Recover = new() { Cid = cid } }, cancellationToken)).Status;
         return status.InPinset || status.Peers.Any(info => info.Status != V1.TrackerStatus.Unpinned)
             ? new() { Cid = cid }

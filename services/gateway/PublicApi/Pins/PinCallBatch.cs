@@ -46,6 +46,9 @@ internal sealed class PinCallBatch(ServiceClients peer, int count)
     public Pin? GetPin(int index) =>
         _results[index]?.Error is { } error ? throw new RpcException(new((StatusCode)error.Code, error.Message)) : _results[index]?.Pin;
 
+    /// <summary>Returns whether an item has failed because its CID is not in the pinset.</summary>
+    public bool IsNotFound(int index) => _results[index]?.Error?.Message == Model.PinValidation.NotInPinset;
+
     private static bool IsInterruption(Exception error) =>
         error is IOException or OperationCanceledException or RpcException { StatusCode: not StatusCode.DeadlineExceeded };
 

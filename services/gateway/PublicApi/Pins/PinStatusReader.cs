@@ -1,6 +1,8 @@
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Rest;
+using Google.Protobuf;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
 
@@ -53,10 +55,8 @@ internal sealed class PinStatusReader(ServiceClients peer)
         var statuses = new Dictionary<string, PinStatus>();
         await PollAsync([.. cids.Distinct()], wait, async chunk =>
         {
-            var request = new V1.CountPinsRequest { Cids = { chunk.Select(cid => ApiFields.ParseCid(cid, "cids")) } };
-            var response = await peer.UnaryAsync(
-                "CountPins", call => peer.Search.CountPinsAsync(request, call), ServiceClients.CallDeadline, cancellationToken);
-            foreach (var (cid, count) in chunk.Zip(response.Counts))
+            var counts = await CountEitherVersionAsync([.. chunk.Select(cid => ApiFields.ParseCid(cid, "cids"))], cancellationToken);
+            foreach (var (cid, count) in chunk.Zip(counts))
                 statuses[cid] = ApiPinMapper.ToApi(cid, count);
             return chunk.Where(cid => wait is not null && IsWaiting(statuses[cid], wait));
         }, cancellationToken);
@@ -87,6 +87,31 @@ internal sealed class PinStatusReader(ServiceClients peer)
         return Array.ConvertAll(checks, check => check.Error.Length > 0 ? ApiStatus.Create(StatusCode.Aborted, "COPIES_REMAIN", check.Error)
             : !IsWaiting(check, wait) ? null
             : ApiStatus.Create(StatusCode.DeadlineExceeded, "COPIES_REMAIN", "it left the pinset; " + string.Join("; ", check.Pending)));
+    }
+
+    /// <summary>Counts the copies of each CID or, if it has no pin, those of its other version.</summary>
+    private async Task<V1.PinCount[]> CountEitherVersionAsync(ByteString[] cids, CancellationToken cancellationToken)
+    {
+        var counts = await CountAsync(cids, cancellationToken);
+        var others = new List<(int Index, ByteString Cid)>();
+        for (var i = 0; i < cids.Length; i++)
+        {
+            if (counts[i].Pin is null && cids[i].ToCid().TryGetOtherVersion(out var other))
+                others.Add((i, other.ToByteString()));
+        }
+
+        var substitutes = others.Count > 0 ? await CountAsync(others.Select(other => other.Cid), cancellationToken) : [];
+        foreach (var (other, count) in others.Zip(substitutes))
+            counts[other.Index] = count;
+        return counts;
+    }
+
+    private async Task<V1.PinCount[]> CountAsync(IEnumerable<ByteString> cids, CancellationToken cancellationToken)
+    {
+        var request = new V1.CountPinsRequest { Cids = { cids } };
+        var response = await peer.UnaryAsync(
+            "CountPins", call => peer.Search.CountPinsAsync(request, call), ServiceClients.CallDeadline, cancellationToken);
+        return [.. response.Counts];
     }
 
     /// <summary>Repeats a check, which returns the items that are still pending, until there are none or the wait times out.</summary>

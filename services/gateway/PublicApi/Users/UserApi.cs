@@ -8,6 +8,8 @@ namespace Cluster.Gateway.PublicApi.Users;
 /// <summary>Relays <c>UserService</c> to consensus.</summary>
 internal sealed class UserApi(ServiceClients peer, KeyRing keys) : UserService.UserServiceBase
 {
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
+
     public ApiService Service => new(UserService.Descriptor, binder => UserService.BindService(binder, this), new()
     {
         [nameof(GetCaller)] = Permission.Authenticated,
@@ -51,16 +53,27 @@ internal sealed class UserApi(ServiceClients peer, KeyRing keys) : UserService.U
     private async Task<T> ChangeAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> send, ServerCallContext context, TimeSpan? timeout = null)
     {
         // The change may end the caller's own access, as the first key does. The response must still arrive.
-        await context.GetRequest().Revocation.DisposeAsync();
+        context.GetRequest().IgnoreRevocation();
         var response = await peer.UnaryAsync(context.Method, send, timeout ?? ServiceClients.CallDeadline, context.CancellationToken);
-        var (watch, hasMessage) = await peer.OpenAsync(
-            "WatchAccess", options => peer.Access.WatchAccess(new(), options), ServiceClients.CallDeadline, context.CancellationToken);
-        using (watch)
-        {
-            if (hasMessage)
-                keys.Apply(watch.ResponseStream.Current);
-        }
-
+        await RefreshKeysAsync(context.CancellationToken);
         return response;
+    }
+
+    private async Task RefreshKeysAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (watch, hasMessage) = await peer.OpenAsync(
+                "WatchAccess", options => peer.Access.WatchAccess(new(), options), RefreshTimeout, cancellationToken);
+            using (watch)
+            {
+                if (hasMessage)
+                    keys.Apply(watch.ResponseStream.Current);
+            }
+        }
+        catch (RpcException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The change is made, and its response may hold the only copy of a secret. The KeyWatcher reports the error and catches up.
+        }
     }
 }

@@ -50,6 +50,31 @@ public sealed class BoundedHistoryTests
         Assert.Equal(Pinset.Changes.ChangeKind.Removed, changes[^1].Kind);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Catching_up_waits_for_the_removals_of_an_absence(bool isTrimmed)
+    {
+        // The interval also bounds the wait for a block that nobody has.
+        var settings = (isTrimmed ? Limited : Unlimited) with { HistoryInterval = TimeSpan.FromSeconds(1) };
+        await using var away = await new ReplicatingTestPeer(10, settings: settings).StartAsync();
+        Assert.Equal(PeerContact.Current, await away.Consensus.CatchUpWithPeersAsync(default));
+        away.Network.Host.Peerstore.AddAddresses(TestPeer.Id(7), [Libp2p.Multiaddr.Parse("/ip4/127.0.0.1/tcp/1")], TimeSpan.FromHours(1));
+        Assert.Equal(PeerContact.None, await away.Consensus.CatchUpWithPeersAsync(default));
+
+        await using (var other = await new ReplicatingTestPeer(10, settings: settings).StartAsync())
+        {
+            await CommitAsync(other, Unpin(1), Pin(20), Pin(21));
+            if (isTrimmed)
+                await UntilTrimmedAsync(other);
+            away.Network.Host.Peerstore.AddAddresses(other.Id, other.Network.Host.ListenAddresses, TimeSpan.FromHours(1));
+            Assert.Equal(PeerContact.Current, await away.Consensus.CatchUpWithPeersAsync(default));
+            Assert.False(away.State.Contains(TestPeer.Cid(1)));
+        }
+
+        Assert.Equal(PeerContact.Lost, await away.Consensus.CatchUpWithPeersAsync(default));
+    }
+
     [Fact]
     public async Task A_follower_without_a_limit_joins_by_a_state_and_gives_none()
     {

@@ -1,0 +1,44 @@
+namespace Cluster.Hosting.Clients;
+
+/// <summary>
+/// The methods that may be sent again when the connection to a service is lost before the response. Any other call may have taken effect
+/// by then, so it fails instead. The protos' option <c>idempotency_level</c> is not used, because adding it breaks released contracts
+/// and reading it would build the descriptors in every process.
+/// </summary>
+public static class IdempotentMethods
+{
+    private const string Internal = "ipfscluster.v1.";
+    private const string Public = "ipfscluster.api.v1.";
+
+    /// <summary>Services that only read, or that bring something into a state that the request names.</summary>
+    internal static readonly HashSet<string> Services =
+    [
+        "grpc.health.v1.Health",
+        .. Qualify(Internal, "AccessService", "CensusService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
+        .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "GraceService", "HealingService", "JournalService", "Monitor"),
+        .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
+        .. Qualify(Internal, "SetupService", "SigningService", "SizeService", "State", "Tracker"),
+        .. Qualify(Public, "EventService"),
+    ];
+
+    /// <summary>Methods of the other services. A repeated removal may report that its target is gone, as in HTTP.</summary>
+    internal static readonly HashSet<string> Methods =
+    [
+        .. Qualify(Internal + "Cluster/", "Id", "Version", "Ready", "Peers", "PeerAdd", "PeerRemove", "Join", "ConnectGraph", "Alerts"),
+        .. Qualify(Internal + "Cluster/", "Pin", "Unpin", "EditPin", "PinPath", "UnpinPath", "Allocation", "Allocations", "BlockAllocate"),
+        .. Qualify(Internal + "Cluster/", "Status", "StatusAll", "Recover", "RecoverAll", "RepoGc", "StreamRepoGc", "Bandwidth"),
+
+        // The gateway chooses the ID of a new request, so a repetition writes the same one.
+        .. Qualify(Internal + "PinningService/", "Add", "Get", "Replace", "Remove", "List"),
+        .. Qualify(Internal + "PlacementService/", "StartOrder", "CancelOrder", "ListOrders", "MovePin", "SurveyMoves"),
+        .. Qualify(Internal + "UndoService/", "ListRemoved"),
+        .. Qualify(Public + "UserService/", "GetCaller", "ListUsers", "UpdateUser", "ListKeys"),
+        .. Qualify(Public + "WebhookService/", "ListWebhooks"),
+    ];
+
+    /// <summary>Returns whether a method, given as <c>/package.Service/Method</c>, may be repeated.</summary>
+    public static bool Contains(string path) =>
+        path.Split('/') is [.., var service, var method] && (Services.Contains(service) || Methods.Contains($"{service}/{method}"));
+
+    private static string[] Qualify(string prefix, params string[] names) => Array.ConvertAll(names, name => prefix + name);
+}

@@ -1,0 +1,45 @@
+using Cluster.Consensus.Replication;
+using Crdt;
+
+namespace Cluster.Consensus.CrdtReplication;
+
+/// <content>Catches up with other peers on demand, for decisions that must not rest on an outdated replica.</content>
+public sealed partial class CrdtConsensus
+{
+    // A merge that changes no pin gives no signal, so the position is polled.
+    private static readonly TimeSpan CatchUpPollInterval = TimeSpan.FromMilliseconds(20);
+
+    private ICrdtNetwork? _network;
+    private volatile bool _hasCaughtUp;
+
+    /// <summary>Time after which a missing block counts as lost. By then the merge of a state has begun, if a peer offers one.</summary>
+    private TimeSpan MissingBlockTimeout => _settings.HistoryInterval * 8;
+
+    /// <inheritdoc/>
+    public async Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken)
+    {
+        if (_network is null || await _network.RequestHeadsAsync(cancellationToken) is not { } responses)
+            return PeerContact.Current;
+        if (responses.Count > 0 && await TryMergeAsync(responses, cancellationToken))
+        {
+            _hasCaughtUp = true;
+            return PeerContact.Current;
+        }
+
+        return _hasCaughtUp || (_writer.CatchUp.HasHeardPeer && !_writer.CatchUp.IsFetching) ? PeerContact.Lost : PeerContact.None;
+    }
+
+    /// <summary>Waits until the heads are merged with all ancestors that can be had. Returns false if a head itself never comes.</summary>
+    private async Task<bool> TryMergeAsync(IReadOnlyList<byte[]> broadcasts, CancellationToken cancellationToken)
+    {
+        var started = _clock.GetTimestamp();
+        while (!broadcasts.All(heads => Includes(ReplicaPosition.FromHeads(heads))))
+        {
+            if (_clock.GetElapsedTime(started) >= MissingBlockTimeout && !_writer.CatchUp.IsFetching && _writer.WhenStateMerged.IsCompleted)
+                return broadcasts.All(heads => Includes(ReplicaPosition.FromHeads(heads, ReplicaPosition.ReadMissing(_reader))));
+            await Task.Delay(CatchUpPollInterval, _clock, cancellationToken);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,64 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Services;
+
+/// <summary>Changes some options of the caller's pin and keeps the others. Thread-safe.</summary>
+internal sealed class PinEditor(PinOperations operations)
+{
+    // Two edits of one pin take turns, because each writes back what it has read.
+    private readonly SemaphoreSlim[] _locks = [.. Enumerable.Range(0, 32).Select(_ => new SemaphoreSlim(1))];
+
+    public async Task<Pin> EditAsync(PinScope scope, V1.EditPinRequest request, CancellationToken cancellationToken)
+    {
+        var cid = request.Cid.ToCid();
+        var turn = _locks[(uint)cid.GetHashCode() % _locks.Length];
+        await turn.WaitAsync(cancellationToken);
+        try
+        {
+            var pin = await operations.FindAsync(scope, cid, cancellationToken)
+                ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+            ThrowIfNotEditable(pin, request.Fields);
+            var given = request.Options.ToModel();
+            var options = request.Fields.Aggregate(pin.Options with { PinUpdate = default }, (old, field) => Apply(old, field, given));
+
+            // A pin that names its holders is not allocated again, so a rename moves nothing and works while a holder is down.
+            var keepsHolders = scope.Owner is null && options.Replication == pin.Options.Replication;
+            pin = keepsHolders ? pin : pin with { Allocations = [], LeavingPeers = [] };
+            return await operations.PinAsync(scope, pin with { Options = options }, cancellationToken);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    private static void ThrowIfNotEditable(Pin pin, IEnumerable<Field> fields)
+    {
+        if (RequestedContent.IsOwned(pin))
+        {
+            throw new ClusterException(
+                ClusterErrorKind.FailedPrecondition,
+                "only requests of users or of the Pinning Service API keep this content. Change it there, or pin it yourself first");
+        }
+
+        // The shards have factors and expiries of their own, which would no longer match.
+        if (pin.Type != PinType.Data && fields.Any(field => field is not (Field.Name or Field.Metadata)))
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, "only the name and metadata of sharded content can be changed");
+    }
+
+    private static PinOptions Apply(PinOptions options, Field field, PinOptions given) => field switch
+    {
+        Field.Name => options with { Name = given.Name },
+        Field.Metadata => options with { Metadata = given.Metadata },
+        Field.ReplicationFactorMin => options with { Replication = options.Replication with { Minimum = given.Replication.Minimum } },
+        Field.ReplicationFactorMax => options with { Replication = options.Replication with { Maximum = given.Replication.Maximum } },
+        Field.ExpireAt => options with { ExpireAt = given.ExpireAt },
+        Field.Origins => options with { Origins = given.Origins },
+        _ => throw new ClusterException(ClusterErrorKind.InvalidArgument, $"this peer cannot change the option {field}"),
+    };
+}

@@ -1,0 +1,87 @@
+using System.Buffers.Text;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Operations;
+using Google.Protobuf;
+using Grpc.Core;
+using AddOptions = Cluster.Contracts.Api.V1.AddOptions;
+
+namespace Cluster.Gateway.PublicApi.Uploads;
+
+/// <summary>Serves signed upload URLs. A valid one stands for its key, and the body becomes a call of <c>Add</c> by that key.</summary>
+internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMethod add)
+{
+    public const string Path = ApiJson.PathPrefix + "upload";
+
+    /// <summary>The query parameter with the signed terms. <see cref="QuerySecrets"/> keeps it out of the logs.</summary>
+    public const string SecretParameter = "secret";
+
+    public Route[] Routes =>
+    [
+        new("POST", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true },
+        new("OPTIONS", Path, Permission.Public, SendPreflightAsync) { AllowsAnyOrigin = true },
+    ];
+
+    /// <summary>Returns null for a text that is no signed upload.</summary>
+    public static SignedUpload? ParseSecret(string text)
+    {
+        try
+        {
+            return SignedUpload.Parser.ParseFrom(Base64Url.DecodeFromChars(text));
+        }
+        catch (Exception error) when (error is FormatException or InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    private static ValueTask SendPreflightAsync(RequestContext context)
+    {
+        var headers = context.ResponseHeaders;
+        headers.AccessControlAllowOrigin = "*";
+        headers.AccessControlAllowMethods = "POST";
+        headers.AccessControlAllowHeaders = "*";
+        headers.AccessControlMaxAge = "3600";
+        context.SendEmpty(204, json: false);
+        return ValueTask.CompletedTask;
+    }
+
+    private async ValueTask UploadAsync(RequestContext context)
+    {
+        // The page must be able to read errors too. No cookie or password of the browser counts here.
+        context.ResponseHeaders.AccessControlAllowOrigin = "*";
+        context.ResponseHeaders.AccessControlExposeHeaders = "Retry-After";
+        if (!await keys.WaitUntilKnownAsync(context.Aborted))
+            throw new LimitException(503, "this peer does not know the keys yet: try again later");
+        if (await VerifyAsync(context) is not { } upload || keys.FindByHash(upload.KeyHash) is not { } grant)
+        {
+            await context.SendErrorAsync(401, "unauthorized: the upload URL is damaged or expired, or its key is gone. Get a new one");
+            return;
+        }
+
+        if (AccessGate.Admit(context, grant, add.Permission) is { } denial)
+        {
+            await context.SendErrorAsync(denial.Status, denial.Message);
+            return;
+        }
+
+        using var body = new UploadBodyReader(context, AddOptions.Parser.ParseFrom(upload.Terms.Options), upload.Terms.MaxBytes);
+        await JsonRoutes.InvokeAsync(context, add, body, bytesField: "", peer.Time);
+    }
+
+    private async Task<VerifiedUpload?> VerifyAsync(RequestContext context)
+    {
+        if (ParseSecret(context.Query.Get(SecretParameter)) is not { } signed)
+            return null;
+        try
+        {
+            return await peer.SendAsync(peer.Signing.VerifyUploadAsync, signed, context.Aborted);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unauthenticated)
+        {
+            return null;
+        }
+    }
+}

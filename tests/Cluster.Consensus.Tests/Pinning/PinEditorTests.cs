@@ -1,0 +1,77 @@
+using Cluster.Consensus.Services;
+using Cluster.Consensus.Tests.Users;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using static Cluster.Consensus.Tests.TestPeer;
+using static Cluster.Consensus.Tests.Users.UserActions;
+using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;
+
+namespace Cluster.Consensus.Tests.Pinning;
+
+public sealed class PinEditorTests : IAsyncLifetime
+{
+    private readonly TestPeer _peer = new();
+    private readonly PinEditor _editor;
+
+    public PinEditorTests() => _editor = new(_peer.Operations);
+
+    private PinOptions Full => Factors(2, 2) with
+    {
+        Name = "old",
+        Metadata = Metadata.From([KeyValuePair.Create("team", "a")]),
+        ExpireAt = GoTime.FromUnix(_peer.Clock.Start.AddDays(1).ToUnixTimeSeconds()),
+    };
+
+    public async Task InitializeAsync()
+    {
+        _peer.HaveFreeSpace(0, 1, 2);
+        await _peer.ForceAsync(Alice.ToPin());
+    }
+
+    public async Task DisposeAsync() => await _peer.DisposeAsync();
+
+    [Fact]
+    public async Task A_rename_keeps_all_other_options_and_the_holders_while_they_are_down()
+    {
+        var before = await _peer.PinAsync(Request(1, Full));
+        _peer.HaveFreeSpace(2);
+
+        await EditAsync(PinScope.All, new() { Name = "new" }, Field.Name);
+
+        var after = _peer.State.Find(Cid(1))!;
+        Assert.Equal(("new", "a", Full.ExpireAt), (after.Options.Name, after.Options.Metadata!["team"], after.Options.ExpireAt));
+        Assert.Equal(before.Options.Replication, after.Options.Replication);
+        Assert.Equal(before.Allocations, after.Allocations);
+    }
+
+    [Fact]
+    public async Task Concurrent_edits_all_take_effect_and_higher_factors_get_holders()
+    {
+        await _peer.PinAsync(Request(1, Full));
+
+        await Task.WhenAll(
+            EditAsync(PinScope.All, new(), Field.ExpireAt),
+            EditAsync(PinScope.All, Factors(3, 3), Field.ReplicationFactorMin, Field.ReplicationFactorMax),
+            EditAsync(PinScope.All, new() { Name = "new" }, Field.Name));
+
+        Assert.True(_peer.State.Find(Cid(1)) is { Options: { Name: "new", HasExpiry: false }, Allocations.Count: 3 });
+    }
+
+    [Fact]
+    public async Task A_user_edits_its_own_request_and_an_administrator_does_not_take_it_over()
+    {
+        await AssertFailsAsync(ClusterErrorKind.NotFound, "not part of the pinset", EditAsync(Alice.GetScope(), new(), Field.Name));
+        await Alice.PinAsync(_peer, 1, Full);
+
+        await EditAsync(Alice.GetScope(), new() { Name = "new" }, Field.Name);
+
+        var request = Alice.FindRequest(_peer, 1)!;
+        Assert.Equal(("new", "a", Full.ExpireAt), (request.Name, request.Meta["team"], request.ExpireAt));
+        Assert.Equal(Full.Replication, request.Replication);
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "only requests", EditAsync(PinScope.All, new(), Field.Name));
+    }
+
+    private Task<Pin> EditAsync(PinScope scope, PinOptions options, params Field[] fields) =>
+        _editor.EditAsync(scope, new() { Cid = Cid(1).ToByteString(), Options = options.ToMessage(), Fields = { fields } }, default);
+}

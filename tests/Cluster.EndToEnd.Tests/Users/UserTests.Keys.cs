@@ -1,0 +1,103 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.EndToEnd.Tests.Content;
+using Cluster.Testing.LocalIpfs;
+using Ipld;
+
+namespace Cluster.EndToEnd.Tests.Users;
+
+/// <content>What a key allows, and when that ends.</content>
+public sealed partial class UserTests
+{
+    [KuboFact]
+    public async Task An_upload_url_works_on_every_peer_within_its_limits_and_ends_with_its_key()
+    {
+        var key = await AddUserAsync("--max-bytes 150KB heidi");
+        var terms = """{"maxBytes":100000,"options":{"pin":{"name":"avatar","metadata":{"app":"shop"}}}}""";
+        var path = (string)JsonNode.Parse((await SendAsync(key, "POST", $"{First.Rest}api/v1/uploadUrls", terms))[4..])!["path"]!;
+        var (url, file) = (new Uri(Second.Rest, path), IpfsContent.CreateFile(90_000));
+
+        Assert.Equal(HttpStatusCode.NoContent, (await SendFromPageAsync(HttpMethod.Options, url, null)).Status);
+        var added = await SendFromPageAsync(HttpMethod.Post, url, CreateForm(file));
+        var cid = (string)JsonNode.Parse(added.Body)!["roots"]![0]!["cid"]!;
+        using (var client = Second.NewClient())
+        {
+            client.DefaultRequestHeaders.Authorization = new("Bearer", key);
+            Assert.Equal(file, await client.GetByteArrayAsync(new Uri(Second.Rest, $"api/v1/content/{cid}")));
+        }
+
+        var pin = $"{Second.Rest}api/v1/pins/{Cid.Parse(cid).ToV1()}";
+        var renamed = await SendAsync(key, "PATCH", pin, """{"options":{"name":"new"}}""");
+        Assert.Matches("(?s)^200.*\"name\": \"new\".*\"app\": \"shop\"", renamed);
+        Assert.Matches($"^404.*{cid}", await SendAsync(key, "DELETE", pin));
+
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await PostAsync(url, CreateForm(IpfsContent.CreateFile(100_001))));
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await PostAsync(url, new ByteArrayContent(new byte[100_001])));
+        Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(url, new ByteArrayContent(IpfsContent.CreateFile(90_000))));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync(url, new StringContent("small")));
+        Assert.Equal(HttpStatusCode.Unauthorized, await PostAsync(new(url.AbsoluteUri[..^4]), new StringContent("small")));
+        await WaitAsync(key, $"{First.Rest}api/v1/caller", "\"usedPins\": \"2\"");
+
+        await Second.RunAsAsync(Root, "users rm --unpin heidi");
+        Assert.Equal(HttpStatusCode.Unauthorized, await PostAsync(url, new StringContent("small")));
+        Assert.DoesNotContain(path[^40..], Second.Log);
+
+        static MultipartFormDataContent CreateForm(byte[] content) =>
+            new() { { new StringContent("a field"), "note" }, { new ByteArrayContent(content), "file", "me.png" } };
+
+        async Task<HttpStatusCode> PostAsync(Uri target, HttpContent content) =>
+            (await SendFromPageAsync(HttpMethod.Post, target, content)).Status;
+    }
+
+    [Fact]
+    public async Task A_key_that_is_revoked_while_a_peer_is_down_never_works_there_again()
+    {
+        var key = await AddUserAsync("--role admin ivan");
+        var id = (string)JsonNode.Parse((await SendAsync(Root, "GET", $"{First.Rest}api/v1/keys?user=ivan"))[4..])!["keys"]![0]!["id"]!;
+        await Second.StopDaemonAsync();
+        Assert.Matches("^503.*not caught up", await SendAsync(Root, "POST", $"{First.Rest}api/v1/keys", """{"user":"ivan"}"""));
+        Assert.StartsWith("200", await SendAsync(Root, "DELETE", $"{First.Rest}api/v1/keys/{id}"));
+
+        var starting = Second.StartDaemonAsync();
+        string? first = null;
+        while (first is null && !starting.IsFaulted)
+        {
+            try
+            {
+                first = await SendAsync(key, "GET", $"{Second.Rest}version");
+            }
+            catch (HttpRequestException)
+            {
+                // The gateway does not listen yet.
+                await Task.Delay(10);
+            }
+        }
+
+        await starting;
+        Assert.StartsWith("401", first);
+
+        // The other tests of this class need both peers for their pins.
+        foreach (var peer in new[] { First, Second })
+        {
+            await Eventually.HoldsAsync(Limit, async () =>
+            {
+                var plan = await SendAsync(Root, "POST", $"{peer.Rest}api/v1/plan", """{"minCopies":2,"maxCopies":2}""");
+                return plan.Contains("\"possible\": true") ? null : plan;
+            });
+        }
+    }
+
+    /// <summary>Sends a request as a browser does for a page of another origin, which must be allowed to read the response.</summary>
+    private async Task<(HttpStatusCode Status, string Body)> SendFromPageAsync(HttpMethod method, Uri url, HttpContent? content)
+    {
+        using var request = new HttpRequestMessage(method, url) { Content = content };
+        request.Headers.Add("Origin", "https://shop.example");
+        request.Headers.Add("Sec-Fetch-Site", "cross-site");
+        if (method == HttpMethod.Options)
+            request.Headers.Add("Access-Control-Request-Method", "POST");
+        using var response = await First.Http.SendAsync(request);
+        Assert.Equal(["*"], response.Headers.GetValues("Access-Control-Allow-Origin"));
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}

@@ -1,0 +1,44 @@
+using System.Text.Json.Nodes;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.PublicApi.Pins;
+using Cluster.Gateway.Tests.PublicApi;
+using Ipld;
+
+namespace Cluster.Gateway.Tests.Rest;
+
+public sealed class CidVersionTests
+{
+    private const string Old = "QmfDmsHTywy6L9Ne5RXsj5YumDedfBLMvCvmaxjBoe6w4d";
+    private const string New = "bafybeih22o2lqjyoumhqtqjwjomq3mzvdmxxeaivw52aoh2mytrlujo7yi";
+
+    [Theory]
+    [InlineData(Old, New)]
+    [InlineData(New, Old)]
+    public async Task Reads_find_the_other_version_and_an_unpin_names_it(string pinned, string other)
+    {
+        await using var peer = await FakePeer.StartAsync();
+        await using var api = await PublicApiFixture.StartAsync([new PinApi(peer.Client).Service]);
+        Assert.Equal(200, peer.Request("POST", $"/pins/{pinned}").Status);
+
+        foreach (var path in new[] { $"/pins/{other}", $"/allocations/{other}" })
+            Assert.Equal(pinned, (string?)JsonNode.Parse(peer.Get(path).Body)!["cid"]);
+        foreach (var path in new[] { $"/pins/{other}", $"/pins/ipfs/{other}", $"/api/v1/pins/{other}" })
+        {
+            var response = path.StartsWith("/api") ? api.Server.Request("DELETE", path) : peer.Request("DELETE", path);
+            Assert.Equal(404, response.Status);
+            Assert.Contains($"pin is not part of the pinset: the same content is pinned as {pinned}", response.Body);
+        }
+
+        var batch = await new PinService.PinServiceClient(api.Channel).BatchDeletePinsAsync(new() { Cids = { other, $"/ipfs/{other}" } });
+        Assert.All(batch.Results, result => Assert.Contains(pinned, result.Error.Message));
+        Assert.Single(peer.Cluster.Pins);
+
+        peer.Request("POST", $"/pins/{other}");
+        Assert.Equal(other, (string?)JsonNode.Parse(peer.Get($"/allocations/{other}").Body)!["cid"]);
+    }
+
+    [Theory]
+    [InlineData("bafkreicz44ewevuc3ds2k4ncwep2is2uyojynhz2jg5wppvbqax4ne3zoi")]
+    [InlineData("bafyaaaa")]
+    public void A_cid_of_another_codec_or_hash_has_no_other_version(string text) => Assert.False(Cid.Parse(text).TryGetOtherVersion(out _));
+}
