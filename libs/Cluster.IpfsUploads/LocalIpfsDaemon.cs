@@ -1,5 +1,6 @@
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using KuboRpc;
 using Microsoft.Extensions.Logging;
@@ -100,20 +101,19 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
 
     private async Task<(string? Obstacle, bool IsSilent)> FindObstacleAsync(CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(CheckTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var deadline = new Deadline(CheckTimeout, time, cancellationToken);
         try
         {
-            Task<IpfsId> expected = connector.IdAsync(new ConnectorIdRequest { MaxAgeMs = (uint)ValidTime.TotalMilliseconds }, cancellationToken: either.Token).ResponseAsync;
-            string found = (await client.IdAsync(either.Token).ConfigureAwait(false)).Id.ToString();
+            Task<IpfsId> expected = connector.IdAsync(new ConnectorIdRequest { MaxAgeMs = (uint)ValidTime.TotalMilliseconds }, cancellationToken: deadline.Token).ResponseAsync;
+            string found = (await client.IdAsync(deadline.Token).ConfigureAwait(false)).Id.ToString();
             if ((await expected.ConfigureAwait(false)).Id != found) return ($"{found} is not the IPFS daemon of the connector", false);
             // Aborts nothing, but fails with an older connector in a container of its own, which has no journal.
-            await connector.AbortUploadAsync(new AbortUploadRequest(), cancellationToken: either.Token).ConfigureAwait(false);
-            return (await client.CanImportAsync(either.Token).ConfigureAwait(false) ? null : "the IPFS daemon does not import CAR files", false);
+            await connector.AbortUploadAsync(new AbortUploadRequest(), cancellationToken: deadline.Token).ConfigureAwait(false);
+            return (await client.CanImportAsync(deadline.Token).ConfigureAwait(false) ? null : "the IPFS daemon does not import CAR files", false);
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested && error is KuboException or RpcException or OperationCanceledException)
         {
-            return limit.IsCancellationRequested ? ($"no response within {CheckTimeout.TotalSeconds} s", true) : (error.Message, false);
+            return deadline.HasExpired ? ($"no response within {CheckTimeout.TotalSeconds} s", true) : (error.Message, false);
         }
     }
 }

@@ -1,6 +1,6 @@
-using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Index;
 using Cluster.Tracker.Operations;
 using Ipld;
@@ -10,8 +10,7 @@ namespace Cluster.Tracker;
 // Snapshots and removals. Only a removal unpins; that the pinset lacks a CID counts only if it continues the one that the index follows.
 public sealed partial class PinTracker
 {
-    private readonly Channel<bool> _unpinsCompleted =
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Signal _unpinsCompleted = new();
 
     private StateResetReason _resetReason;
     private ulong _lastRemoval;
@@ -19,7 +18,7 @@ public sealed partial class PinTracker
 
     /// <summary>Waits until <see cref="WatchPosition.Confirmed"/> may be news to consensus. For one caller.</summary>
     public async Task WaitForCompletedUnpinsAsync(CancellationToken cancellationToken) =>
-        await _unpinsCompleted.Reader.ReadAsync(cancellationToken);
+        await _unpinsCompleted.WaitAsync(cancellationToken);
 
     private void Begin(StateWatchResponse response)
     {
@@ -92,6 +91,6 @@ public sealed partial class PinTracker
 
         _index.Commit(position with { Confirmed = position.Sequence });
         _confirmed = position.Sequence;
-        _unpinsCompleted.Writer.TryWrite(true);
+        _unpinsCompleted.Set();
     }
 }

@@ -42,7 +42,7 @@ internal sealed class TestPeer : IAsyncDisposable
         Operations = new PinOperations(Consensus, Planner, Unpins, Daemon, new LoweringPlanner(allocator, _ => Tracker, Clock, logger));
         SelfPeer = new LocalPeer(self, Settings.PeerName, () => [Multiaddr.Parse($"/ip4/127.0.0.1/tcp/9096/p2p/{self}")], Consensus, Remote, Daemon);
         var reports = new PinInfoBuilder(SelfPeer, Metrics, Clock);
-        Status = new GlobalStatus(Consensus, Tracker, Remote, SelfPeer, reports, Daemon, Settings);
+        Status = new GlobalStatus(Consensus, Tracker, Remote, SelfPeer, reports, Daemon, Settings, TimeProvider.System);
         Listing = new GlobalStatusListing(Consensus, Tracker, Remote, SelfPeer, reports, Settings);
         Responsibility = new ClosestPeerSelector(self, Consensus);
         Copies = new FakeCopies(State);
@@ -56,7 +56,7 @@ internal sealed class TestPeer : IAsyncDisposable
         var expirer = new PinExpirer(Consensus, Unpins, Responsibility, Settings, Clock, ExpiryClock, logger);
         Jobs = new JobRunner(new JobStore(Database), [Repinner, expirer], Clock, logger);
         Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Guard, Clock, logger);
-        Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Remover);
+        Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Remover, TimeProvider.System);
         Parts = new ClusterServiceDependencies(Consensus, Operations, Planner, Status, Listing, Membership, SelfPeer, Alerts, Readiness, Settings);
     }
 

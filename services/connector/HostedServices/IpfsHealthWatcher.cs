@@ -1,5 +1,6 @@
 using System.Net;
 using System.Threading.Channels;
+using Cluster.Hosting.Workers;
 using KuboRpc;
 using Microsoft.Extensions.Logging;
 
@@ -29,7 +30,7 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
 
     private readonly Lock _lock = new();
     private readonly HashSet<ChannelWriter<IpfsHealth>> _watchers = [];
-    private readonly Channel<bool> _lookNow = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Signal _lookNow = new();
     private IpfsHealth _state = IpfsHealth.Down("the IPFS daemon has not been asked yet");
     private long _answeredAt;
     private bool _isKnown;
@@ -104,7 +105,7 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
     }
 
     /// <summary>Requests a check after a failed request.</summary>
-    public void RequestCheck() => _lookNow.Writer.TryWrite(true);
+    public void RequestCheck() => _lookNow.Set();
 
     /// <summary>The state now, then every change; a slow reader gets the newest only.</summary>
     public async IAsyncEnumerable<IpfsHealth> WatchAsync([System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
@@ -146,11 +147,10 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
                 nextWarning *= 2;
             }
 
-            using var next = new CancellationTokenSource(inVain > 0 ? IntervalDown : IntervalUp, time);
-            using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, next.Token);
+            using var deadline = new Deadline(inVain > 0 ? IntervalDown : IntervalUp, time, cancellationToken);
             try
             {
-                await _lookNow.Reader.ReadAsync(wait.Token);
+                await _lookNow.WaitAsync(deadline.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -161,8 +161,7 @@ public sealed class IpfsHealthWatcher(KuboClient client, TimeProvider time, ILog
 
     private async Task<bool> CheckAsync(CancellationToken cancellationToken)
     {
-        using var patience = new CancellationTokenSource(CheckTimeout, time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
+        using var limit = new Deadline(CheckTimeout, time, cancellationToken);
         try
         {
             var id = await IdAsync(TimeSpan.Zero, limit.Token);

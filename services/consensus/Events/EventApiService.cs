@@ -8,22 +8,19 @@ namespace Cluster.Consensus.Events;
 
 /// <summary>The contract <c>EventService</c>.</summary>
 internal sealed class EventApiService(
-    PinStore state, EventFeed feed, CopyDemand demand, WatchRunner watches, TimeProvider timeProvider, ILoggerFactory loggers)
+    PinStore state, EventFeed feed, CopyDemand demand, WatchRunner watches, TimeProvider timeProvider)
     : EventService.EventServiceBase
 {
     private const int MaxEventsPerSummary = 256;
 
     private static readonly TimeSpan SummaryInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
-
-    public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() =>
-        {
-            var filter = CreateFilter(context, request.Types_, request.Cid);
-            using var interest = filter.NeedsCopies ? demand.Hold() : null;
-            return Task.FromResult(EventLister.List(state, request, filter, context.CancellationToken));
-        });
+    public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context)
+    {
+        var filter = CreateFilter(context, request.Types_, request.Cid);
+        using var interest = filter.NeedsCopies ? demand.Hold() : null;
+        return Task.FromResult(EventLister.List(state, request, filter, context.CancellationToken));
+    }
 
     public override Task WatchEvents(
         WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responseStream, ServerCallContext context) =>

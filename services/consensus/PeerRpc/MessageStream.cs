@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
@@ -41,12 +42,11 @@ internal sealed class DelimitedMessageWriter<T>(PeerStream stream, TimeSpan stal
     /// <inheritdoc/>
     public async Task WriteAsync(T message, CancellationToken cancellationToken)
     {
-        using var stalled = new CancellationTokenSource(stall, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stalled.Token, cancellationToken);
+        using var deadline = new Deadline(stall, clock, cancellationToken);
         try
         {
             stream.Output.WriteFrame(message.ToByteArray());
-            await stream.Output.FlushAsync(either.Token);
+            await stream.Output.FlushAsync(deadline.Token);
         }
         catch (Exception e)
         {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Msgpack;
+using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerRpc;
@@ -60,8 +61,7 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
     internal async ValueTask<TReply> CallAsync<TReply>(
         PeerId peer, ServiceId id, Action<MsgpackWriter> argument, Decode<TReply> decode, TimeSpan? deadline, CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(deadline ?? limits.Call, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        using var either = new Deadline(deadline ?? limits.Call, clock, cancellationToken);
         var gate = GateOf(peer).Calls;
         var entered = false;
         try
@@ -132,8 +132,7 @@ internal sealed class PeerRpcClient(Libp2pHost host, TimeProvider clock, PeerRpc
 
     private async ValueTask<PeerStream> OpenAsync(PeerId peer, string[] protocols, SemaphoreSlim gate, TimeSpan deadline, CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(deadline, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        using var either = new Deadline(deadline, clock, cancellationToken);
         var entered = false;
         try
         {

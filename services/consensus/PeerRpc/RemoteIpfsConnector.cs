@@ -4,6 +4,7 @@ using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Google.Protobuf;
 using Ipld;
@@ -70,12 +71,11 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
         long sent = 0, bytes = 0;
         var takesEnd = place.Stream.Protocol == PeerRpcClient.UploadProtocol;
         var pinned = false;
-        using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stalled.Token, cancellationToken);
+        using var deadline = new Deadline(Timeout.InfiniteTimeSpan, clock, cancellationToken);
         var ended = false;
         try
         {
-            var replies = RpcClient.StreamAsync(place.Stream, BlockStream, ArgumentsAsync(either.Token), ReadEmpty, either.Token);
+            var replies = RpcClient.StreamAsync(place.Stream, BlockStream, ArgumentsAsync(deadline.Token), ReadEmpty, deadline.Token);
             await foreach (var _ in replies)
             {
                 // A reply confirms the pins. In v1.1.6 the method has none; some peer may send empty ones all the same.
@@ -111,15 +111,15 @@ internal sealed class RemoteIpfsConnector(PeerId peer, PeerRpcClient calls, Time
                     bytes += block.Data.Length;
 
                     // Requesting the next argument means that this one is sent: restart the timeout for the IPFS daemon.
-                    stalled.CancelAfter(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes));
+                    deadline.Restart(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes));
                     yield return writer => IpfsCodec.Write(writer, value);
-                    stalled.CancelAfter(Timeout.InfiniteTimeSpan);
+                    deadline.Suspend();
                 }
             }
 
             // The remaining blocks are being stored; the peer responds when that is done.
             var end = getEnd();
-            stalled.CancelAfter(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes, end?.Roots.Count ?? 0));
+            deadline.Restart(calls.Limits.BlockStall + KuboClient.GetPinningTime(bytes, end?.Roots.Count ?? 0));
             if (takesEnd && end is not null)
                 yield return writer => IpfsCodec.WriteEnd(writer, end.ToByteArray());
         }

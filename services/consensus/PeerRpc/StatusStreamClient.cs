@@ -1,6 +1,7 @@
 using Cluster.Consensus.Clients;
 using Cluster.Contracts;
 using Cluster.Hosting.Batching;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using Libp2p;
@@ -32,17 +33,16 @@ internal sealed class StatusStreamClient(PeerId peer, PeerRpcClient calls, TimeP
     /// protocol.</exception>
     internal async ValueTask<V1.PinInfo> GetStatusAsync(Cid cid, CancellationToken cancellationToken)
     {
-        using var late = new CancellationTokenSource(calls.Limits.Call, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        using var deadline = new Deadline(calls.Limits.Call, clock, cancellationToken);
         try
         {
             for (var again = false; ; again = true)
             {
-                var line = await LineAsync().WaitAsync(either.Token);
+                var line = await LineAsync().WaitAsync(deadline.Token);
                 try
                 {
                     var question = new V1.TrackerCall { Status = new V1.TrackerStatusRequest { Cid = cid.ToByteString() } };
-                    return (await line.Calls.CallAsync(question, either.Token)).Info;
+                    return (await line.Calls.CallAsync(question, deadline.Token)).Info;
                 }
                 catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && e.Status.DebugException is IOException)
                 {

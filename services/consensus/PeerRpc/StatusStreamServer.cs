@@ -1,4 +1,5 @@
 using Cluster.Hosting.Batching;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using Libp2p;
@@ -61,11 +62,10 @@ internal sealed class StatusStreamServer : IDisposable
             return Failure(StatusCode.Unimplemented, "only statuses are told here");
         if (!Cid.TryFromBytes(call.Status.Cid.Span, out var cid, out var error))
             return Failure(StatusCode.InvalidArgument, "bad cid: " + error);
-        using var late = new CancellationTokenSource(CallTimeout, _host.Options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        using var deadline = new Deadline(CallTimeout, _host.Options.Time, cancellationToken);
         try
         {
-            var info = await _parts.Tracker.StatusAsync(cid, _parts.Consensus.State.LastChangeOf(cid), either.Token);
+            var info = await _parts.Tracker.StatusAsync(cid, _parts.Consensus.State.LastChangeOf(cid), deadline.Token);
             _parts.Reports.Identify(_parts.Self.Id, info);
             return new V1.TrackerCallResult { Info = info };
         }

@@ -1,5 +1,5 @@
-using System.Threading.Channels;
 using Cluster.Hosting.Clients;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Libp2p;
 using Microsoft.Extensions.Hosting;
@@ -34,7 +34,7 @@ public sealed class IpfsSwarmConnector(
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(30);
 
     private readonly V1.Connector.ConnectorClient _connector = new(connector);
-    private readonly Channel<bool> _due = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Signal _due = new();
 
     /// <summary>Whether the rounds repeat. A private network has no bootstrap nodes through which IPFS daemons meet again after an outage.</summary>
     public bool Repeats { get; init; }
@@ -65,7 +65,7 @@ public sealed class IpfsSwarmConnector(
     {
         if (delay <= TimeSpan.Zero)
             return;
-        await using var repeating = Repeats ? clock.CreateTimer(_ => _due.Writer.TryWrite(true), null, RepeatInterval, RepeatInterval) : null;
+        await using var repeating = Repeats ? clock.CreateTimer(_ => _due.Set(), null, RepeatInterval, RepeatInterval) : null;
         await Task.WhenAll(
             StreamReconnector.RunAsync(WatchHealthAsync, error => ClusterLog.ServiceAway(logger, "connector", error), clock, stoppingToken),
             ConnectWhenDueAsync(stoppingToken));
@@ -81,7 +81,7 @@ public sealed class IpfsSwarmConnector(
             var health = call.ResponseStream.Current;
             var daemon = health.Up ? health.Id?.Id ?? string.Empty : string.Empty;
             if (daemon.Length > 0 && daemon != connected)
-                _due.Writer.TryWrite(true);
+                _due.Set();
             connected = daemon;
         }
     }
@@ -91,8 +91,9 @@ public sealed class IpfsSwarmConnector(
         var wait = delay;
         try
         {
-            await foreach (var _ in _due.Reader.ReadAllAsync(cancellationToken))
+            while (true)
             {
+                await _due.WaitAsync(cancellationToken);
                 await LongDelay.ForAsync(wait, clock, cancellationToken);
                 await ConnectAsync(cancellationToken);
                 wait = delay < MaxReturnDelay ? delay : MaxReturnDelay;

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.PeerRpc.Msgpack;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Libp2p;
 using Libp2p.Pubsub;
@@ -36,7 +37,7 @@ public sealed class MetricGossip : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Metric> _own = [];
     private readonly HashSet<ChannelWriter<IReadOnlyList<Metric>>> _readers = [];
-    private readonly Channel<bool> _newcomers = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Signal _newcomers = new();
     private readonly CancellationTokenSource _stopping = new();
     private PubsubSubscription? _subscription;
     private Task _running = Task.CompletedTask;
@@ -165,7 +166,7 @@ public sealed class MetricGossip : IAsyncDisposable
     private void OnPeerSubscribed(string topic, PeerId peer)
     {
         if (topic == PubsubTopics.Metrics)
-            _newcomers.Writer.TryWrite(true);
+            _newcomers.Set();
     }
 
     private bool TrySend(Metric metric)
@@ -188,13 +189,11 @@ public sealed class MetricGossip : IAsyncDisposable
     {
         try
         {
-            while (await _newcomers.Reader.WaitToReadAsync(_stopping.Token))
+            while (true)
             {
+                await _newcomers.WhenSet.WaitAsync(_stopping.Token);
                 await Task.Delay(NewPeerDelay, _time, _stopping.Token);
-                while (_newcomers.Reader.TryRead(out _))
-                {
-                }
-
+                _newcomers.Reset();
                 Repeat();
                 await Task.Delay(NewPeerInterval, _time, _stopping.Token);
             }

@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -71,13 +72,12 @@ internal sealed class SharedIdentityProtocol : IHostObserver, IAsyncDisposable
 
     private async Task SendAsync(PeerConnection connection, Multiaddr other)
     {
-        using var limit = new CancellationTokenSource(NoticeTimeout, _host.Options.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _stopping.Token);
+        using var deadline = new Deadline(NoticeTimeout, _host.Options.Time, _stopping.Token);
         try
         {
-            await using var stream = await connection.NewStreamAsync(Protocol, both.Token);
+            await using var stream = await connection.NewStreamAsync(Protocol, deadline.Token);
             stream.Output.WriteFrame(other.Bytes);
-            await stream.Output.FlushAsync(both.Token);
+            await stream.Output.FlushAsync(deadline.Token);
             await stream.CloseWriteAsync();
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or TimeoutException)
@@ -89,9 +89,8 @@ internal sealed class SharedIdentityProtocol : IHostObserver, IAsyncDisposable
 
     private async Task ReceiveAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(NoticeTimeout, _host.Options.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        if (await stream.Input.ReadFrameBytesAsync(MaxAddressBytes, both.Token) is { } bytes && Multiaddr.TryFromBytes(bytes, out var other, out _))
+        using var deadline = new Deadline(NoticeTimeout, _host.Options.Time, cancellationToken);
+        if (await stream.Input.ReadFrameBytesAsync(MaxAddressBytes, deadline.Token) is { } bytes && Multiaddr.TryFromBytes(bytes, out var other, out _))
             _onNotice(other);
         else
             stream.Reset();

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -10,7 +11,8 @@ namespace Cluster.Consensus.Peerset;
 /// Builds the connection graph: requests from each member its connected members and the peers of its IPFS daemon. Requests run in parallel; a member that does
 /// not respond in time has no links.
 /// </summary>
-internal sealed class ConnectGraphBuilder(IConsensus consensus, LocalPeer self, IIpfsConnector daemon, IRemotePeers remote, PeersetService membership)
+internal sealed class ConnectGraphBuilder(
+    IConsensus consensus, LocalPeer self, IIpfsConnector daemon, IRemotePeers remote, PeersetService membership, TimeProvider timeProvider)
 {
     /// <summary>Timeout of a member, which itself waits up to 15 s for the others.</summary>
     private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(20);
@@ -43,8 +45,7 @@ internal sealed class ConnectGraphBuilder(IConsensus consensus, LocalPeer self, 
 
     private async Task<PeerConnections> ViewOfAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(MemberTimeout);
+        using var timeout = new Deadline(MemberTimeout, timeProvider, cancellationToken);
         var links = new List<string>();
         V1.PeerInfo? own = null;
         try

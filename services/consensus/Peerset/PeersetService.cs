@@ -3,6 +3,7 @@ using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -11,7 +12,8 @@ namespace Cluster.Consensus.Peerset;
 
 /// <summary>Operations on all members: listing, adding, removing, garbage collection, connection graph.</summary>
 public sealed class PeersetService(
-    IConsensus consensus, LocalPeer self, IIpfsConnector daemon, IRemotePeers remote, MetricCache metrics, PeerRemover remover)
+    IConsensus consensus, LocalPeer self, IIpfsConnector daemon, IRemotePeers remote, MetricCache metrics, PeerRemover remover,
+    TimeProvider timeProvider)
 {
     /// <summary>Timeout of a peer; then it is listed with an error.</summary>
     private static readonly TimeSpan PeersTimeout = TimeSpan.FromSeconds(15);
@@ -33,8 +35,8 @@ public sealed class PeersetService(
     /// <summary>Returns the description of every member, in the order of their responses; members that do not trust this peer are omitted.</summary>
     public async IAsyncEnumerable<V1.PeerInfo> DescribeAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(PeersTimeout);
+        using var deadline = new Deadline(PeersTimeout, timeProvider, cancellationToken);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         var asked = new List<Task<V1.PeerInfo?>>();
         try
         {
@@ -56,7 +58,7 @@ public sealed class PeersetService(
 
     /// <summary>Returns the connection graph.</summary>
     public Task<V1.ConnectGraphResponse> ConnectGraphAsync(CancellationToken cancellationToken) =>
-        new ConnectGraphBuilder(consensus, self, daemon, remote, this).BuildAsync(cancellationToken);
+        new ConnectGraphBuilder(consensus, self, daemon, remote, this, timeProvider).BuildAsync(cancellationToken);
 
     /// <summary>Adds a peer and returns its description.</summary>
     public async Task<V1.PeerInfo> AddAsync(PeerId peer, CancellationToken cancellationToken)

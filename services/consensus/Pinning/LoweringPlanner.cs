@@ -1,5 +1,6 @@
 using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Clients;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Ipld;
 using Libp2p;
@@ -54,13 +55,12 @@ public sealed class LoweringPlanner(
 
     private async Task<(PeerId Peer, Copy Copy)[]> RequestAsync(Cid cid, PeerId[] peers, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(StatusTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(StatusTimeout, timeProvider, cancellationToken);
         return await Task.WhenAll(peers.Select(async peer =>
         {
             try
             {
-                var info = await getTracker(peer).StatusAsync(cid, 0, ended.Token);
+                var info = await getTracker(peer).StatusAsync(cid, 0, deadline.Token);
                 return (peer, info.Status switch
                 {
                     V1.TrackerStatus.Pinned => Copy.Good,

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Status;
+using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.PinningService;
@@ -34,11 +35,10 @@ public sealed class DelegateSelector(PinInfoBuilder reports, IIpfsConnector daem
         if (_asked.TryGetValue(peer, out var known) && timeProvider.GetElapsedTime(known.Time) < CacheTtl)
             return known.Addresses;
         IReadOnlyList<string> addresses = [];
-        using var timeout = new CancellationTokenSource(QueryTimeout, timeProvider);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        using var deadline = new Deadline(QueryTimeout, timeProvider, cancellationToken);
         try
         {
-            addresses = [.. (await (peer == self.Id ? daemon : remote.DaemonOf(peer)).IdAsync(limit.Token)).Addresses];
+            addresses = [.. (await (peer == self.Id ? daemon : remote.DaemonOf(peer)).IdAsync(deadline.Token)).Addresses];
         }
         catch (Exception e) when (e is ClusterException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
@@ -32,15 +33,14 @@ public sealed class UnfinishedContents(IConsensus consensus, IPinTracker tracker
     /// <summary>The contents of a peer; null when it does not answer.</summary>
     private async Task<ContentReport?> ReadAsync(PeerId peer, ulong sequence, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(PeerTimeout, timeProvider);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        using var deadline = new Deadline(PeerTimeout, timeProvider, cancellationToken);
         var contents = new Dictionary<Cid, TrackerStatus>();
         try
         {
             // Other peers number their changes otherwise.
             var pages = peer == self.Id
-                ? tracker.StatusAllAsync((int)ContentStatus.Unfinished, sequence, limit.Token)
-                : remote.TrackerOf(peer).StatusAllAsync((int)ContentStatus.Unfinished, 0, limit.Token);
+                ? tracker.StatusAllAsync((int)ContentStatus.Unfinished, sequence, deadline.Token)
+                : remote.TrackerOf(peer).StatusAllAsync((int)ContentStatus.Unfinished, 0, deadline.Token);
             await foreach (var page in pages)
             {
                 foreach (var item in page.Decode().Items)

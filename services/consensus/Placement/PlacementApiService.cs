@@ -12,58 +12,53 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
     : V1.PlacementService.PlacementServiceBase
 {
     /// <inheritdoc/>
-    public override Task<V1.StartOrderResponse> StartOrder(V1.StartOrderRequest request, ServerCallContext context) =>
-        placement.Logger.WithErrorHandlingAsync(async () =>
-        {
-            var (type, peer) = Read(request.Order);
-            var duration = TimeSpan.FromTicks(request.DurationNanoseconds / TimeSpan.NanosecondsPerTick);
-            await (type == MarkType.Maintenance
-                ? commands.StartMaintenanceAsync(peer, duration, context.CancellationToken)
-                : commands.StartAsync(type, peer, context.CancellationToken));
-            return new V1.StartOrderResponse();
-        });
+    public override async Task<V1.StartOrderResponse> StartOrder(V1.StartOrderRequest request, ServerCallContext context)
+    {
+        var (type, peer) = Read(request.Order);
+        var duration = TimeSpan.FromTicks(request.DurationNanoseconds / TimeSpan.NanosecondsPerTick);
+        await (type == MarkType.Maintenance
+            ? commands.StartMaintenanceAsync(peer, duration, context.CancellationToken)
+            : commands.StartAsync(type, peer, context.CancellationToken));
+        return new V1.StartOrderResponse();
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.CancelOrderResponse> CancelOrder(V1.CancelOrderRequest request, ServerCallContext context) =>
-        placement.Logger.WithErrorHandlingAsync(async () =>
-        {
-            var (type, peer) = Read(request.Order);
-            await commands.CancelAsync(type, peer, context.CancellationToken);
-            return new V1.CancelOrderResponse();
-        });
+    public override async Task<V1.CancelOrderResponse> CancelOrder(V1.CancelOrderRequest request, ServerCallContext context)
+    {
+        var (type, peer) = Read(request.Order);
+        await commands.CancelAsync(type, peer, context.CancellationToken);
+        return new V1.CancelOrderResponse();
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.ListOrdersResponse> ListOrders(V1.ListOrdersRequest request, ServerCallContext context) =>
-        placement.Logger.WithErrorHandlingAsync(async () =>
-        {
-            if (!request.Local)
-                await placement.Consensus.SynchronizeAsync(context.CancellationToken);
-            var entries = placement.Marks.All.Where(mark => mark.IsActive(placement.Time.GetUtcNow()))
-                .Select(static mark => new V1.ListOrdersResponse.Types.Entry
-                {
-                    Order = new V1.PlacementOrder { Type = (V1.OrderType)mark.Type, Peer = mark.Peer.ToByteString() },
-                    UntilUnixSeconds = mark.Until?.ToUnixTimeSeconds() ?? 0,
-                    SinceUnixSeconds = mark.Since.ToUnixTimeSeconds(),
-                });
-            return new V1.ListOrdersResponse { Entries = { entries } };
-        });
-
-    /// <inheritdoc/>
-    public override Task<V1.MovePinResponse> MovePin(V1.MovePinRequest request, ServerCallContext context) =>
-        placement.Logger.WithErrorHandlingAsync(async () =>
-        {
-            PeerId[] peers = [.. request.Peers.Select(static peer => peer.ToPeerId())];
-            await commands.MoveAsync(request.Cid.ToCid(), peers, context.CancellationToken);
-            return new V1.MovePinResponse();
-        });
-
-    /// <inheritdoc/>
-    public override Task<V1.SurveyMovesResponse> SurveyMoves(V1.SurveyMovesRequest request, ServerCallContext context) =>
-        placement.Logger.WithErrorHandlingAsync(async () =>
-        {
+    public override async Task<V1.ListOrdersResponse> ListOrders(V1.ListOrdersRequest request, ServerCallContext context)
+    {
+        if (!request.Local)
             await placement.Consensus.SynchronizeAsync(context.CancellationToken);
-            return new V1.SurveyMovesResponse { Report = await SurveyAsync(request, context.CancellationToken) };
-        });
+        var entries = placement.Marks.All.Where(mark => mark.IsActive(placement.Time.GetUtcNow()))
+            .Select(static mark => new V1.ListOrdersResponse.Types.Entry
+            {
+                Order = new V1.PlacementOrder { Type = (V1.OrderType)mark.Type, Peer = mark.Peer.ToByteString() },
+                UntilUnixSeconds = mark.Until?.ToUnixTimeSeconds() ?? 0,
+                SinceUnixSeconds = mark.Since.ToUnixTimeSeconds(),
+            });
+        return new V1.ListOrdersResponse { Entries = { entries } };
+    }
+
+    /// <inheritdoc/>
+    public override async Task<V1.MovePinResponse> MovePin(V1.MovePinRequest request, ServerCallContext context)
+    {
+        PeerId[] peers = [.. request.Peers.Select(static peer => peer.ToPeerId())];
+        await commands.MoveAsync(request.Cid.ToCid(), peers, context.CancellationToken);
+        return new V1.MovePinResponse();
+    }
+
+    /// <inheritdoc/>
+    public override async Task<V1.SurveyMovesResponse> SurveyMoves(V1.SurveyMovesRequest request, ServerCallContext context)
+    {
+        await placement.Consensus.SynchronizeAsync(context.CancellationToken);
+        return new V1.SurveyMovesResponse { Report = await SurveyAsync(request, context.CancellationToken) };
+    }
 
     private static (MarkType Type, PeerId Peer) Read(V1.PlacementOrder? order) => order switch
     {

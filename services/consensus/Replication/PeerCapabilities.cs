@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.Replication;
@@ -103,12 +104,11 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
 
     private async Task IdentifyAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(IdentifyTimeout, _host.Options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(IdentifyTimeout, _host.Options.Time, cancellationToken);
         try
         {
-            var connection = await _host.DialAsync(peer, either.Token);
-            await connection.Identified.WaitAsync(either.Token);
+            var connection = await _host.DialAsync(peer, deadline.Token);
+            await connection.Identified.WaitAsync(deadline.Token);
             OnIdentified(connection);
         }
         catch (Exception e) when (e is IOException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -83,11 +84,10 @@ internal sealed class UnpinChecker(
 
     private async Task<T> CallAsync<T>(Func<CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(TimedReportSource.Timeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(TimedReportSource.Timeout, timeProvider, cancellationToken);
         try
         {
-            return await call(ended.Token);
+            return await call(deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -30,7 +30,7 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
 
     /// <summary>See the contract.</summary>
     public override Task ReceiveMetrics(V1.Empty request, IServerStreamWriter<V1.NetworkMetrics> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => lifetime.RunUntilStoppingAsync(context, async token =>
+        lifetime.RunUntilStoppingAsync(context, async token =>
         {
             using var reader = peering.Metrics.Read();
             await foreach (var metrics in reader.Batches.ReadAllAsync(token))
@@ -39,60 +39,60 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
                 message.Metrics.Add(metrics.Select(MetricMapper.ToMessage));
                 await responseStream.WriteAsync(message, token);
             }
-        }));
+        });
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.PinInfo> TrackerStatus(V1.PeerTrackerStatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
-        TrackerOf(request.Peer).StatusAsync(request.Cid.ToCid(), 0, context.CancellationToken).AsTask());
+    public override Task<V1.PinInfo> TrackerStatus(V1.PeerTrackerStatusRequest request, ServerCallContext context) =>
+        TrackerOf(request.Peer).StatusAsync(request.Cid.ToCid(), 0, context.CancellationToken).AsTask();
 
     /// <summary>See the contract.</summary>
     public override Task TrackerStatusAll(
         V1.PeerTrackerStatusAllRequest request, IServerStreamWriter<V1.PeerTrackerStatusAllResponse> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => SendAsync(
-            TrackerOf(request.Peer).StatusAllAsync(request.StatusMask, 0, context.CancellationToken), responseStream, context));
+        SendAsync(
+            TrackerOf(request.Peer).StatusAllAsync(request.StatusMask, 0, context.CancellationToken), responseStream, context);
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.PinInfo> TrackerRecover(V1.PeerTrackerStatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
-        TrackerOf(request.Peer).RecoverAsync(request.Cid.ToCid(), 0, context.CancellationToken).AsTask());
+    public override Task<V1.PinInfo> TrackerRecover(V1.PeerTrackerStatusRequest request, ServerCallContext context) =>
+        TrackerOf(request.Peer).RecoverAsync(request.Cid.ToCid(), 0, context.CancellationToken).AsTask();
 
     /// <summary>See the contract.</summary>
     public override Task TrackerRecoverAll(
         V1.PeerRequest request, IServerStreamWriter<V1.PeerTrackerStatusAllResponse> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => SendAsync(TrackerOf(request.Peer).RecoverAllAsync(0, context.CancellationToken), responseStream, context));
+        SendAsync(TrackerOf(request.Peer).RecoverAllAsync(0, context.CancellationToken), responseStream, context);
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.RepoGc> RepoGc(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.RepoGc> RepoGc(V1.PeerRequest request, ServerCallContext context)
     {
         var result = new V1.RepoGc { Peer = request.Peer, PeerName = IsSelf(request.Peer) ? self.Name : string.Empty };
         result.Keys.Add(await DaemonOf(request.Peer).RepoGcAsync(context.CancellationToken));
         return result;
-    });
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.PeerSwarmPeersResponse> SwarmPeers(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.PeerSwarmPeersResponse> SwarmPeers(V1.PeerRequest request, ServerCallContext context)
     {
         var response = new V1.PeerSwarmPeersResponse();
         response.Peers.Add(await DaemonOf(request.Peer).SwarmPeersAsync(context.CancellationToken));
         return response;
-    });
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.PeerInfo> Id(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.PeerInfo> Id(V1.PeerRequest request, ServerCallContext context) =>
         IsSelf(request.Peer)
             ? await self.DescribeAsync(context.CancellationToken)
-            : await remote.IdAsync(request.Peer.ToPeerId(), context.CancellationToken));
+            : await remote.IdAsync(request.Peer.ToPeerId(), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.PeerRepoStatResponse> RepoStat(V1.PeerRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.PeerRepoStatResponse> RepoStat(V1.PeerRequest request, ServerCallContext context)
     {
         var stat = await DaemonOf(request.Peer).RepoStatAsync(context.CancellationToken);
         return new V1.PeerRepoStatResponse { RepoSize = stat.RepoSize, StorageMax = stat.StorageMax };
-    });
+    }
 
     /// <summary>See the contract, and <see cref="PeerNetworkBinding"/>.</summary>
-    public Task PutBlocks(
+    public async Task PutBlocks(
         IAsyncStreamReader<PutBlocksMessage> requestStream, IServerStreamWriter<V1.NetworkPutBlocksResponse> responseStream,
-        ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+        ServerCallContext context)
     {
         if (!await requestStream.MoveNext(context.CancellationToken) || requestStream.Current.Peers.Count == 0)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "the first message must contain at least one peer");
@@ -113,21 +113,21 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
             await ending.CancelAsync();
             await Task.WhenAll(forwarding, reporting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-    });
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Empty> AbortUpload(V1.PeerAbortUploadRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Empty> AbortUpload(V1.PeerAbortUploadRequest request, ServerCallContext context)
     {
         await DaemonOf(request.Peer).AbortUploadAsync(request.UploadId, context.CancellationToken);
         return new V1.Empty();
-    });
+    }
 
     /// <summary>See the contract.</summary>
     public override Task<V1.ConnectedResponse> Connected(V1.Empty request, ServerCallContext context) =>
         Task.FromResult(Describe(peering.Network.Host));
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Empty> Connect(V1.ConnectRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Empty> Connect(V1.ConnectRequest request, ServerCallContext context)
     {
         var address = request.Address.ToMultiaddr();
         if (address.PeerId is null)
@@ -141,7 +141,7 @@ public class PeerNetworkService(LocalPeer self, PeeringManager peering, IPinTrac
         {
             throw new ClusterException(ClusterErrorKind.Unavailable, DialErrorMessages.GetMessage(e), e);
         }
-    });
+    }
 
     private static async Task ForwardAsync(IAsyncStreamReader<PutBlocksMessage> requests, BlockFanOut fan, CancellationToken cancellationToken)
     {

@@ -7,7 +7,6 @@ using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Grpc.Core;
 using Libp2p;
-using Microsoft.Extensions.Logging;
 using Metadata = Cluster.Model.Metadata;
 using V1 = Cluster.Contracts.V1;
 
@@ -15,41 +14,38 @@ namespace Cluster.Consensus.Services;
 
 /// <summary>The contract <c>ipfscluster.v1.PinningService</c>: requests of the Pinning Service API.</summary>
 public class PinningApiService(
-    PinningRequestOperations operations, PinningRequestList list, PinningRequestIds ids, IConsensus consensus, DelegateSelector delegates,
-    ILoggerFactory loggers) : V1.PinningService.PinningServiceBase
+    PinningRequestOperations operations, PinningRequestList list, PinningRequestIds ids, IConsensus consensus, DelegateSelector delegates) : V1.PinningService.PinningServiceBase
 {
     private const int MaxNameLength = 255;
     private const int MaxMicroseconds = 1_000_000;
 
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
-
     /// <inheritdoc/>
-    public override Task<V1.PinningStatus> Add(V1.AddPinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.PinningStatus> Add(V1.AddPinningRequest request, ServerCallContext context)
     {
         var wanted = ToRequest(request.Pin, request.RequestId);
         return await QueuedAsync(wanted, await operations.AddAsync(context.GetScope(), wanted, context.CancellationToken), context.CancellationToken);
-    });
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.PinningStatus> Replace(V1.ReplacePinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.PinningStatus> Replace(V1.ReplacePinningRequest request, ServerCallContext context)
     {
         var wanted = ToRequest(request.Pin, request.NewRequestId);
         return await QueuedAsync(wanted, await operations.ReplaceAsync(context.GetScope(), request.RequestId, wanted, context.CancellationToken), context.CancellationToken);
-    });
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.PinningStatus> Get(V1.GetPinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
-        await ToMessageAsync(await list.DescribeAsync(operations.Find(context.GetScope(), request.RequestId), context.CancellationToken), context.CancellationToken));
+    public override async Task<V1.PinningStatus> Get(V1.GetPinningRequest request, ServerCallContext context) =>
+        await ToMessageAsync(await list.DescribeAsync(operations.Find(context.GetScope(), request.RequestId), context.CancellationToken), context.CancellationToken);
 
     /// <inheritdoc/>
-    public override Task<V1.Empty> Remove(V1.RemovePinningRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Empty> Remove(V1.RemovePinningRequest request, ServerCallContext context)
     {
         await operations.RemoveAsync(context.GetScope(), request.RequestId, context.CancellationToken);
         return new V1.Empty();
-    });
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.PinningStatusList> List(V1.ListPinningRequests request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.PinningStatusList> List(V1.ListPinningRequests request, ServerCallContext context)
     {
         var filter = new PinningFilter
         {
@@ -70,7 +66,7 @@ public class PinningApiService(
         foreach (var item in items)
             response.Results.Add(await ToMessageAsync(item, context.CancellationToken));
         return response;
-    });
+    }
 
     private PinningRequest ToRequest(V1.RequestedPin? pin, string id)
     {

@@ -28,7 +28,7 @@ public class StateService(
     private readonly PinStore _state = consensus.State;
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.StateGetResponse> Get(V1.StateGetRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.StateGetResponse> Get(V1.StateGetRequest request, ServerCallContext context)
     {
         if (request.Cids.Count > MaxLookups)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"more than {MaxLookups} CIDs in one lookup: use List");
@@ -49,39 +49,37 @@ public class StateService(
         }
 
         return Task.FromResult(response);
-    });
+    }
 
     /// <summary>Served from the records as they are; see <see cref="StateBinding"/>.</summary>
-    public Task List(V1.StateListRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public async Task List(V1.StateListRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context)
+    {
+        var filter = new PinFilter
         {
-            var filter = new PinFilter
-            {
-                Types = TypesOf(request.Types_),
-                PinnedBy = request.HeldBy.ToOptionalPeerId(),
-                KnownBy = request.KnownBy.ToOptionalPeerId(),
-                KnownSequence = request.KnownSequence,
-                After = request.After.ToOptionalCid("after"),
-                Name = request.WithName ? request.Name : null,
-            };
-            using var snapshot = _state.CreateSnapshot();
-            await PinRecordStreamer.WriteAsync(
-                snapshot, filter, static (message, s) => message.Number(V1.StateListResponse.SequenceFieldNumber, s.Totals.Sequence), responseStream, context.CancellationToken);
-        });
+            Types = TypesOf(request.Types_),
+            PinnedBy = request.HeldBy.ToOptionalPeerId(),
+            KnownBy = request.KnownBy.ToOptionalPeerId(),
+            KnownSequence = request.KnownSequence,
+            After = request.After.ToOptionalCid("after"),
+            Name = request.WithName ? request.Name : null,
+        };
+        using var snapshot = _state.CreateSnapshot();
+        await PinRecordStreamer.WriteAsync(
+            snapshot, filter, static (message, s) => message.Number(V1.StateListResponse.SequenceFieldNumber, s.Totals.Sequence), responseStream, context.CancellationToken);
+    }
 
     /// <summary>Served from the records as they are; see <see cref="StateBinding"/>.</summary>
     public Task Watch(V1.StateWatchRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => lifetime.RunUntilStoppingAsync(
-            context, token => WatchAsync(request, responseStream, token)));
+        lifetime.RunUntilStoppingAsync(context, token => WatchAsync(request, responseStream, token));
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Empty> ConfirmUnpins(V1.StateConfirmUnpinsRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.Empty> ConfirmUnpins(V1.StateConfirmUnpinsRequest request, ServerCallContext context)
     {
         if (request.Sequence > _state.Totals.Sequence || !_state.Runs.Contains(request.Run, request.Sequence))
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"change {request.Sequence} is not one of this pinset: watch it again");
         _state.Unpins.Confirm(request.Sequence);
         return Task.FromResult(new V1.Empty());
-    });
+    }
 
     /// <summary>See the contract.</summary>
     public override Task<V1.StateInfoResponse> Info(V1.Empty request, ServerCallContext context)
@@ -97,35 +95,35 @@ public class StateService(
     }
 
     /// <summary>See the contract.</summary>
-    public override Task Export(V1.Empty request, IServerStreamWriter<V1.StateExportResponse> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task Export(
+        V1.Empty request, IServerStreamWriter<V1.StateExportResponse> responseStream, ServerCallContext context)
+    {
+        using var export = new StateExport(_state);
+        var buffer = new ArrayBufferWriter<byte>(PinRecordStreamer.MessageBytes * 2);
+        while (export.WriteSome(buffer, PinRecordStreamer.MessageBytes))
         {
-            using var export = new StateExport(_state);
-            var buffer = new ArrayBufferWriter<byte>(PinRecordStreamer.MessageBytes * 2);
-            while (export.WriteSome(buffer, PinRecordStreamer.MessageBytes))
+            // Escapes can make a line six times as long as its pin.
+            for (var start = 0; start < buffer.WrittenCount; start += MessagePages.MaxBytes)
             {
-                // Escapes can make a line six times as long as its pin.
-                for (var start = 0; start < buffer.WrittenCount; start += MessagePages.MaxBytes)
-                {
-                    var part = buffer.WrittenMemory.Slice(start, Math.Min(MessagePages.MaxBytes, buffer.WrittenCount - start));
-                    await responseStream.WriteAsync(new V1.StateExportResponse { Lines = UnsafeByteOperations.UnsafeWrap(part) }, context.CancellationToken);
-                }
-
-                buffer.ResetWrittenCount();
+                var part = buffer.WrittenMemory.Slice(start, Math.Min(MessagePages.MaxBytes, buffer.WrittenCount - start));
+                await responseStream.WriteAsync(new V1.StateExportResponse { Lines = UnsafeByteOperations.UnsafeWrap(part) }, context.CancellationToken);
             }
-        });
+
+            buffer.ResetWrittenCount();
+        }
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.StateImportResponse> Import(IAsyncStreamReader<V1.StateImportRequest> requestStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.StateImportResponse> Import(
+        IAsyncStreamReader<V1.StateImportRequest> requestStream, ServerCallContext context)
+    {
+        using var input = new ImportStream(requestStream);
+        var options = ToOptions(await input.ReadOptionsAsync(context.CancellationToken)) with
         {
-            using var input = new ImportStream(requestStream);
-            var options = ToOptions(await input.ReadOptionsAsync(context.CancellationToken)) with
-            {
-                Defaults = new(settings.DefaultReplication, localPeer.Id),
-            };
-            return new V1.StateImportResponse { Pins = await consensus.ImportAsync(input, options, context.CancellationToken) };
-        });
+            Defaults = new(settings.DefaultReplication, localPeer.Id),
+        };
+        return new V1.StateImportResponse { Pins = await consensus.ImportAsync(input, options, context.CancellationToken) };
+    }
 
     internal static PinType TypesOf(RepeatedField<V1.PinType> types)
     {

@@ -2,6 +2,7 @@ using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Ipld;
@@ -15,7 +16,8 @@ namespace Cluster.Consensus.Status;
 /// that a client sees its own pin.
 /// </summary>
 public sealed class GlobalStatus(
-    IConsensus consensus, IPinTracker tracker, IRemotePeers remote, LocalPeer self, PinInfoBuilder reports, IClusterDagReader dags, ClusterOptions settings)
+    IConsensus consensus, IPinTracker tracker, IRemotePeers remote, LocalPeer self, PinInfoBuilder reports, IClusterDagReader dags, ClusterOptions settings,
+    TimeProvider timeProvider)
 {
     /// <summary>Timeout of a peer; then it is listed with an error.</summary>
     public static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(15);
@@ -153,8 +155,7 @@ public sealed class GlobalStatus(
 
     private async Task<V1.PinInfo?> TryEntryAsync(PeerId peer, Cid cid, ulong sequence, bool recover, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(PeerTimeout);
+        using var timeout = new Deadline(PeerTimeout, timeProvider, cancellationToken);
         try
         {
             return await EntryAsync(peer, cid, sequence, recover, timeout.Token);

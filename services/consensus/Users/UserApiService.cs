@@ -5,12 +5,10 @@ using Grpc.Core;
 namespace Cluster.Consensus.Users;
 
 /// <summary>The contract <c>ipfscluster.api.v1.UserService</c>. The gateway checks the caller's role and relays it.</summary>
-public sealed class UserApiService(UserAdministration users, PinStore state, ILoggerFactory loggers) : UserService.UserServiceBase
+public sealed class UserApiService(UserAdministration users, PinStore state) : UserService.UserServiceBase
 {
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
-
     public override Task<GetCallerResponse> GetCaller(GetCallerRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => Task.FromResult(new GetCallerResponse { User = Describe(context.GetCaller()) }));
+        Task.FromResult(new GetCallerResponse { User = Describe(context.GetCaller()) });
 
     public override Task<ListUsersResponse> ListUsers(ListUsersRequest request, ServerCallContext context)
     {
@@ -21,22 +19,22 @@ public sealed class UserApiService(UserAdministration users, PinStore state, ILo
     }
 
     public override Task<User> CreateUser(CreateUserRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.CreateUserAsync(context.GetCaller(), request, context.CancellationToken));
+        users.CreateUserAsync(context.GetCaller(), request, context.CancellationToken);
 
     public override Task<User> UpdateUser(UpdateUserRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.UpdateUserAsync(context.GetCaller(), request, context.CancellationToken));
+        users.UpdateUserAsync(context.GetCaller(), request, context.CancellationToken);
 
     public override Task<DeleteUserResponse> DeleteUser(DeleteUserRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.DeleteUserAsync(context.GetCaller(), request, context.CancellationToken));
+        users.DeleteUserAsync(context.GetCaller(), request, context.CancellationToken);
 
     public override Task<ListKeysResponse> ListKeys(ListKeysRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => Task.FromResult(new ListKeysResponse { Keys = { GetKeys(request.User) } }));
+        Task.FromResult(new ListKeysResponse { Keys = { GetKeys(request.User) } });
 
     public override Task<CreateKeyResponse> CreateKey(CreateKeyRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.CreateKeyAsync(context.GetCaller(), request, context.CancellationToken));
+        users.CreateKeyAsync(context.GetCaller(), request, context.CancellationToken);
 
     public override Task<Key> RevokeKey(RevokeKeyRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => users.RevokeKeyAsync(context.GetCaller(), request.Id, context.CancellationToken));
+        users.RevokeKeyAsync(context.GetCaller(), request.Id, context.CancellationToken);
 
     private User Describe(Contracts.V1.Caller? caller) => caller is { Role: not Contracts.V1.Role.Unspecified }
         ? users.GetUser(caller.User).ToMessage(state.Owners.GetUsage(caller.User))

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Hosting.Workers;
 using Dapr;
 using Dapr.Client;
 using Microsoft.Extensions.Logging;
@@ -78,18 +79,17 @@ internal sealed class DaprOutbox(DaprClient dapr, PinEventOptions options, TimeP
 
     private async Task<bool> TryPublishAsync(CloudEventMessage message, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(PublishTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(PublishTimeout, timeProvider, cancellationToken);
         Dictionary<string, string> metadata = message.Subject.Length > 0 ? new() { ["partitionKey"] = message.Subject } : [];
         try
         {
             await dapr.PublishByteEventAsync(
-                options.PubSub, options.Topic, Encoding.UTF8.GetBytes(message.Json), "application/cloudevents+json", metadata, ended.Token);
+                options.PubSub, options.Topic, Encoding.UTF8.GetBytes(message.Json), "application/cloudevents+json", metadata, deadline.Token);
             return true;
         }
         catch (Exception error) when (error is DaprException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            _lastError = timeout.IsCancellationRequested
+            _lastError = deadline.HasExpired
                 ? $"no response within {PublishTimeout.Seconds} s"
                 : error.GetBaseException().Message;
             return false;

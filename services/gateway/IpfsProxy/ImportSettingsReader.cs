@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 
@@ -21,13 +22,12 @@ internal sealed class ImportSettingsReader(ServiceClients peer, IpfsRpcClient da
     /// <summary>Returns the settings, or the last ones while the IPFS daemon is down: other peers can still take the blocks.</summary>
     public async Task<ImportSettings> ReadAsync(RequestContext exchange)
     {
-        using var timeout = new CancellationTokenSource(RequestTimeout, peer.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, exchange.Aborted);
+        using var deadline = new Deadline(RequestTimeout, peer.Time, exchange.Aborted);
         try
         {
-            return _last = ImportSettings.Parse(await RequestAsync(exchange, either.Token) as JsonObject);
+            return _last = ImportSettings.Parse(await RequestAsync(exchange, deadline.Token) as JsonObject);
         }
-        catch (Exception error) when (error is HttpRequestException or RpcException or JsonException || timeout.IsCancellationRequested)
+        catch (Exception error) when (error is HttpRequestException or RpcException or JsonException || deadline.HasExpired)
         {
             GatewayLog.ImportSettingsUnread(logger, error.Message);
             return _last;

@@ -4,6 +4,7 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Workers;
 using Ipld;
 using KuboRpc;
 using Microsoft.Extensions.Logging;
@@ -33,19 +34,18 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
     /// <exception cref="AddException">The IPFS daemon lacks a block, or there are too few copies.</exception>
     public async Task AddDagAsync(RequestContext exchange, Cid root, Model.PinOptions options)
     {
-        using var timeout = new CancellationTokenSource(ServiceClients.CollectionDeadline, peer.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, exchange.Aborted);
+        using var deadline = new Deadline(ServiceClients.CollectionDeadline, peer.Time, exchange.Aborted);
         await using var session = new SingleDagService(peer, new AddParameters { Options = options }, logger) { Roots = [root] };
         using HttpRequestMessage request = daemon.CreateCommand(exchange, $"dag/export?arg={root}&offline=true");
         try
         {
-            using HttpResponseMessage response = await daemon.Http.SendAsync(request, either.Token);
+            using HttpResponseMessage response = await daemon.Http.SendAsync(request, deadline.Token);
             if (!response.IsSuccessStatusCode)
-                throw new IOException((await response.Content.ReadAsStringAsync(either.Token)).Trim());
-            Stream content = await response.Content.ReadAsStreamAsync(either.Token);
-            using CarReader car = await CarReader.OpenAsync(content, acceptVersion2: false, either.Token);
-            while (await car.ReadBlockAsync(either.Token) is var (cid, data))
-                await session.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), either.Token);
+                throw new IOException((await response.Content.ReadAsStringAsync(deadline.Token)).Trim());
+            Stream content = await response.Content.ReadAsStreamAsync(deadline.Token);
+            using CarReader car = await CarReader.OpenAsync(content, acceptVersion2: false, deadline.Token);
+            while (await car.ReadBlockAsync(deadline.Token) is var (cid, data))
+                await session.WriteAsync(new IpldBlock(cid, data, (ulong)data.Length), deadline.Token);
             if (response.TrailingHeaders.NonValidated.TryGetValues("X-Stream-Error", out var errors))
                 throw new IOException(errors.ToString());
         }
@@ -54,13 +54,12 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
             throw new AddException($"could not read the whole DAG back by dag/export: {error.Message}", error);
         }
 
-        await session.FinishAsync(either.Token);
+        await session.FinishAsync(deadline.Token);
     }
 
     private async Task<ReadOnlyMemory<byte>> ReadAsync(RequestContext exchange, Cid cid)
     {
-        using var timeout = new CancellationTokenSource(ServiceClients.CallDeadline, peer.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, exchange.Aborted);
+        using var either = new Deadline(ServiceClients.CallDeadline, peer.Time, exchange.Aborted);
         using HttpRequestMessage request = daemon.CreateCommand(exchange, $"block/get?arg={cid}&offline=true");
         try
         {
@@ -75,7 +74,7 @@ internal sealed class StoredBlockAdder(ServiceClients peer, IpfsRpcClient daemon
             await response.EnsureSuccessStatusCode().Content.LoadIntoBufferAsync(KuboClient.MaxBlockSize, either.Token);
             return await response.Content.ReadAsByteArrayAsync(either.Token);
         }
-        catch (Exception error) when (error is HttpRequestException or IOException || timeout.IsCancellationRequested)
+        catch (Exception error) when (error is HttpRequestException or IOException || either.HasExpired)
         {
             throw new AddException($"could not read {cid} back from the IPFS daemon, send it again: {error.Message}", error);
         }

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Monitor.Informers;
 using Cluster.Monitor.Metrics;
@@ -44,11 +45,10 @@ public sealed class InformerLoop(IInformer informer, PeerId peer, PeerMonitor hu
             var pause = await RunOnceAsync(cancellationToken);
             waiting.ForEach(asked => asked.TrySetResult());
             waiting.Clear();
-            using var next = new CancellationTokenSource(pause < MaxDelay ? pause : MaxDelay, time);
-            using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, next.Token);
+            using var deadline = new Deadline(pause < MaxDelay ? pause : MaxDelay, time, cancellationToken);
             try
             {
-                await _asked.Reader.WaitToReadAsync(wait.Token);
+                await _asked.Reader.WaitToReadAsync(deadline.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -61,8 +61,7 @@ public sealed class InformerLoop(IInformer informer, PeerId peer, PeerMonitor hu
 
     private async Task<TimeSpan> RunOnceAsync(CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(RunTimeout, time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        using var limit = new Deadline(RunTimeout, time, cancellationToken);
         try
         {
             _last = [.. (await FindAsync(limit.Token)).Where(finding => finding.Valid)];

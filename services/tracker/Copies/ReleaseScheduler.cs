@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
 using Ipld;
@@ -42,9 +43,8 @@ internal sealed class ReleaseScheduler(
 
     private async Task WaitForSignalAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var elapsed = new CancellationTokenSource(timeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(elapsed.Token, cancellationToken);
-        Task signal = tracker.Retained.WaitToReadAsync(ended.Token).AsTask();
+        using var deadline = new Deadline(timeout, timeProvider, cancellationToken);
+        Task signal = tracker.Retained.WaitToReadAsync(deadline.Token).AsTask();
         await signal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }

@@ -1,6 +1,6 @@
-using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Pinset;
@@ -30,8 +30,7 @@ public sealed class CopyFinder(
     private static readonly TimeSpan MaxCountedDuration = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly Channel<bool> _due =
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Signal _due = new();
 
     private Round _next = new();
 
@@ -46,7 +45,7 @@ public sealed class CopyFinder(
         {
             var round = Volatile.Read(ref _next);
             round.Requested.TrySetResult();
-            _due.Writer.TryWrite(true);
+            _due.Set();
             await WaitAsync(round.Completed.Task, RefreshTimeout, cancellationToken);
             if (IsDue && !(round.Completed.Task.IsCompleted && await round.Completed.Task))
                 return false;
@@ -66,14 +65,15 @@ public sealed class CopyFinder(
     public void Signal()
     {
         if (IsDue)
-            _due.Writer.TryWrite(true);
+            _due.Set();
     }
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        while (await _due.Reader.ReadAsync(cancellationToken))
+        while (true)
         {
+            await _due.WaitAsync(cancellationToken);
             var (round, started) = (Interlocked.Exchange(ref _next, new()), timeProvider.GetTimestamp());
             var from = tracker.BeginSearch();
             round.Completed.SetResult(

@@ -1,4 +1,5 @@
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 
 namespace Cluster.Tracker.Reconciliation;
@@ -31,12 +32,11 @@ public sealed class LoadObserver(PinTracker tracker, PinReconciler reconciler, T
         // No unpin starts during a snapshot, but a running one would outdate the listing.
         if (!response.Reset || tracker.Counts is not { Unpinning: 0, Releasing: 0 })
             return;
-        using var timeout = new CancellationTokenSource(ListingTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(ListingTimeout, timeProvider, cancellationToken);
         try
         {
             // A part of the listing serves too.
-            await reconciler.ListAsync(tracker.Listed = new PinHashSet(MaxListedPins), null, ended.Token);
+            await reconciler.ListAsync(tracker.Listed = new PinHashSet(MaxListedPins), null, deadline.Token);
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException)
         {

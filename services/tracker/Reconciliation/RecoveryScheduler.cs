@@ -1,4 +1,4 @@
-using System.Threading.Channels;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Pinset;
@@ -29,7 +29,7 @@ public sealed class RecoveryScheduler
     private readonly StateWatcher _watcher;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly Channel<bool> _signal = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Signal _signal = new();
     private readonly Lock _lock = new();
     private readonly PinListingPolicy _backlog = new();
     private DateTimeOffset? _burstSince;
@@ -141,7 +141,7 @@ public sealed class RecoveryScheduler
             if (_link.Health is { Up: false } || !_backlog.ShouldList(waiting))
                 return;
             (_burstSince, _backlogAt) = (now, now + QuietPeriod);
-            _signal.Writer.TryWrite(true);
+            _signal.Set();
         }
     }
 
@@ -191,7 +191,7 @@ public sealed class RecoveryScheduler
             return;
         using var woken = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var pause = Task.Delay(wait < TimeSpan.FromDays(1) ? wait : TimeSpan.FromDays(1), _time, woken.Token);
-        await Task.WhenAny(pause, _signal.Reader.ReadAsync(woken.Token).AsTask());
+        await Task.WhenAny(pause, _signal.WaitAsync(woken.Token));
         await woken.CancelAsync();
         cancellation.ThrowIfCancellationRequested();
     }
@@ -201,7 +201,7 @@ public sealed class RecoveryScheduler
         lock (_lock)
         {
             change();
-            _signal.Writer.TryWrite(true);
+            _signal.Set();
         }
     }
 

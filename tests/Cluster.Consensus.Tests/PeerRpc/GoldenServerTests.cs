@@ -160,8 +160,8 @@ public sealed class GoldenServerTests
             var remote = new RecordedRemotePeers();
             var self = new LocalPeer(id, own.PeerName, () => own.Addresses ?? [], consensus, remote, Daemon);
             var reports = new PinInfoBuilder(self, _core.Metrics, _core.Clock);
-            var status = new GlobalStatus(consensus, _core.Tracker, remote, self, reports, _core.Daemon, _core.Settings);
-            var membership = new PeersetService(consensus, self, Daemon, remote, _core.Metrics, _core.Remover);
+            var status = new GlobalStatus(consensus, _core.Tracker, remote, self, reports, _core.Daemon, _core.Settings, TimeProvider.System);
+            var membership = new PeersetService(consensus, self, Daemon, remote, _core.Metrics, _core.Remover, TimeProvider.System);
             Parts = new PeerRpcDependencies(consensus, _core.Operations, _core.Tracker, Daemon, self, membership, status, reports, _core.Settings);
         }
 

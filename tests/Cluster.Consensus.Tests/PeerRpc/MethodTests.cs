@@ -1,5 +1,6 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
@@ -185,7 +186,7 @@ public sealed class MethodTests : IAsyncLifetime
         return items;
     }
 
-    private Task<T> CallAsync<T>(int from, int to, string service, string method, Action<MsgpackWriter> argument, Cluster.Consensus.PeerRpc.Calls.Decode<T> decode) =>
+    private Task<T> CallAsync<T>(int from, int to, string service, string method, Action<MsgpackWriter> argument, Decode<T> decode) =>
         new PeerRpcClient(_peers[from].Host, TimeProvider.System, RpcTestPeer.Patient)
             .CallAsync(_peers[to].Id, new ServiceId(service, method), argument, decode, null, Limit).AsTask();
 }

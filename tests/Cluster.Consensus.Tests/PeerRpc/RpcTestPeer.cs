@@ -21,7 +21,7 @@ internal sealed class RpcTestPeer : IAsyncDisposable
         Consensus = (FakePeersetConsensus)Core.Consensus;
         Tracker = tracker ?? Core.Tracker;
         var reports = new PinInfoBuilder(Core.SelfPeer, Core.Metrics, Core.Clock);
-        Status = new GlobalStatus(Consensus, Tracker, Remote, Core.SelfPeer, reports, Core.Daemon, settings);
+        Status = new GlobalStatus(Consensus, Tracker, Remote, Core.SelfPeer, reports, Core.Daemon, settings, TimeProvider.System);
         Listing = new GlobalStatusListing(Consensus, Tracker, Remote, Core.SelfPeer, reports, settings);
         Parts = new PeerRpcDependencies(Core.Consensus, Core.Operations, Tracker, Core.Daemon, Core.SelfPeer, Core.Membership, Core.Status, reports, settings);
         _endpoint = new PeerRpcServer(host, Parts, served);

@@ -4,19 +4,17 @@ using Grpc.Core;
 namespace Cluster.Consensus.Events;
 
 /// <summary>The contract <c>WebhookService</c>.</summary>
-internal sealed class WebhookApiService(WebhookRegistry webhooks, ILoggerFactory loggers) : WebhookService.WebhookServiceBase
+internal sealed class WebhookApiService(WebhookRegistry webhooks) : WebhookService.WebhookServiceBase
 {
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
-
     public override Task<CreateWebhookResponse> CreateWebhook(CreateWebhookRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => webhooks.CreateAsync(request, context.CancellationToken));
+        webhooks.CreateAsync(request, context.CancellationToken);
 
     public override Task<ListWebhooksResponse> ListWebhooks(ListWebhooksRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => Task.FromResult(new ListWebhooksResponse { Webhooks = { webhooks.List() } }));
+        Task.FromResult(new ListWebhooksResponse { Webhooks = { webhooks.List() } });
 
     public override async Task<DeleteWebhookResponse> DeleteWebhook(DeleteWebhookRequest request, ServerCallContext context)
     {
-        await _logger.WithErrorHandlingAsync(() => webhooks.DeleteAsync(request.Name, context.CancellationToken));
+        await webhooks.DeleteAsync(request.Name, context.CancellationToken);
         return new();
     }
 }

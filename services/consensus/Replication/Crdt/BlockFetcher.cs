@@ -1,4 +1,5 @@
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.CrdtStore;
 using Crdt;
 using Libp2p;
@@ -231,17 +232,16 @@ internal sealed partial class BlockFetcher : IAsyncDisposable
     private async Task FetchAsync(BlockRequest quest)
     {
         ReadOnlyMemory<byte> bytes;
-        using var timeout = new CancellationTokenSource(RequestTurn, _clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
+        using var deadline = new Deadline(RequestTurn, _clock, _stop.Token);
         try
         {
-            bytes = await _network.FetchAsync(quest.Block.ToCid(), quest.From, either.Token);
+            bytes = await _network.FetchAsync(quest.Block.ToCid(), quest.From, deadline.Token);
             if (BlockId.FromBlock(bytes.Span) != quest.Block)
                 throw new CrdtFormatException("the received data does not match the CID");
         }
         catch (Exception e)
         {
-            GiveUp(quest, timeout.IsCancellationRequested, e);
+            GiveUp(quest, deadline.HasExpired, e);
             return;
         }
 

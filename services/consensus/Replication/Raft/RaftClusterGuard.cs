@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Cluster.Consensus.Peering;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.RaftStore;
 using Libp2p;
 
@@ -120,11 +121,10 @@ internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getVi
 
     private async Task<RaftPeerView> DescribeAsync(PeerId peer, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(ResponseTimeout, host.Options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(ResponseTimeout, host.Options.Time, cancellationToken);
         try
         {
-            var response = await RaftCallProtocol.CallAsync(host, peer, RaftCall.Describe, argument, either.Token);
+            var response = await RaftCallProtocol.CallAsync(host, peer, RaftCall.Describe, argument, deadline.Token);
             return RaftPeerView.Parse(response.Text) ?? throw new IOException($"{peer} describes its cluster in an unknown form");
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
