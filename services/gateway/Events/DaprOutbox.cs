@@ -84,7 +84,8 @@ internal sealed class DaprOutbox(DaprClient dapr, PinEventOptions options, TimeP
         try
         {
             await dapr.PublishByteEventAsync(
-                options.PubSub, options.Topic, Encoding.UTF8.GetBytes(message.Json), "application/cloudevents+json", metadata, deadline.Token);
+                options.PubSub, options.Topic, Encoding.UTF8.GetBytes(message.Json), "application/cloudevents+json", metadata,
+                deadline.Token);
             return true;
         }
         catch (Exception error) when (error is DaprException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
