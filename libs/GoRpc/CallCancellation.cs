@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Cancels a served call: by its deadline, its caller, or the stop of the server.</summary>
 internal sealed class CallCancellation : IDisposable

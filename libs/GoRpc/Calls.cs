@@ -1,6 +1,6 @@
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 
-namespace Cluster.Consensus.PeerRpc;
+namespace GoRpc;
 
 /// <summary>Target of a call: the first value on its stream.</summary>
 /// <param name="Name">The service, such as <c>Cluster</c>.</param>

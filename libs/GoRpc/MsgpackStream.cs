@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Reads a value from complete data.</summary>
 public delegate T Decode<out T>(ref MsgpackReader reader);

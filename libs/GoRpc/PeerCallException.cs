@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Thrown when another peer responds to a call with an error.</summary>
 public sealed class PeerCallException(string message, CallErrorKind kind) : Exception(message)

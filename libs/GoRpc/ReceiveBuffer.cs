@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>
 /// Received data that is not read yet, in contiguous memory. The stream is consumed immediately: its window is renewed by consumption, so that a value larger

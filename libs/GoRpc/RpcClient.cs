@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Calls methods of another peer, one call per stream.</summary>
 public static class RpcClient

@@ -1,7 +1,7 @@
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Access rule of a method.</summary>
 public enum RpcPolicy

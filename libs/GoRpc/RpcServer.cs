@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Serves calls of other peers, one per stream: finds the method, checks the access, reads the argument.</summary>
 public sealed class RpcServer

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Counts the calls of other peers, under the names of v1.1.6.</summary>
 internal static class RpcServerMetrics

@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Timeouts for the parts of a call. Methods limit the whole call.</summary>
 public sealed record RpcServerOptions

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Collects replies of a list into batches.</summary>
 /// <typeparam name="TBatch">What a batch is.</typeparam>

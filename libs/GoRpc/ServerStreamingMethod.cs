@@ -1,7 +1,7 @@
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Calls;
+namespace GoRpc;
 
 /// <summary>Writes the replies of a list, each with its header.</summary>
 public readonly struct ReplyWriter

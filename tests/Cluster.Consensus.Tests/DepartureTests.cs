@@ -1,6 +1,6 @@
-using Cluster.Consensus.HostedServices;
-using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Consensus.Lifetime;
 using Cluster.Consensus.Tests.Peering;
+using Cluster.Consensus.Tests.PeerRpc;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Tests;

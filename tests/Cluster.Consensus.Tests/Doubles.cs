@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Pinning;
 using Google.Protobuf;
 using Ipld;
 using Libp2p;

@@ -1,9 +1,9 @@
 using System.Net;
-using Cluster.Consensus.Alerts;
-using Cluster.Consensus.HostedServices;
+using Cluster.Consensus.Jobs;
+using Cluster.Consensus.Lifetime;
 using Cluster.Consensus.Metrics;
-using Cluster.Consensus.Placement;
-using Cluster.Consensus.Replication;
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
 using Libp2p;

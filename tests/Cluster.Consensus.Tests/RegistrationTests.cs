@@ -1,4 +1,4 @@
-using Cluster.Consensus.HostedServices;
+using Cluster.Consensus.Lifetime;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Hosting.Server;
 using Cluster.Hosting.Workers;

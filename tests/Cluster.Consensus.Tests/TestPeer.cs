@@ -1,6 +1,5 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.HostedServices;
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;

@@ -1,14 +1,14 @@
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Peering;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
-using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Pinset;
 using Cluster.Storage;
+using GoRpc.Msgpack;
 using Ipld;
 using Libp2p;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,73 +1,87 @@
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 
 namespace Cluster.Repository.Tests;
 
-/// <summary>The order of the folders of the consensus service, which keeps them free of cycles.</summary>
+/// <summary>The rules of the consensus service's layout that the compiler does not check by itself.</summary>
 public sealed partial class ConsensusFolderTests
 {
     private const string Service = "services/consensus/";
-    private const string Registration = "registration";
+    private const string Features = Service + "Features/";
 
-    /// <summary>Each folder may use those before it. The first stands for the files at the top, without the registration.</summary>
+    /// <summary>Each feature may use those before it, which keeps the features free of cycles.</summary>
     private static readonly string[] Order =
-    [
-        "", "RawMessages", "Allocation", "Metrics", "Clients", "Replication", "Census", "Pinning", "Placement", "Peerset", "Alerts",
-        "Status", "PinningService", "PeerRpc", "Peering", "Copies", "Undo", "Replication/Crdt", "Replication/Raft", "Services",
-        "Search", "Figures", "Events", "Space", "Users", "HostedServices", Registration,
-    ];
+        ["Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Figures", "Undo", "Events", "Users"];
 
     private static readonly Source[] Sources =
     [
         .. RepositoryFiles.In(Service).Where(static path => path.EndsWith(".cs"))
-            .Select(static path => Parse(path[Service.Length..], RepositoryFiles.Read(path))),
+            .Select(static path => Parse(path, RepositoryFiles.Read(path))),
     ];
 
     [Fact]
-    public void Every_folder_has_a_place_in_the_order_and_its_own_namespaces()
+    public void Every_file_belongs_to_one_of_the_four_projects()
     {
         Assert.NotEmpty(Sources);
-        Assert.All(Sources, static source => Assert.Contains(source.Folder, Order));
-        Assert.All(
-            Sources.Where(static source => source.Folder != Registration).GroupBy(static source => source.Namespace),
-            static sources => Assert.Single(sources.Select(static source => source.Folder).Distinct()));
+        Assert.All(Sources, static source => Assert.Matches($"^{Service}(Core|Network|Features|Host)/", source.Path));
     }
 
     [Fact]
-    public void A_folder_uses_only_earlier_ones_and_only_the_registration_uses_a_mode()
+    public void The_features_cannot_reach_the_network_or_libp2p()
     {
-        var errors = Sources.SelectMany(static source => FindForbidden(source).Select(folder => $"{source.Path} uses {folder}")).ToArray();
+        var reachable = GetReferences(Path.Combine(RepositoryFiles.Root, Features, "Cluster.Consensus.Features.csproj"))
+            .Select(static path => Path.GetFileNameWithoutExtension(path)).ToHashSet();
+        Assert.Contains("Libp2p.Core", reachable);
+        Assert.Empty(reachable.Intersect(["Libp2p", "GoRpc", "Cluster.Consensus.Network"]));
+    }
+
+    [Fact]
+    public void Every_feature_has_a_place_in_the_order_and_a_registration()
+    {
+        Assert.Equal(Order.Order(), Sources.Select(static source => source.Feature).OfType<string>().Distinct().Order());
+        var paths = Sources.Select(static source => source.Path).ToHashSet();
+        Assert.All(Order, feature => Assert.Contains($"{Features}{feature}/{feature}Registration.cs", paths));
+    }
+
+    [Fact]
+    public void A_feature_uses_only_earlier_ones_and_only_the_registration_uses_a_mode()
+    {
+        var errors = Sources.SelectMany(static source => FindForbidden(source).Select(used => $"{source.Path} uses {used}")).ToArray();
         Assert.True(errors.Length == 0, string.Join('\n', errors));
     }
 
     [Theory]
-    [InlineData("Pinning/A.cs", "using Cluster.Consensus.Services;", "Services")]
-    [InlineData("Pinning/A.cs", "class A(Services.ClusterService service);", "Services")]
-    [InlineData("Services/A.cs", "using Cluster.Consensus.RaftReplication;", "Replication/Raft")]
-    public void A_forbidden_use_is_found(string path, string code, string folder) =>
-        Assert.Equal([folder], FindForbidden(Parse(path, code)));
+    [InlineData("Features/Pinning/A.cs", "using Cluster.Consensus.Undo;", "Undo")]
+    [InlineData("Features/Pinning/A.cs", "class A(Undo.PinPurger purger);", "Undo")]
+    [InlineData("Network/Peering/A.cs", "using Cluster.Consensus.RaftReplication;", "RaftReplication")]
+    public void A_forbidden_use_is_found(string path, string code, string used) =>
+        Assert.Equal([used], FindForbidden(Parse(Service + path, code)));
+
+    /// <summary>Returns the projects that a project references, directly or through others.</summary>
+    private static IEnumerable<string> GetReferences(string project) => XDocument.Load(project).Descendants("ProjectReference")
+        .Select(item => Path.GetFullPath(item.Attribute("Include")!.Value, Path.GetDirectoryName(project)!))
+        .SelectMany(static reference => GetReferences(reference).Append(reference));
 
     private static IEnumerable<string> FindForbidden(Source user) => Sources
-        .Where(used => used.Namespace.Length > 0 && !MayUse(user.Folder, used.Folder))
+        .Where(used => used.Namespace.Length > 0 && !MayUse(user, used))
         .Where(used => user.Code.Contains($"Cluster.Consensus.{used.Namespace};")
             || used.Types.Any(type => user.Code.Contains($"{used.Namespace}.{type}")))
-        .Select(static used => used.Folder)
+        .Select(static used => used.Namespace)
         .Distinct();
 
-    private static bool MayUse(string user, string used) =>
-        user == used || user == Registration || (!used.Contains('/') && Array.IndexOf(Order, used) < Array.IndexOf(Order, user));
+    private static bool MayUse(Source user, Source used)
+    {
+        if (used.Namespace is "CrdtReplication" or "RaftReplication")
+            return user.Namespace == used.Namespace || user.Path == Service + "Host/ConsensusRegistration.cs";
+        return user.Feature is null || Array.IndexOf(Order, used.Feature) <= Array.IndexOf(Order, user.Feature);
+    }
 
     private static Source Parse(string path, string text)
     {
-        var folder = path.Split('/') switch
-        {
-            ["ConsensusRegistration.cs" or "Program.cs"] => Registration,
-            [_] => "",
-            ["Replication", var mode, _, ..] => $"Replication/{mode}",
-            var parts => parts[0],
-        };
+        var feature = path[Service.Length..].Split('/') is ["Features", var folder, _, ..] ? folder : null;
         var code = CommentLine().Replace(text, "");
         var types = TypeDeclaration().Matches(code).Select(static match => match.Groups[1].Value);
-        return new Source(path, folder, NamespaceDeclaration().Match(code).Groups[1].Value, [.. types], code);
+        return new Source(path, feature, NamespaceDeclaration().Match(code).Groups[1].Value, [.. types], code);
     }
 
     [GeneratedRegex(@"^\s*//.*", RegexOptions.Multiline)]
@@ -79,5 +93,5 @@ public sealed partial class ConsensusFolderTests
     [GeneratedRegex(@"^(?:public|internal)[a-z ]* (?:class|record|struct|interface|enum) ([A-Z]\w*)", RegexOptions.Multiline)]
     private static partial Regex TypeDeclaration();
 
-    private sealed record Source(string Path, string Folder, string Namespace, string[] Types, string Code);
+    private sealed record Source(string Path, string? Feature, string Namespace, string[] Types, string Code);
 }

@@ -3,7 +3,7 @@ using Cluster.Model;
 using Ipld;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Msgpack;
+namespace GoRpc.Msgpack;
 
 /// <summary>Writes a struct as a map without its empty fields ("omitempty"). The number of fields comes first, so that they are buffered until the end.</summary>
 public sealed class MapWriter

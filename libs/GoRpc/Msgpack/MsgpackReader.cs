@@ -4,7 +4,7 @@ using Cluster.Model;
 using Ipld;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Msgpack;
+namespace GoRpc.Msgpack;
 
 /// <summary>
 /// Reads msgpack as go-codec does in v1.1.6: the old dialect and the new forms (str8, bin, the timestamp extension), numbers of any width, structs as lists of

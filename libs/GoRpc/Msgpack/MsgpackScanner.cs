@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 
-namespace Cluster.Consensus.PeerRpc.Msgpack;
+namespace GoRpc.Msgpack;
 
 /// <summary>Finds the end of a value in incomplete data; values have no length prefix.</summary>
 public static class MsgpackScanner

@@ -5,7 +5,7 @@ using Cluster.Model;
 using Ipld;
 using Libp2p;
 
-namespace Cluster.Consensus.PeerRpc.Msgpack;
+namespace GoRpc.Msgpack;
 
 /// <summary>
 /// Writes msgpack in v1.1.6's dialect: the old format, in which texts and bytes have one type ("raw"), without str8, bin and extensions. Signed numbers have the

@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.PeerRpc.Msgpack;
+namespace GoRpc.Msgpack;
 
 /// <summary>Enumerates the fields of a struct, which is encoded as a map or as a list in the order of its declaration.</summary>
 public struct StructCursor(string[] fields, int count, bool named)

@@ -1,6 +1,6 @@
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Alerts;
+namespace Cluster.Consensus;
 
 /// <summary>The alerts since the start. After more than 1000 the list restarts.</summary>
 public sealed class AlertList

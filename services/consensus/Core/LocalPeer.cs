@@ -4,7 +4,7 @@ using Cluster.Contracts;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Peerset;
+namespace Cluster.Consensus;
 
 /// <summary>Description of this peer.</summary>
 public sealed class LocalPeer(

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
@@ -34,12 +35,13 @@ public static class FeatureRegistration
         services.AddSingleton<Readiness>();
         services.AddSingleton<KnownMembers>();
         services.AddPeerCalls();
+        services.AddJobs();
 
         services.AddStatus();
         services.AddCopies(options);
-        services.AddPins();
-        services.AddMoves();
-        services.AddMembers(options);
+        services.AddPinning();
+        services.AddPlacement();
+        services.AddPeerset(options);
         services.AddSearch();
         services.AddFigures();
         services.AddUndo();

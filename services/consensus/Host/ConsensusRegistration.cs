@@ -1,7 +1,6 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.CrdtReplication;
-using Cluster.Consensus.HostedServices;
+using Cluster.Consensus.Lifetime;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peering;

@@ -1,6 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Events;
-using Cluster.Consensus.Placement;
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Tests.Placement;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.PeerRpc.Calls;
-using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
+using GoRpc;
+using GoRpc.Msgpack;
 using Ipld;
 using Libp2p;
 

@@ -2,13 +2,13 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Status;
 using Cluster.Contracts;
 using Cluster.Model;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 

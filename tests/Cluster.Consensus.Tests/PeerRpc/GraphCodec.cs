@@ -1,7 +1,7 @@
 using System.Globalization;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
+using GoRpc.Msgpack;
 using Libp2p;
 
 namespace Cluster.Consensus.Tests.PeerRpc;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.Status;
 using Cluster.Contracts;
 using Ipld;
 using Libp2p;

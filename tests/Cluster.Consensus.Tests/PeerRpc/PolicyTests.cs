@@ -1,7 +1,6 @@
-using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.PeerRpc.Calls;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 
 namespace Cluster.Consensus.Tests.PeerRpc;

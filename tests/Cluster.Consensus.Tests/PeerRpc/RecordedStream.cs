@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc;
+using GoRpc.Msgpack;
 
 namespace Cluster.Consensus.Tests.PeerRpc;
 

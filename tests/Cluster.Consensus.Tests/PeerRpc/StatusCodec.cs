@@ -1,6 +1,6 @@
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
+using GoRpc.Msgpack;
 using Ipld;
 using Libp2p;
 

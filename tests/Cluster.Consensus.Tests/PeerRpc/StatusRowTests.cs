@@ -1,6 +1,6 @@
 using System.Buffers;
 using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.PeerRpc;

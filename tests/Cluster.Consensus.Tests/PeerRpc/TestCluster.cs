@@ -1,6 +1,5 @@
 using System.Collections;
 using Cluster.Consensus.RawMessages;
-using Cluster.Consensus.Services;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.PeerRpc;

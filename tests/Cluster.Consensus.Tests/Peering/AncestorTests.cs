@@ -1,5 +1,4 @@
 using Cluster.Consensus.CrdtReplication;
-using Cluster.Consensus.Peering;
 using Crdt;
 using Libp2p;
 

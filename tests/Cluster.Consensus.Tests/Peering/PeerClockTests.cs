@@ -1,4 +1,3 @@
-using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peering;
 using Cluster.Model;
 using Libp2p;

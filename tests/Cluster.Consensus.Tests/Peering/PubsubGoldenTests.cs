@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Consensus.Peering;
+using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Crdt;
+using GoRpc.Msgpack;
 using Libp2p;
 using Libp2p.Pubsub;
 

@@ -1,4 +1,4 @@
-using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Peering;
 using Cluster.Hosting;
 using Cluster.Hosting.Telemetry;
 using Libp2p;

@@ -1,5 +1,4 @@
 using System.Text;
-using Cluster.Consensus.Peering;
 using Cluster.Consensus.RaftReplication;
 using Cluster.Testing.Services;
 using Google.Protobuf;

@@ -1,8 +1,10 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
+using System.Reflection.PortableExecutable;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.PinningService;
-using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 
 namespace Cluster.Consensus.Tests.Pinning;
@@ -13,7 +15,10 @@ public sealed class WritePathTests
     private const BindingFlags Declared =
         BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
 
-    private static readonly Type[] Types = typeof(IConsensus).Assembly.GetTypes();
+    private static readonly Module[] Modules =
+        [.. new[] { typeof(IConsensus), typeof(IConsensusMode), typeof(PinOperations), typeof(Program) }.Select(type => type.Module)];
+
+    private static readonly Type[] Types = [.. Modules.SelectMany(module => module.GetTypes())];
 
     [Fact]
     public void Only_the_batch_of_user_writes_and_the_automatic_writers_commit()
@@ -26,17 +31,33 @@ public sealed class WritePathTests
     public void Only_the_pin_operations_create_a_batch() =>
         Assert.Equal([nameof(PinOperations)], FindCallers(typeof(UserWriteBatch).GetConstructors(Declared)));
 
-    private static IEnumerable<string> FindCallers(IEnumerable<MethodBase> targets)
+    private static IEnumerable<string> FindCallers(IEnumerable<MethodBase> targets) => Modules
+        .SelectMany(module => FindCallers(module, [.. targets]))
+        .Select(method => GetOutermost(method.DeclaringType!).Name).Distinct().Order(StringComparer.Ordinal);
+
+    private static IEnumerable<MethodBase> FindCallers(Module module, MethodBase[] targets)
     {
         OpCode[] codes = [OpCodes.Call, OpCodes.Callvirt, OpCodes.Newobj, OpCodes.Ldftn, OpCodes.Ldvirtftn];
-        var instructions = targets.SelectMany(target => codes.Select(code => Encode(code, target))).ToArray();
-        return Types.SelectMany(type => type.GetMembers(Declared).OfType<MethodBase>())
-            .Where(method => method.GetMethodBody()?.GetILAsByteArray() is { } body && instructions.Any(i => body.AsSpan().IndexOf(i) >= 0))
-            .Select(method => GetOutermost(method.DeclaringType!).Name).Distinct().Order(StringComparer.Ordinal);
+        var instructions = GetTokens(module, targets).SelectMany(token => codes.Select(code => Encode(code, token))).ToArray();
+        return module.GetTypes().SelectMany(type => type.GetMembers(Declared).OfType<MethodBase>())
+            .Where(method => method.GetMethodBody()?.GetILAsByteArray() is { } body
+                && instructions.Any(i => body.AsSpan().IndexOf(i) >= 0));
     }
 
-    private static byte[] Encode(OpCode code, MethodBase target) =>
-        [.. BitConverter.GetBytes(code.Value).Take(code.Size).Reverse(), .. BitConverter.GetBytes(target.MetadataToken)];
+    /// <summary>Returns the tokens by which a module names methods: its own by their definition, and others by a reference.</summary>
+    private static List<int> GetTokens(Module module, MethodBase[] targets)
+    {
+        using var file = new PEReader(File.OpenRead(module.FullyQualifiedName));
+        var metadata = file.GetMetadataReader();
+        var references = metadata.MemberReferences
+            .Where(handle => metadata.GetMemberReference(handle).Parent.Kind == HandleKind.TypeReference)
+            .Select(handle => MetadataTokens.GetToken(handle))
+            .Where(token => module.ResolveMember(token) is MethodBase method && targets.Contains(method));
+        return [.. targets.Where(target => target.Module == module).Select(target => target.MetadataToken), .. references];
+    }
+
+    private static byte[] Encode(OpCode code, int token) =>
+        [.. BitConverter.GetBytes(code.Value).Take(code.Size).Reverse(), .. BitConverter.GetBytes(token)];
 
     private static Type GetOutermost(Type type) => type.DeclaringType is { } outer ? GetOutermost(outer) : type;
 }

@@ -1,4 +1,3 @@
-using Cluster.Consensus.HostedServices;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.PinningService;
 using Cluster.Consensus.Replication;

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Cluster.Consensus.Placement;
+using Cluster.Consensus.Jobs;
 using Cluster.Hosting.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Status;

@@ -1,6 +1,6 @@
 using Cluster.Consensus.Census;
-using Cluster.Consensus.HostedServices;
-using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Lifetime;
+using Cluster.Consensus.Placement;
 using Microsoft.Extensions.Logging.Abstractions;
 using static Cluster.Consensus.Tests.Placement.MoveFixture;
 using static Cluster.Consensus.Tests.TestPeer;

@@ -1,5 +1,5 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;

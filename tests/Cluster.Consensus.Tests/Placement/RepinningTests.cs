@@ -1,5 +1,5 @@
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Peerset;
-using Cluster.Consensus.Placement;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
 using Libp2p;

@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>The logic of some kinds of jobs. Its steps never overlap, so two of its jobs cannot overwrite each other's pins.</summary>
 public interface IJobHandler

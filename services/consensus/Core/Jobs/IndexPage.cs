@@ -1,7 +1,7 @@
 using Cluster.Pinset;
 using Ipld;
 
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>The part of an index of the pinset that one step of a job handles.</summary>
 /// <param name="Cids">The selected CIDs.</param>

@@ -1,6 +1,6 @@
 using Libp2p;
 
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>Kinds of long jobs. The numbers are stored.</summary>
 public enum JobKind : byte

@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>Log messages of long jobs, in the facility <c>cluster</c>.</summary>
 internal static partial class JobLog

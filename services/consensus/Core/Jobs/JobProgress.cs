@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>The state of a job between two steps. The default is that of a new job.</summary>
 /// <param name="Cursor">The position after which the next step continues; empty before the first step and after the last.</param>

@@ -1,4 +1,4 @@
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>
 /// Runs long jobs step by step in the background. It stores their progress, pauses between steps and repeats a step that failed. Jobs of

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Cluster.Storage;
 using Libp2p;
 
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>
 /// The unfinished jobs of the local peer, in the database of the pinset: kind, peer ID → three counts, cursor. Writes are not synced: the

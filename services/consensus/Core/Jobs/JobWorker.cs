@@ -1,6 +1,6 @@
 using Cluster.Hosting.Workers;
 
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Jobs;
 
 /// <summary>Resumes the jobs that a restart interrupted.</summary>
 public sealed class JobWorker(JobRunner jobs) : IWorker

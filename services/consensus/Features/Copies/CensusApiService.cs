@@ -1,6 +1,5 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;

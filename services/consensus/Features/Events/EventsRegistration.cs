@@ -1,5 +1,6 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.Jobs;
+using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Placement;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;

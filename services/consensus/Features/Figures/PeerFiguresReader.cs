@@ -1,6 +1,5 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerCalls;
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;

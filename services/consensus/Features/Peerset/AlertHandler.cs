@@ -3,7 +3,7 @@ using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Alerts;
+namespace Cluster.Consensus.Peerset;
 
 /// <summary>
 /// Records alerts, and reports a peer whose pings stopped as dead. Every alert is handled, whatever happened to earlier ones; v1.1.6's handler ends with the

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;

@@ -3,7 +3,7 @@ using Cluster.Consensus.Replication;
 using Ipld;
 using Libp2p;
 
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Pinning;
 
 /// <summary>Determines which peer acts on a CID when all could: the closest one.</summary>
 public sealed class ClosestPeerSelector(PeerId self, IConsensus consensus)

@@ -1,9 +1,9 @@
-using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Ipld;
 
-namespace Cluster.Consensus.Placement;
+namespace Cluster.Consensus.Pinning;
 
 /// <summary>Unpins expired pins along the index of expiries, so that the cost depends on their number alone.</summary>
 /// <param name="consensus">The pinset.</param>

@@ -1,10 +1,8 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.HostedServices;
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PinningService;
-using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Services;
 using Cluster.Hosting;
 using Cluster.Model.PinningService;
 using Libp2p;
@@ -15,7 +13,7 @@ namespace Cluster.Consensus.Pinning;
 /// <summary>Adds the writes of pins, the requests of the Pinning Service API, and expiry.</summary>
 internal static class PinningRegistration
 {
-    public static void AddPins(this IServiceCollection services)
+    public static void AddPinning(this IServiceCollection services)
     {
         AddWrites(services);
         AddRequests(services);

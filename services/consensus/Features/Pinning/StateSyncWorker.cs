@@ -1,8 +1,8 @@
-using Cluster.Consensus.Placement;
+using Cluster.Consensus.Jobs;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Pinning;
 
 /// <summary>Runs the job for expired pins every <c>state_sync_interval</c> after the peer is ready.</summary>
 public sealed class StateSyncWorker(

@@ -1,10 +1,9 @@
 using Cluster.Consensus.Census;
-using Cluster.Consensus.Placement;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Peerset;
+namespace Cluster.Consensus.Placement;
 
 /// <summary>Keeps a peer from taking the last copy of a pin out of the cluster. Thread-safe.</summary>
 public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)

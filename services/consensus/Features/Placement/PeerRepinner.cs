@@ -1,3 +1,5 @@
+using Cluster.Consensus.Jobs;
+
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Repins from a peer that was removed from the peerset, along the index of allocations and without waiting for slots.</summary>

@@ -1,14 +1,14 @@
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
-using Cluster.Pinset;
 
 namespace Cluster.Consensus.Placement;
 
-/// <summary>Adds repair, drain, maintenance and rebalance, and the runner of long jobs.</summary>
+/// <summary>Adds repair, drain, maintenance and rebalance.</summary>
 internal static class PlacementRegistration
 {
-    public static void AddMoves(this IServiceCollection services)
+    public static void AddPlacement(this IServiceCollection services)
     {
         services.AddSingleton<IMovePeers, MovePeers>();
         services.AddSingleton<PlacementContext>();
@@ -17,6 +17,7 @@ internal static class PlacementRegistration
         services.AddSingleton<MoveStarter>();
         services.AddSingleton<MoveFinisher>();
         services.AddSingleton<MoveSurvey>();
+        services.AddSingleton<DepartureGuard>();
         services.AddSingleton<PlacementCommands>();
         services.AddSingleton<IJobHandler, PeerRepinner>();
         services.AddSingleton<RankHandler>();
@@ -24,9 +25,5 @@ internal static class PlacementRegistration
         services.AddWorker<MoveStartWorker>();
         services.AddWorker<MoveFinishWorker>();
         services.AddGrpcService<PlacementApiService>();
-
-        services.AddSingleton(static provider => new JobStore(provider.GetRequiredService<PinStore>().Database));
-        services.AddSingleton<JobRunner>();
-        services.AddWorker<JobWorker>();
     }
 }

@@ -2,7 +2,6 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;

@@ -1,5 +1,4 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Replication;
 using Cluster.Model;

@@ -1,5 +1,4 @@
 using Cluster.Consensus.Metrics;
-using Cluster.Consensus.Peerset;
 using Cluster.Contracts;
 using Cluster.Model;
 using Google.Protobuf;

@@ -1,11 +1,10 @@
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting.Lifetime;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Leaves the cluster, because it is configured for shutdown or because this peer was removed. Accepted operations are written and announced first; then the

@@ -2,7 +2,7 @@ using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Ends the process when the pinset's database has stopped taking writes. The supervisor or the container runtime starts it again, which

@@ -4,7 +4,7 @@ using Cluster.Pinset;
 using Cluster.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Flushes the database after a burst of writes, so that the next start has no log to replay, and returns the memory of the burst to the system.

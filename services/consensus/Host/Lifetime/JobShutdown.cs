@@ -1,6 +1,6 @@
-using Cluster.Consensus.Placement;
+using Cluster.Consensus.Jobs;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>Stops all long jobs before the pinset is closed. They stay stored and continue after the next start.</summary>
 internal sealed class JobShutdown(JobRunner jobs) : IHostedService

@@ -1,5 +1,5 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Peerset;
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Grpc.Core;
@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Adds the metrics that are made or published on this machine to the cache, and handles alerts. Metrics of other peers are in the cache already when the monitor

@@ -2,7 +2,7 @@ using Cluster.Consensus.PeerRpc;
 using Libp2p;
 using Microsoft.Extensions.Hosting;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>Serves the peer RPC while the service runs. Started before the host listens: the first caller is served already.</summary>
 public sealed class PeerRpcHostedService(Libp2pHost host, PeerRpcDependencies parts) : IHostedService, IDisposable

@@ -1,7 +1,7 @@
 using Cluster.Consensus.Peering;
 using Microsoft.Extensions.Hosting;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Starts the network side with the service, and ends what would make new connections when the service is shutting down. The state's owner closes

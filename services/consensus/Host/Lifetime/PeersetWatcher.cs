@@ -5,7 +5,7 @@ using Libp2p;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Checks every <c>peer_watch_interval</c> whether this peer is still a member, and stops it if it was removed. In CRDT mode, where metrics determine the

@@ -1,11 +1,10 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Replication;
 using Libp2p;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Waits for consensus, members and IPFS daemon, then reports that the peer is ready. Calls are served meanwhile. With a supervisor, the supervisor logs READY

@@ -6,7 +6,7 @@ using Cluster.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>Publishes the size of the state as a metric; at shutdown completes accepted writes and closes the database.</summary>
 internal sealed class StateHostedService : IHostedService, IDisposable

@@ -2,7 +2,7 @@ using Cluster.Hosting;
 using Cluster.Pinset;
 using Cluster.Storage;
 
-namespace Cluster.Consensus.HostedServices;
+namespace Cluster.Consensus.Lifetime;
 
 /// <summary>Checks the tables of a pinset that is too large for the start to wait. Damage ends the peer as it does at a start.</summary>
 internal sealed partial class TableVerificationWorker(

@@ -1,11 +1,10 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
-using Cluster.Consensus.Peerset;
 using Cluster.Contracts;
 using Cluster.Model;
+using GoRpc;
+using GoRpc.Msgpack;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;

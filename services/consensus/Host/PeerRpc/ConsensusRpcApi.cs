@@ -1,8 +1,8 @@
-using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerRpc;

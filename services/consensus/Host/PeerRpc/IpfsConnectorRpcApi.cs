@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Contracts;
 using Google.Protobuf;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 

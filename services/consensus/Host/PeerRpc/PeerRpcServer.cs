@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Cluster.Consensus.PeerRpc.Calls;
+using GoRpc;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerRpc;

@@ -1,8 +1,8 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.PeerRpc.Calls;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
 using Google.Protobuf;
+using GoRpc;
+using GoRpc.Msgpack;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;

@@ -1,4 +1,4 @@
-using Cluster.Consensus.PeerRpc.Calls;
+using GoRpc;
 
 namespace Cluster.Consensus.PeerRpc;
 

@@ -1,5 +1,3 @@
-using Cluster.Consensus.Alerts;
-using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;

@@ -1,8 +1,6 @@
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.Peerset;
 using Cluster.Contracts;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;

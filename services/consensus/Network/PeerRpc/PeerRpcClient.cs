@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Cluster.Consensus.PeerRpc.Calls;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Hosting.Workers;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerRpc;

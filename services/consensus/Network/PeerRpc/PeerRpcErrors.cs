@@ -1,5 +1,5 @@
-using Cluster.Consensus.PeerRpc.Calls;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerRpc;

@@ -1,7 +1,7 @@
 using System.Text;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Consensus.RawMessages;
 using Cluster.Model;
+using GoRpc.Msgpack;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Consensus.RawMessages;
 using Cluster.Model;
+using GoRpc.Msgpack;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 

@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Google.Protobuf;
+using GoRpc;
+using GoRpc.Msgpack;
 using Ipld;
 using KuboRpc;
 using Libp2p;

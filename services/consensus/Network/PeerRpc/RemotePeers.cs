@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.PeerRpc.Calls;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Contracts;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 

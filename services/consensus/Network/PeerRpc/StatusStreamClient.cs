@@ -1,4 +1,3 @@
-using Cluster.Consensus.Clients;
 using Cluster.Contracts;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Workers;

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using Libp2p;
 using Libp2p.Relay;
 
-namespace Cluster.Consensus.Metrics;
+namespace Cluster.Consensus.Peering;
 
 /// <summary>
 /// Metrics of the libp2p host under the names of v1.1.6. Those of parts that this host does not have, such as the event bus, have no samples.

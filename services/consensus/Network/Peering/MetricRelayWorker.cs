@@ -1,4 +1,3 @@
-using Cluster.Consensus.Metrics;
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Grpc.Core;

@@ -2,12 +2,12 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
 using FsCheck;
 using FsCheck.Fluent;
+using GoRpc;
+using GoRpc.Msgpack;
 using Ipld;
 using Libp2p;
 

@@ -1,8 +1,7 @@
 using System.IO.Pipelines;
 using System.Text.Json.Nodes;
-using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.PeerRpc.Calls;
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc;
+using GoRpc.Msgpack;
 using Libp2p;
 
 namespace Cluster.Consensus.Tests.PeerRpc.Calls;

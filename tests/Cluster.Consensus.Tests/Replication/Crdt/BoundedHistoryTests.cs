@@ -1,4 +1,3 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Replication;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Cluster.Consensus.CrdtReplication;
-using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.Peering;
 using Xunit.Abstractions;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cluster.Consensus.Clients;
-using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Status;
 using Cluster.Hosting.Workers;
 using Libp2p;

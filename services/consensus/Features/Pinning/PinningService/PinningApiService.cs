@@ -1,6 +1,4 @@
-using Cluster.Consensus.PinningService;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Status;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -10,7 +8,7 @@ using Libp2p;
 using Metadata = Cluster.Model.Metadata;
 using V1 = Cluster.Contracts.V1;
 
-namespace Cluster.Consensus.Services;
+namespace Cluster.Consensus.PinningService;
 
 /// <summary>The contract <c>ipfscluster.v1.PinningService</c>: requests of the Pinning Service API.</summary>
 public class PinningApiService(

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Jobs;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;

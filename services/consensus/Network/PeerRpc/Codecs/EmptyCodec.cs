@@ -1,4 +1,4 @@
-using Cluster.Consensus.PeerRpc.Msgpack;
+using GoRpc.Msgpack;
 
 namespace Cluster.Consensus.PeerRpc.Codecs;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
+using GoRpc.Msgpack;
 using Ipld;
 using Libp2p;
 

@@ -1,5 +1,5 @@
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
+using GoRpc.Msgpack;
 using Libp2p;
 
 namespace Cluster.Consensus.PeerRpc.Codecs;

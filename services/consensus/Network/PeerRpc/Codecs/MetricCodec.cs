@@ -1,5 +1,5 @@
-using Cluster.Consensus.PeerRpc.Msgpack;
 using Cluster.Model;
+using GoRpc.Msgpack;
 
 namespace Cluster.Consensus.PeerRpc.Codecs;
 

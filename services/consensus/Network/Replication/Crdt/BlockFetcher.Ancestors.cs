@@ -1,4 +1,3 @@
-using Cluster.Consensus.Replication;
 using Crdt;
 
 namespace Cluster.Consensus.CrdtReplication;

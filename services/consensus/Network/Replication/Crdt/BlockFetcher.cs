@@ -1,4 +1,3 @@
-using Cluster.Consensus.Replication;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset.CrdtStore;
 using Crdt;

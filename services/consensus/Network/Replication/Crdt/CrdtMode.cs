@@ -1,4 +1,3 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;

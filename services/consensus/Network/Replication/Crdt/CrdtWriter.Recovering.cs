@@ -1,4 +1,3 @@
-using Cluster.Consensus.Replication;
 using Cluster.Storage;
 using Crdt;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Cluster.Consensus.Replication;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using DotNext.IO.Log;

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Cluster.Consensus.Alerts;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.CrdtStore;

@@ -1,4 +1,3 @@
-using Cluster.Consensus.Alerts;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
@@ -6,13 +5,12 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Peerset;
 
 /// <summary>Adds the descriptions of peers, their removal, and alerts about them.</summary>
-internal static class MembersRegistration
+internal static class PeersetRegistration
 {
-    public static void AddMembers(this IServiceCollection services, ClusterOptions options)
+    public static void AddPeerset(this IServiceCollection services, ClusterOptions options)
     {
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LocalPeer>(
             provider, options.PeerName, () => provider.GetRequiredService<INetworkView>().Addresses));
-        services.AddSingleton<DepartureGuard>();
         services.AddSingleton<PeerRemover>();
         services.AddSingleton<PeersetService>();
         services.AddSingleton<AlertList>();
