@@ -20,6 +20,7 @@ public sealed class PeerFiguresReader(
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AbsenceTtl = TimeSpan.FromDays(1);
 
+    private readonly SlowPeers _slowPeers = new(placement.Time);
     private volatile Dictionary<PeerId, V1.RepoStatResponse> _lastSpace = [];
 
     /// <summary>Returns a peer with its last known name.</summary>
@@ -86,6 +87,9 @@ public sealed class PeerFiguresReader(
             CallAsync(async ended => figures.Space = await daemon.RepoStatAsync(ended), cancellationToken));
         var ping = placement.Metrics.PingOf(peer);
         var (presence, error) = PresenceRule.Apply(errors[0], errors[1], ping.IsDaemonDown || ping.HasNoDaemon);
+        var hasTimedOut = presence == V1.PeerPresence.Unreachable && (errors[0] ?? errors[1]) is { InnerException: TimeoutException };
+        if (_slowPeers.IsExcused(peer, hasTimedOut && placement.GetLivePeers().Contains(peer)))
+            presence = V1.PeerPresence.Lagging;
         (figures.Presence, figures.Error) = (presence, Cut(error));
         if (figures.Counts?.Scrub is { } scrub)
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
