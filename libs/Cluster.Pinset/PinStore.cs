@@ -80,7 +80,7 @@ public sealed class PinStore
     public AccessState Access { get; } = new();
 
     /// <summary>The orders of operators.</summary>
-    public MarkState Marks { get; } = new();
+    public ClusterJobState Jobs { get; } = new();
 
     /// <summary>Whether there are neither pins nor system records.</summary>
     public bool IsEmpty

@@ -1,5 +1,4 @@
 using Cluster.Consensus.Figures;
-using Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests;
 

@@ -35,7 +35,7 @@ internal sealed class TestPeer : IAsyncDisposable
             Consensus = wrap(Consensus);
         var logger = NullLogger.Instance;
         Metrics = new MetricCache(Clock);
-        var allocator = new MetricAllocator(Metrics, Consensus, Settings, Clock, new Random(1), logger) { IsClosed = peer => State.Marks.IsClosed(peer, Clock) };
+        var allocator = new MetricAllocator(Metrics, Consensus, Settings, Clock, new Random(1), logger) { IsClosed = peer => State.Jobs.IsClosed(peer, Clock) };
         Planner = new PinPlanner(State, allocator, Settings, Clock, logger);
         Unpins = new UnpinPlanner(State, Daemon, Planner, logger);
         Operations = new PinOperations(Consensus, Planner, Unpins, Daemon, new LoweringPlanner(allocator, _ => Tracker, Clock, logger));

@@ -12,7 +12,7 @@ internal static class PlacementCommands
     private static readonly Option Wait = Option.Boolean("Wait until the copies have moved; exit 1 if some cannot", "wait", "w");
     private static readonly Option DryRun = Option.Boolean("Only show the work that is left", "dry-run");
     private static readonly Option Cancel = Option.Boolean("Let the peer take copies again", "cancel");
-    private static readonly Option List = Option.Boolean("List the drains, maintenances and other orders in force", "list");
+    private static readonly Option List = Option.Boolean("List the drains, maintenances and other jobs in force", "list");
 
     public static Command Repair { get; } = new("repair", "Replace faulty holders once")
     {
@@ -27,10 +27,10 @@ internal static class PlacementCommands
             """,
         Arguments = " ",
         Options = [DryRun, Wait],
-        Action = Run(0, (invocation, orders, cancellationToken) =>
+        Action = Run(0, (invocation, jobs, cancellationToken) =>
             GetMode(invocation, "dry-run", "wait") == "dry-run"
-                ? orders.ShowAsync(new GetRepairRequest(), cancellationToken)
-                : orders.StartAsync(new StartRepairRequest(), new GetRepairRequest(), cancellationToken)),
+                ? jobs.ShowAsync(new GetRepairRequest(), cancellationToken)
+                : jobs.StartAsync(new StartRepairRequest(), new GetRepairRequest(), cancellationToken)),
     };
 
     public static Command Rebalance { get; } = new("rebalance", "Spread the copies over regions and peers")
@@ -40,7 +40,7 @@ internal static class PlacementCommands
             new("plan", "Show what a rebalance would move, or has left to move")
             {
                 Arguments = " ",
-                Action = Run(0, (_, orders, cancellationToken) => orders.ShowAsync(new GetRebalanceRequest(), cancellationToken)),
+                Action = Run(0, (_, jobs, cancellationToken) => jobs.ShowAsync(new GetRebalanceRequest(), cancellationToken)),
             },
             new("start", "Start a rebalance")
             {
@@ -55,13 +55,13 @@ internal static class PlacementCommands
                     """,
                 Arguments = " ",
                 Options = [Wait],
-                Action = Run(0, (_, orders, cancellationToken) =>
-                    orders.StartAsync(new StartRebalanceRequest(), new GetRebalanceRequest(), cancellationToken)),
+                Action = Run(0, (_, jobs, cancellationToken) =>
+                    jobs.StartAsync(new StartRebalanceRequest(), new GetRebalanceRequest(), cancellationToken)),
             },
             new("stop", "Start no further moves of a rebalance")
             {
                 Arguments = " ",
-                Action = Run(0, (_, orders, cancellationToken) => orders.ChangeAsync(new CancelRebalanceRequest(), cancellationToken)),
+                Action = Run(0, (_, jobs, cancellationToken) => jobs.ChangeAsync(new CancelRebalanceRequest(), cancellationToken)),
             },
         ],
     };
@@ -79,16 +79,16 @@ internal static class PlacementCommands
             """,
         Arguments = "<peer ID or name>",
         Options = [Wait, Cancel, DryRun, List],
-        Action = Run(1, async (invocation, orders, cancellationToken) =>
+        Action = Run(1, async (invocation, jobs, cancellationToken) =>
         {
             var mode = GetMode(invocation, "wait", "cancel", "dry-run", "list");
             var peer = mode == "list" ? string.Empty : await GetPeerAsync(invocation, cancellationToken);
             await (mode switch
             {
-                "list" => orders.ListAsync(cancellationToken),
-                "cancel" => orders.ChangeAsync(new CancelDrainRequest { Peer = peer }, cancellationToken),
-                "dry-run" => orders.ShowAsync(new GetDrainRequest { Peer = peer }, cancellationToken),
-                _ => orders.StartAsync(
+                "list" => jobs.ListAsync(cancellationToken),
+                "cancel" => jobs.ChangeAsync(new CancelDrainRequest { Peer = peer }, cancellationToken),
+                "dry-run" => jobs.ShowAsync(new GetDrainRequest { Peer = peer }, cancellationToken),
+                _ => jobs.StartAsync(
                     new StartDrainRequest { Peer = peer }, new GetDrainRequest { Peer = peer }, cancellationToken, staysInForce: true),
             });
         }),
@@ -106,7 +106,7 @@ internal static class PlacementCommands
             """,
         Arguments = "<peer ID or name>",
         Options = [Option.Duration("Length of the maintenance from now, such as 2h", "for"), Cancel, List],
-        Action = Run(1, async (invocation, orders, cancellationToken) =>
+        Action = Run(1, async (invocation, jobs, cancellationToken) =>
         {
             var mode = GetMode(invocation, "cancel", "list");
             if (invocation.IsGiven("for") == (mode is not null))
@@ -114,9 +114,9 @@ internal static class PlacementCommands
             var peer = mode == "list" ? string.Empty : await GetPeerAsync(invocation, cancellationToken);
             await (mode switch
             {
-                "list" => orders.ListAsync(cancellationToken),
-                "cancel" => orders.ChangeAsync(new CancelMaintenanceRequest { Peer = peer }, cancellationToken),
-                _ => orders.ChangeAsync(
+                "list" => jobs.ListAsync(cancellationToken),
+                "cancel" => jobs.ChangeAsync(new CancelMaintenanceRequest { Peer = peer }, cancellationToken),
+                _ => jobs.ChangeAsync(
                     new StartMaintenanceRequest { Peer = peer, Duration = Duration.FromTimeSpan(invocation.Duration("for").ToTimeSpan()) },
                     cancellationToken),
             });
@@ -135,7 +135,7 @@ internal static class PlacementCommands
             """,
         Arguments = "<CID>",
         Options = [Option.Text("Comma-separated IDs or names of all peers that are to hold the pin", "to"), Wait],
-        Action = Run(1, async (invocation, orders, cancellationToken) =>
+        Action = Run(1, async (invocation, jobs, cancellationToken) =>
         {
             var cid = CidArgument.Parse(invocation.Argument(0));
             if (!invocation.IsGiven("to"))
@@ -143,7 +143,7 @@ internal static class PlacementCommands
             var names = invocation.Text("to").Split(',', StringSplitOptions.TrimEntries);
             var peers = await PeerNames.ResolveAsync(CtlContext.Get(invocation), names, cancellationToken);
             var move = new StartMoveRequest { Cid = cid.ToString(), Peers = { peers.Select(peer => peer.ToString()) } };
-            await orders.StartAsync(move, new GetMoveRequest { Cid = move.Cid }, cancellationToken);
+            await jobs.StartAsync(move, new GetMoveRequest { Cid = move.Cid }, cancellationToken);
         }),
     };
 
@@ -155,15 +155,15 @@ internal static class PlacementCommands
         var isTerminal = !context.Json && !Console.IsErrorRedirected;
         var drain = new GetDrainRequest { Peer = peer.ToString() };
         if (isTerminal)
-            await new OrderRunner(invocation, context).ShowProgressAsync(drain, removal, cancellationToken);
+            await new JobRunner(invocation, context).ShowProgressAsync(drain, removal, cancellationToken);
         await removal;
     }
 
     private static Func<Invocation, CancellationToken, Task<int>> Run(
-        int maxArguments, Func<Invocation, OrderRunner, CancellationToken, Task> work) =>
+        int maxArguments, Func<Invocation, JobRunner, CancellationToken, Task> work) =>
         CtlContext.WaitingCommand((invocation, context, cancellationToken) => invocation.Arguments.Count > maxArguments
             ? throw new CommandException(ReadingArguments, $"unexpected \"{invocation.Argument(maxArguments)}\"; see --help")
-            : work(invocation, new OrderRunner(invocation, context), cancellationToken));
+            : work(invocation, new JobRunner(invocation, context), cancellationToken));
 
     private static string? GetMode(Invocation invocation, params string[] flags) => Array.FindAll(flags, invocation.Boolean) switch
     {

@@ -5,16 +5,16 @@ using Cluster.Model;
 
 namespace Cluster.Ctl.Output;
 
-/// <summary>Formats orders and the reports of moves as text.</summary>
+/// <summary>Formats jobs and the reports of moves as text.</summary>
 internal static class MoveOutput
 {
     public static long CountPins(MoveReport report) => GetStages(report).Sum(stage => stage.Count);
 
-    public static string FormatOrders(ListJobsResponse list, Func<string, string> getName) => string.Concat(list.Jobs
+    public static string FormatJobs(ListJobsResponse list, Func<string, string> getName) => string.Concat(list.Jobs
         .Select(job => Name(job.Type)
             + (job.Peer.Length > 0 ? $" of {getName(job.Peer)}" : string.Empty)
             + (job.EndTime is { } end ? $" until {GoTime.FromUnix(end.Seconds, 0)}\n" : "\n"))
-        .DefaultIfEmpty("no orders in force\n"));
+        .DefaultIfEmpty("no jobs in force\n"));
 
     /// <summary>Returns the blocked pins or all listed ones, the shares of the peers, and a line of sums.</summary>
     public static string FormatReport(MoveReport report, Func<string, string> getName, bool listsAll)

@@ -10,7 +10,7 @@ public static class SystemRecordKinds
     internal static readonly ISystemRecordKind[] All =
     [
         new RequestKind(),
-        new CachedRecordKind((byte)'k', Mark.CidPrefix, static (store, records) => store.Marks.Load(records)),
+        new CachedRecordKind((byte)'k', ClusterJob.CidPrefix, static (store, records) => store.Jobs.Load(records)),
         new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records)),
     ];
 

@@ -2,7 +2,7 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
 using Google.Protobuf;
-using static Cluster.Consensus.Census.CopyState;
+using static Cluster.Contracts.V1.CopyState;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.Census;
@@ -31,21 +31,21 @@ public sealed class CopyCensusTests : IAsyncLifetime
     public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
 
     [Theory]
-    [InlineData(2, None, None, None, "Healthy 2/2")]
-    [InlineData(1, None, Damaged, None, "Healthy 1/1")]
-    [InlineData(2, None, Waiting, Retained, "Misplaced 2/2")]
-    [InlineData(2, None, Waiting, None, "Degraded 1/2")]
-    [InlineData(2, None, Failed, Damaged, "Degraded 1/2")]
-    [InlineData(2, Waiting, Failed, None, "Pending 0/2")]
-    [InlineData(2, Waiting, Damaged, None, "Unavailable 0/2")]
-    [InlineData(2, Waiting, Absent, None, "Unavailable 0/2")]
-    [InlineData(2, Failed, Failed, None, "Unavailable 0/2")]
-    [InlineData(-1, None, None, None, "Healthy 3/3")]
-    [InlineData(-1, None, None, Waiting, "Degraded 2/3")]
+    [InlineData(2, Unspecified, Unspecified, Unspecified, "Healthy 2/2")]
+    [InlineData(1, Unspecified, Damaged, Unspecified, "Healthy 1/1")]
+    [InlineData(2, Unspecified, Waiting, Retained, "Misplaced 2/2")]
+    [InlineData(2, Unspecified, Waiting, Unspecified, "Degraded 1/2")]
+    [InlineData(2, Unspecified, Failed, Damaged, "Degraded 1/2")]
+    [InlineData(2, Waiting, Failed, Unspecified, "Pending 0/2")]
+    [InlineData(2, Waiting, Damaged, Unspecified, "Unavailable 0/2")]
+    [InlineData(2, Waiting, Absent, Unspecified, "Unavailable 0/2")]
+    [InlineData(2, Failed, Failed, Unspecified, "Unavailable 0/2")]
+    [InlineData(-1, Unspecified, Unspecified, Unspecified, "Healthy 3/3")]
+    [InlineData(-1, Unspecified, Unspecified, Waiting, "Degraded 2/3")]
     public async Task The_exceptions_decide_the_health(int minimum, CopyState first, CopyState second, CopyState other, string expected)
     {
         await _peer.ForceAsync(CreatePin(1, minimum, minimum < 0 ? [] : [0, 1]), TestPeer.Request(2) with { Type = PinType.Meta });
-        foreach (var (peer, state) in new[] { first, second, other }.Index().Where(copy => copy.Item != None))
+        foreach (var (peer, state) in new[] { first, second, other }.Index().Where(copy => copy.Item != Unspecified))
             _reports.Set(peer, (0, Failed), (1, state), (3, Failed));
         Assert.Equal([expected], await ListAsync());
     }
@@ -60,12 +60,12 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(V1.PeerPresence.Lagging, Unknown)]
-    [InlineData(V1.PeerPresence.Rejecting, Unknown)]
-    [InlineData(V1.PeerPresence.IpfsDown, Absent)]
-    [InlineData(V1.PeerPresence.Legacy, Waiting)]
-    [InlineData(V1.PeerPresence.Unspecified, Absent)]
-    public async Task An_unlisted_copy_is_good_only_on_a_present_peer(V1.PeerPresence presence, CopyState expected)
+    [InlineData(PeerPresence.Lagging, Unknown)]
+    [InlineData(PeerPresence.Rejecting, Unknown)]
+    [InlineData(PeerPresence.IpfsDown, Absent)]
+    [InlineData(PeerPresence.Legacy, Waiting)]
+    [InlineData(PeerPresence.Unspecified, Absent)]
+    public async Task An_unlisted_copy_is_good_only_on_a_present_peer(PeerPresence presence, CopyState expected)
     {
         await _peer.ForceAsync(CreatePin(1, 1, 1));
         _reports.Set(1)[0].Header.Presence = presence;
@@ -76,7 +76,7 @@ public sealed class CopyCensusTests : IAsyncLifetime
     public async Task A_report_that_fails_is_cut_off_or_unsorted_counts_no_further_copy()
     {
         await _peer.ForceAsync(CreatePin(1, 2, 1, 2), CreatePin(3, 2, 0, 1, 2));
-        _reports.Set(0, (2, Waiting))[2] = LocalCopyReporter.CreateError(V1.PeerPresence.Unreachable, "its tracker failed");
+        _reports.Set(0, (2, Waiting))[2] = LocalCopyReporter.CreateError(PeerPresence.Unreachable, "its tracker failed");
         _reports.Set(1, (2, Waiting)).RemoveAt(2);
         _reports.Set(2, (2, Waiting), (0, Waiting));
         Assert.Equal(["Healthy 2/2", "Unavailable 0/2"], await ListAsync());
@@ -141,10 +141,10 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(V1.PeerPresence.Present, false, 0)]
-    [InlineData(V1.PeerPresence.Present, true, 1)]
-    [InlineData(V1.PeerPresence.Lagging, false, 1)]
-    public async Task A_stop_counts_the_copies_that_a_peer_may_retain_unreported(V1.PeerPresence presence, bool mayRetainMore, int last)
+    [InlineData(PeerPresence.Present, false, 0)]
+    [InlineData(PeerPresence.Present, true, 1)]
+    [InlineData(PeerPresence.Lagging, false, 1)]
+    public async Task A_stop_counts_the_copies_that_a_peer_may_retain_unreported(PeerPresence presence, bool mayRetainMore, int last)
     {
         await _peer.ForceAsync(CreatePin(1, 1, 0), CreatePin(2, 1, 0));
         _reports.Set(0, (2, Waiting));

@@ -29,12 +29,12 @@ public sealed class CopyReportProtocolTests : IAsyncLifetime
         await Counting.Core.ForceAsync(TestPeer.Request(2) with { MaxDepth = 0 });
 
         var all = await ReadAsync(new());
-        Assert.Equal(V1.PeerPresence.Legacy, all[0].Header.Presence);
+        Assert.Equal(PeerPresence.Legacy, all[0].Header.Presence);
         Assert.True(all[^1].Complete);
-        Assert.Equal([V1.CopyState.Good, V1.CopyState.Failed, V1.CopyState.Failed], GetStates(all));
+        Assert.Equal([CopyState.Good, CopyState.Failed, CopyState.Failed], GetStates(all));
         Assert.Equal(TestPeer.Cid(2), Assert.Single(Other.Core.Tracker.Asked).Cid);
         var some = await ReadAsync(new() { Cids = { TestPeer.Cid(0).ToByteString(), TestPeer.Cid(5).ToByteString() } });
-        Assert.Equal([V1.CopyState.Good, V1.CopyState.Waiting], GetStates(some));
+        Assert.Equal([CopyState.Good, CopyState.Waiting], GetStates(some));
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class CopyReportProtocolTests : IAsyncLifetime
         ServeReports();
         var reading = ReadAsync(new() { Position = ByteString.CopyFrom(1) });
         await Other.Core.Clock.PassUntilAsync(reading, TimeSpan.FromSeconds(1));
-        Assert.Equal(V1.PeerPresence.Lagging, Assert.Single(await reading).Header.Presence);
+        Assert.Equal(PeerPresence.Lagging, Assert.Single(await reading).Header.Presence);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class CopyReportProtocolTests : IAsyncLifetime
         Assert.Equal((ClusterErrorKind.NotTrusted, "it does not trust the counting peer"), (error.Kind, error.Message));
     }
 
-    private static IEnumerable<V1.CopyState> GetStates(List<V1.ReportCopiesResponse> pages) =>
+    private static IEnumerable<CopyState> GetStates(List<V1.ReportCopiesResponse> pages) =>
         pages.SelectMany(page => page.Copies).Select(copy => copy.State);
 
     // None of these requests may reach a tracker.

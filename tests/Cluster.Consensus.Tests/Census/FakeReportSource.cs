@@ -23,10 +23,10 @@ internal sealed class FakeReportSource : ICopyReportSource
     /// <summary>Prepares a report with a page for each exception, and returns its pages for changes.</summary>
     public List<V1.ReportCopiesResponse> Set(int peer, params (int Cid, CopyState State)[] copies) => _reports[TestPeer.Id(peer)] =
     [
-        new() { Header = new() { Presence = V1.PeerPresence.Present, IpfsPeerId = $"ipfs{peer}" } },
+        new() { Header = new() { Presence = PeerPresence.Present, IpfsPeerId = $"ipfs{peer}" } },
         .. copies.Select(copy => new V1.ReportCopiesResponse
         {
-            Copies = { new V1.ReportedCopy { Cid = TestPeer.Cid(copy.Cid).ToByteString(), State = (V1.CopyState)copy.State } },
+            Copies = { new V1.ReportedCopy { Cid = TestPeer.Cid(copy.Cid).ToByteString(), State = copy.State } },
         }),
         new() { Complete = true },
     ];

@@ -5,9 +5,8 @@ using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
-using static Cluster.Consensus.Census.CopyState;
 using static Cluster.Consensus.Tests.TestPeer;
-using V1 = Cluster.Contracts.V1;
+using static Cluster.Contracts.V1.CopyState;
 
 namespace Cluster.Consensus.Tests.Census;
 
@@ -66,12 +65,12 @@ public sealed class StopCheckTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(MarkType.Drain)]
-    [InlineData(MarkType.Maintenance)]
-    public async Task A_copy_on_another_peer_that_is_leaving_does_not_count(MarkType type)
+    [InlineData(ClusterJobType.Drain)]
+    [InlineData(ClusterJobType.Maintenance)]
+    public async Task A_copy_on_another_peer_that_is_leaving_does_not_count(ClusterJobType type)
     {
         await PinAsync();
-        await _peer.ForceAsync(new Mark(type, Id(0)).ToPin(), new Mark(type, Id(1)).ToPin());
+        await _peer.ForceAsync(new ClusterJob(type, Id(0)).ToPin(), new ClusterJob(type, Id(1)).ToPin());
         Assert.Equal(("last copy", "blocked"), (await CheckStopAsync(), await DrainAsync()));
     }
 
@@ -95,10 +94,10 @@ public sealed class StopCheckTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false, V1.PeerPresence.Unreachable)]
-    [InlineData(true, V1.PeerPresence.Unreachable)]
-    [InlineData(false, V1.PeerPresence.IpfsDown)]
-    public async Task A_silent_peer_may_have_the_only_copy(bool isOnAllPeers, V1.PeerPresence presence)
+    [InlineData(false, PeerPresence.Unreachable)]
+    [InlineData(true, PeerPresence.Unreachable)]
+    [InlineData(false, PeerPresence.IpfsDown)]
+    public async Task A_silent_peer_may_have_the_only_copy(bool isOnAllPeers, PeerPresence presence)
     {
         await PinAsync(isOnAllPeers ? [] : [1]);
         Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Waiting)));
@@ -112,7 +111,7 @@ public sealed class StopCheckTests : IAsyncLifetime
     [Fact]
     public async Task A_pin_that_was_made_after_a_peer_fell_silent_is_pending()
     {
-        Silence(2, V1.PeerPresence.Unreachable);
+        Silence(2, PeerPresence.Unreachable);
         await _peer.PinAsync(Request(1, Factors(-1, -1)));
         Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Waiting)));
         Assert.Equal(PinHealth.Pending, await GetHealthAsync());
@@ -204,7 +203,7 @@ public sealed class StopCheckTests : IAsyncLifetime
         await _peer.ForceAsync(Request(1, options) with { Allocations = [.. peers.Select(Id)], Timestamp = GoTime.Now(_peer.Clock) });
     }
 
-    private void Silence(int peer, V1.PeerPresence presence)
+    private void Silence(int peer, PeerPresence presence)
     {
         _peer.Clock.Advance(TimeSpan.FromHours(2));
         _peer.HaveFreeSpace(0, 1);
@@ -224,7 +223,7 @@ public sealed class StopCheckTests : IAsyncLifetime
 
     private async Task<string> DrainAsync()
     {
-        await _context.SetMarkAsync(MarkType.Drain, Id(2), null, default);
+        await _context.SetJobAsync(ClusterJobType.Drain, Id(2), null, default);
 
         // The check counts the pins that are being verified again, and such a report lists good copies too.
         if (!_peer.Copies.Confirms)

@@ -66,11 +66,11 @@ public sealed class ReleaseTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(MarkType.Drain)]
-    [InlineData(MarkType.Maintenance)]
-    public async Task A_copy_on_a_peer_that_is_leaving_releases_nothing(MarkType type)
+    [InlineData(ClusterJobType.Drain)]
+    [InlineData(ClusterJobType.Maintenance)]
+    public async Task A_copy_on_a_peer_that_is_leaving_releases_nothing(ClusterJobType type)
     {
-        await _peers[0].Core.ForceAsync(new Mark(type, _peers[1].Id).ToPin());
+        await _peers[0].Core.ForceAsync(new ClusterJob(type, _peers[1].Id).ToPin());
         Assert.Contains("it is draining, in maintenance", await FindObstacleAsync());
     }
 

@@ -141,22 +141,22 @@ public sealed class ObserverTests : IAsyncLifetime
     {
         var scrub = new Contracts.V1.ScrubResponse { Remaining = 1, Damaged = 2 };
         var jobs = new JobObserver(Peer.Placement, (_, _, _) => Task.FromResult(scrub));
-        Peer.Placement.Marks.Removed += jobs.OnMarkRemoved;
+        Peer.Placement.Jobs.Removed += jobs.OnJobRemoved;
         await _cluster.PinAsync([1]);
-        await _cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         Assert.Empty(await StepAsync(jobs));
-        await _cluster.Commands.CancelAsync(MarkType.Drain, Id(1), default);
+        await _cluster.Commands.CancelAsync(ClusterJobType.Drain, Id(1), default);
         Assert.Equal(["job.ended drain p1 it was withdrawn"], await StepAsync(jobs));
 
         Peer.Copies.Confirms = false;
-        await _cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         await _cluster.RunAsync();
         Assert.Empty(await StepAsync(jobs));
         Peer.Copies.Confirms = true;
         await _cluster.RunAsync();
         Assert.Equal(["job.ended drain p1"], await StepAsync(jobs));
-        await _cluster.Commands.CancelAsync(MarkType.Drain, Id(1), default);
-        await _cluster.Commands.StartAsync(MarkType.Repair, default, default);
+        await _cluster.Commands.CancelAsync(ClusterJobType.Drain, Id(1), default);
+        await _cluster.Commands.StartAsync(ClusterJobType.Repair, default, default);
         jobs.OnScrubStarted(Id(2), default);
         Assert.Empty(await StepAsync(jobs));
         await _cluster.RunAsync();
@@ -164,7 +164,7 @@ public sealed class ObserverTests : IAsyncLifetime
         Assert.Equal(["job.ended repair", "job.ended scrub p2 2 copies are damaged"], await StepAsync(jobs));
 
         // No step sees this order.
-        await _cluster.Commands.StartAsync(MarkType.Repair, default, default);
+        await _cluster.Commands.StartAsync(ClusterJobType.Repair, default, default);
         await _cluster.RunAsync();
         Assert.Equal(["job.ended repair"], await StepAsync(jobs));
 

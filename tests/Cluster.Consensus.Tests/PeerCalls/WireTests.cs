@@ -135,7 +135,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         private readonly IMessage[] _responses =
         [
             new V1.ConfirmCopiesResponse { Confirmations = { new V1.Confirmation { Confirmed = true } }, IpfsPeerId = "ipfs" },
-            new V1.ReportCopiesResponse { Header = new() { Presence = V1.PeerPresence.Present, IpfsPeerId = "ipfs" } },
+            new V1.ReportCopiesResponse { Header = new() { Presence = PeerPresence.Present, IpfsPeerId = "ipfs" } },
             new V1.ReportCopiesResponse { Complete = true },
             new V1.ScrubResponse { Copies = 7 },
             new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },

@@ -65,7 +65,7 @@ public sealed class MinorityTests : IAsyncLifetime
         await _cluster.PinAsync([0]);
         await CutOffAsync(2, 3, 4);
         await _cluster.Commands.MoveAsync(Cid(2), [Id(1)], default);
-        await _cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         await _cluster.RunAsync();
         Assert.Equal(("1", "(0) 1"), (_cluster.GetHolders(1), _cluster.GetHolders(2)));
     }
@@ -88,7 +88,7 @@ public sealed class MinorityTests : IAsyncLifetime
     {
         await _cluster.PinAsync([3, 4]);
         Array.ForEach([0, 1, 2], peer => _cluster.Set(peer, CopyState.Waiting));
-        await _cluster.Commands.StartAsync(MarkType.Drain, Id(3), default);
+        await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(3), default);
         await CutOffAsync(4);
         Assert.Contains("(3) (4)", _cluster.GetHolders());
     }
@@ -99,7 +99,7 @@ public sealed class MinorityTests : IAsyncLifetime
         await _cluster.PinAsync([4]);
         Array.ForEach([0, 1, 2, 3, 4], peer => _cluster.Set(peer, CopyState.Waiting));
         _cluster.Peer.Copies.Pinned[Id(4)] = false;
-        await _cluster.Commands.StartAsync(MarkType.Drain, Id(4), default);
+        await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(4), default);
         await _cluster.RunAsync();
         Assert.Equal(0, _cluster.CountPins(4));
         Assert.True(await _cluster.Survey.SurveyDrainAsync(Id(4), default) is { Settled: true, Blocked: 0 });

@@ -17,7 +17,7 @@ public sealed class MoveTests
         await cluster.PinAsync([1], count: 150);
         (cluster.Peer.Copies.Size, cluster.Peer.Copies.Confirms) = ((ulong)size, false);
         cluster.Set(2, CopyState.Waiting);
-        await cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         await cluster.RunAsync();
         var report = await cluster.Survey.SurveyDrainAsync(Id(1), default);
         Assert.Equal((150 - fetching, fetching, 150L * size), (report.Queued, report.Fetching, report.Bytes));
@@ -39,15 +39,15 @@ public sealed class MoveTests
         await using var cluster = new MoveFixture(Manual, 1, 2, 3);
         await cluster.PinAsync([1, 2]);
         cluster.Set(1, CopyState.Unknown);
-        await cluster.Commands.StartAsync(MarkType.Repair, default, default);
+        await cluster.Commands.StartAsync(ClusterJobType.Repair, default, default);
         await cluster.RunAsync();
-        Assert.Single(cluster.Peer.State.Marks.All);
+        Assert.Single(cluster.Peer.State.Jobs.All);
 
         cluster.Set(1, later);
         cluster.Pass(TimeSpan.FromSeconds(seconds));
         await cluster.RunAsync();
         Assert.Equal(moved, cluster.CountPins(3));
-        Assert.Empty(cluster.Peer.State.Marks.All);
+        Assert.Empty(cluster.Peer.State.Jobs.All);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class MoveTests
         await using var cluster = new MoveFixture(Manual, 1, 2, 3);
         await cluster.PinAsync([1, 3]);
         cluster.Set(2, CopyState.Waiting);
-        await cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         await cluster.RunAsync();
         Assert.Equal([Id(2)], cluster.Peer.Copies.Requested.Distinct());
 
@@ -85,7 +85,7 @@ public sealed class MoveTests
         await using var cluster = new MoveFixture(Manual, 1, 2);
         await cluster.PinAsync([1], count: 1300);
         cluster.Peer.Copies.Size = 1000;
-        await cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         Assert.True(await cluster.Starter.StepAsync(default));
         cluster.Restart();
         await cluster.RunAsync();
@@ -98,9 +98,9 @@ public sealed class MoveTests
     {
         await using var cluster = new MoveFixture(Manual, 1, 2);
         await cluster.PinAsync([1], count: 10);
-        await cluster.Commands.StartAsync(MarkType.Drain, Id(1), default);
+        await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         await cluster.Starter.StepAsync(default);
-        await cluster.Commands.CancelAsync(MarkType.Drain, Id(1), default);
+        await cluster.Commands.CancelAsync(ClusterJobType.Drain, Id(1), default);
         await cluster.RunAsync();
         Assert.Equal((6, 4), (cluster.CountPins(1), cluster.CountPins(2)));
     }
@@ -115,7 +115,7 @@ public sealed class MoveTests
         var plan = await cluster.Survey.SurveyRebalanceAsync(default);
         Assert.Equal((18, 0), (plan.Queued, cluster.Writes));
         if (!isAutomatic)
-            await cluster.Commands.StartAsync(MarkType.Rebalance, default, default);
+            await cluster.Commands.StartAsync(ClusterJobType.Rebalance, default, default);
         for (var round = 0; round < 3; round++)
         {
             await cluster.RunAsync();
@@ -123,7 +123,7 @@ public sealed class MoveTests
         }
 
         Assert.Equal((21, 21, 18, 36), (cluster.CountPins(1), cluster.CountPins(2), cluster.CountPins(3), cluster.Writes));
-        Assert.Empty(cluster.Peer.State.Marks.All);
+        Assert.Empty(cluster.Peer.State.Jobs.All);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class MoveTests
         await cluster.PinAsync([2], count: 30);
         cluster.Set(3, CopyState.Waiting);
         cluster.Kill(1);
-        await cluster.Commands.StartAsync(MarkType.Rebalance, default, default);
+        await cluster.Commands.StartAsync(ClusterJobType.Rebalance, default, default);
         await cluster.RunAsync();
         Assert.Equal(1, cluster.CountPins(3));
         cluster.Set(3, CopyState.Good);
@@ -176,8 +176,8 @@ public sealed class MoveTests
     public async Task Unknown_peers_are_not_drained_and_a_pin_cannot_overwrite_a_mark()
     {
         await using var cluster = new MoveFixture(Manual, 1);
-        await Assert.ThrowsAsync<ClusterException>(() => cluster.Commands.StartAsync(MarkType.Drain, Id(9), default));
-        await Assert.ThrowsAsync<ClusterException>(() => cluster.Peer.PinAsync(new Mark(MarkType.Drain, Id(1)).ToPin()));
+        await Assert.ThrowsAsync<ClusterException>(() => cluster.Commands.StartAsync(ClusterJobType.Drain, Id(9), default));
+        await Assert.ThrowsAsync<ClusterException>(() => cluster.Peer.PinAsync(new ClusterJob(ClusterJobType.Drain, Id(1)).ToPin()));
         Assert.True(cluster.Peer.State.IsEmpty);
     }
 }

@@ -22,7 +22,7 @@ public sealed class RemovalTests
         Assert.Contains($"holds the last copy of {(repins ? 1 : 2)} pins", error.Message);
         await cluster.RunAsync();
         Assert.Equal(0, cluster.Writes);
-        Assert.Empty(cluster.Peer.State.Marks.All);
+        Assert.Empty(cluster.Peer.State.Jobs.All);
 
         await cluster.Peer.Membership.RemoveAsync(Id(1), default, force: true);
         Assert.DoesNotContain(Id(1), cluster.Peerset.Members);
@@ -41,7 +41,7 @@ public sealed class RemovalTests
         await removal.WaitAsync(TimeSpan.FromMinutes(2));
         Assert.Equal("2", cluster.GetHolders());
         Assert.DoesNotContain(Id(1), cluster.Peerset.Members);
-        Assert.Empty(cluster.Peer.State.Marks.All);
+        Assert.Empty(cluster.Peer.State.Jobs.All);
     }
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class RemovalTests
         await cluster.PinAsync([0]);
         cluster.Set(1, receiver);
         var leaver = new ClusterLeaver(Self, peer.Consensus, peer.Guard, peer.Settings, peer.Readiness, NullLogger.Instance);
-        var marked = peer.State.Marks.WhenChanged;
+        var marked = peer.State.Jobs.WhenChanged;
         var preparation = leaver.PrepareAsync(default);
         await Task.WhenAny(marked, preparation);
         await cluster.RunAsync();
@@ -63,6 +63,6 @@ public sealed class RemovalTests
         await preparation.WaitAsync(TimeSpan.FromMinutes(2));
         await leaver.LeaveAsync(default);
         Assert.Equal(stays, cluster.Peerset.Members.Contains(Self));
-        Assert.Empty(peer.State.Marks.All);
+        Assert.Empty(peer.State.Jobs.All);
     }
 }

@@ -126,7 +126,7 @@ public sealed class RepairTests
         Assert.Equal((1, 100 << 20, 0), (plan.Queued, plan.Bytes, cluster.Writes));
 
         cluster.Pass(MoveStarter.StartDelay);
-        await cluster.Commands.StartAsync(MarkType.Repair, default, default);
+        await cluster.Commands.StartAsync(ClusterJobType.Repair, default, default);
         await cluster.RunAsync();
         Assert.True((await cluster.Survey.SurveyRepairAsync(default)).Settled);
         cluster.Kill(2);

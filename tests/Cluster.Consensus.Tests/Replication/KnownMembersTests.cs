@@ -64,7 +64,7 @@ public sealed class KnownMembersTests : IAsyncLifetime
     public async Task A_silent_peer_is_forgotten_when_an_operator_drains_it()
     {
         await HasMajorityAsync(1);
-        await _peer.ForceAsync(new Mark(MarkType.Drain, Id(1)).ToPin());
+        await _peer.ForceAsync(new ClusterJob(ClusterJobType.Drain, Id(1)).ToPin());
         Assert.True(await HasMajorityAsync());
     }
 
@@ -74,7 +74,7 @@ public sealed class KnownMembersTests : IAsyncLifetime
     public async Task A_peer_whose_drain_is_cancelled_is_remembered_again_only_if_it_stays(bool stays)
     {
         await HasMajorityAsync(1);
-        var drain = new Mark(MarkType.Drain, Id(1)).ToPin();
+        var drain = new ClusterJob(ClusterJobType.Drain, Id(1)).ToPin();
         await _peer.ForceAsync(drain);
         await _peer.Consensus.CommitAsync([StateOperation.Remove(drain.Cid)], default);
         await HasMajorityAsync(1);

@@ -54,8 +54,8 @@ public sealed class PinSearchTests : IAsyncLifetime
             (new() { Author = "anna" }, i => i > 50),
             (new() { Types_ = { V1.PinType.Shard } }, _ => false),
             (new() { StartTime = new() { Seconds = 1002 }, EndTime = new() { Seconds = 1004 } }, i => i % 7 is 2 or 3),
-            (new() { States = { V1.CopyState.Failed } }, i => i is 2 or 31 or 58),
-            (new() { States = { V1.CopyState.Failed }, Peer = TestPeer.Id(1).ToByteString() }, i => i == 31),
+            (new() { States = { CopyState.Failed } }, i => i is 2 or 31 or 58),
+            (new() { States = { CopyState.Failed }, Peer = TestPeer.Id(1).ToByteString() }, i => i == 31),
             (new() { Fetching = true }, i => i == 35),
             (new() { Query = TestPeer.Cid(7).ToString()[..^2] }, i => HasStart(i, TestPeer.Cid(7).ToString()[..^2])),
         ];
@@ -95,9 +95,9 @@ public sealed class PinSearchTests : IAsyncLifetime
             _reports.Set(peer, [.. held.Select(number => (number, failed.Contains(number) ? CopyState.Failed : CopyState.Good))]);
         }
 
-        V1.PinHealth[] unhealthy = [V1.PinHealth.Degraded, V1.PinHealth.Unavailable, V1.PinHealth.Pending];
+        PinHealth[] unhealthy = [PinHealth.Degraded, PinHealth.Unavailable, PinHealth.Pending];
         var faulty = await SearchAsync(new() { Health = { unhealthy }, Order = (int)PinOrder.Cid });
-        var healthy = await SearchAsync(new() { Health = { V1.PinHealth.Healthy }, Order = (int)PinOrder.Cid, PageSize = 2 });
+        var healthy = await SearchAsync(new() { Health = { PinHealth.Healthy }, Order = (int)PinOrder.Cid, PageSize = 2 });
 
         Assert.Equal(failed.Select(number => TestPeer.Cid(number)), faulty.Pins.Select(found => found.Pin.Cid.ToCid()));
         Assert.Equal([TestPeer.Cid(1), TestPeer.Cid(3)], healthy.Pins.Select(found => found.Pin.Cid.ToCid()));
@@ -142,7 +142,7 @@ public sealed class PinSearchTests : IAsyncLifetime
         foreach (var copy in _reports.Set(0, (2, CopyState.Good), (4, CopyState.Good)).SelectMany(page => page.Copies))
             copy.Direct = true;
 
-        var good = await SearchAsync(new() { States = { V1.CopyState.Good }, Order = (int)PinOrder.Cid });
+        var good = await SearchAsync(new() { States = { CopyState.Good }, Order = (int)PinOrder.Cid });
 
         Assert.Equal(TestPeer.Cid(2), Assert.Single(good.Pins).Pin.Cid.ToCid());
     }

@@ -26,7 +26,7 @@ public sealed class MoveCommandTests
 
         await second.Peer.StopDaemonAsync();
         await Eventually.HoldsAsync(Timeout, async () => (await first.Peer.LinesAsync("peers")).Length == 1 ? null : "peer2 is a member");
-        Assert.Contains("no orders in force", await RunAsync(first, 0, "peers drain peer2 --cancel"));
+        Assert.Contains("no jobs in force", await RunAsync(first, 0, "peers drain peer2 --cancel"));
         Assert.Contains("nothing left to move", await RunAsync(first, 0, "repair --dry-run"));
         Assert.Contains("peer1: 0.0% -> 0.0%", await RunAsync(first, 0, "rebalance plan"));
     }

@@ -27,8 +27,8 @@ public static class PinRecordTarget
         }
 
         // The fuzzer would hardly find the CID of a mark.
-        if (Mark.FromPin(pin with { Cid = new Mark(MarkType.Repair).Cid, Type = PinType.Meta }) is { } mark)
-            Check.That(Mark.FromPin(mark.ToPin()) == mark, "a mark changed in a round trip");
+        if (ClusterJob.FromPin(pin with { Cid = new ClusterJob(ClusterJobType.Repair).Cid, Type = PinType.Meta }) is { } job)
+            Check.That(ClusterJob.FromPin(job.ToPin()) == job, "a job changed in a round trip");
         if (AccessRecordCodec.ReadUser(WithMetadata(new User("a", UserRole.Pin, DateTimeOffset.UnixEpoch).ToPin(), pin)) is { } user)
             Check.That(AccessRecordCodec.ReadUser(user.ToPin()) == user, "a user changed in a round trip");
         var valid = new ApiKey(new('a', 64), "a", DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch);

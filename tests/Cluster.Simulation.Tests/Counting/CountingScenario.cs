@@ -2,6 +2,8 @@ using Cluster.Consensus.Census;
 using Cluster.Model;
 using Cluster.Pinset.Records;
 using Ipld;
+using CopyState = Cluster.Contracts.V1.CopyState;
+using PeerPresence = Cluster.Contracts.V1.PeerPresence;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Simulation.Tests.Counting;

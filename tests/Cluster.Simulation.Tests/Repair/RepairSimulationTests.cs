@@ -1,6 +1,9 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Model;
+using CopyState = Cluster.Contracts.V1.CopyState;
+using MoveStage = Cluster.Contracts.V1.MoveStage;
+using PinHealth = Cluster.Contracts.V1.PinHealth;
 
 namespace Cluster.Simulation.Tests.Repair;
 
@@ -104,7 +107,8 @@ public sealed class RepairSimulationTests
         return world.Pins.Values.Any(IsShort) ? "a pin has fewer copies than fit" : null;
 
         bool IsShort(Pin pin) => world.Count(pin).Count is { Good: > 0 } count && count.Good < count.Needed && world.Peers.Any(
-            peer => peer is { IsUp: true, IsFull: false } && peer.Copies.GetValueOrDefault(pin.Cid) is CopyState.None or CopyState.Failed);
+            peer => peer is { IsUp: true, IsFull: false }
+                && peer.Copies.GetValueOrDefault(pin.Cid) is CopyState.Unspecified or CopyState.Failed);
     }
 
     private static string? Drain(Random random, RepairFlaw flaw)
@@ -126,7 +130,7 @@ public sealed class RepairSimulationTests
             var stages = world.Pins.Values
                 .Select(pin => MoveStatus.FromDrain(world.Count(pin, drained), StopRisk.None, drained.Id, view).Stage);
             var isHasty = flaw == RepairFlaw.DrainEndsBeforeCopiesExist;
-            if (!stages.All(stage => isHasty ? stage != MoveStage.Queued : stage == MoveStage.Completed))
+            if (!stages.All(stage => isHasty ? stage != MoveStage.Queued : stage == MoveStatus.Completed.Stage))
                 continue;
             drained.IsDead = true;
             return world.Pins.Values.Any(pin => world.Count(pin).Count.Health != PinHealth.Healthy) ? "a pin is degraded" : null;

@@ -6,6 +6,8 @@ using Cluster.Consensus.Placement;
 using Cluster.Model;
 using Ipld;
 using Libp2p;
+using CopyState = Cluster.Contracts.V1.CopyState;
+using PinHealth = Cluster.Contracts.V1.PinHealth;
 
 namespace Cluster.Simulation.Tests.Repair;
 
@@ -165,7 +167,7 @@ internal sealed class RepairWorld
     {
         if (pin.IsAllocatedTo(peer.Id))
         {
-            if (peer.Copies.GetValueOrDefault(pin.Cid) is CopyState.None or CopyState.Failed)
+            if (peer.Copies.GetValueOrDefault(pin.Cid) is CopyState.Unspecified or CopyState.Failed)
                 peer.Copies[pin.Cid] = !peer.IsFull && Peers.Any(other => other.Has(pin.Cid)) ? CopyState.Good : CopyState.Failed;
         }
         else if (peer.IsLegacy || !peer.Has(pin.Cid)

@@ -26,7 +26,7 @@ public sealed class PeerCallServer(IEnumerable<PeerHandler> handlers, IConsensus
     private bool MayCall(PeerId caller, PeerAccess access) => access switch
     {
         PeerAccess.Anyone => true,
-        PeerAccess.Holders => consensus.IsTrusted(caller) || options.PinOnlyOnUntrustedPeers,
+        PeerAccess.Holders => new TrustPolicy(consensus, options).CountsCopiesOf(caller),
         _ => consensus.IsTrusted(caller),
     };
 }

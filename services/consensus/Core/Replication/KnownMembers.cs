@@ -38,7 +38,7 @@ public sealed class KnownMembers
     {
         _consensus = consensus;
         _timeProvider = timeProvider;
-        consensus.State.Marks.Removed += OnJobRemoved;
+        consensus.State.Jobs.Removed += OnJobRemoved;
     }
 
     /// <summary>Returns the known members, after remembering those that are in the peerset now.</summary>
@@ -50,7 +50,7 @@ public sealed class KnownMembers
 
         using var snapshot = _consensus.State.CreateSnapshot();
         var present = peerset.Where(_consensus.IsTrusted).ToHashSet();
-        var draining = _consensus.State.Marks.All.Where(IsLastingDrain).Select(static drain => drain.Peer).ToHashSet();
+        var draining = _consensus.State.Jobs.All.Where(IsLastingDrain).Select(static drain => drain.Peer).ToHashSet();
         lock (_lock)
         {
             var remembered = _silentSince ??= Load();
@@ -76,11 +76,11 @@ public sealed class KnownMembers
         _consensus.HasExplicitPeerset ? Standing.Majority : quorum.GetStanding(peers);
 
     /// <summary>A drain with an end is that of a peer that is shutting down, and may well come back.</summary>
-    private static bool IsLastingDrain(Mark job) => job is { Type: MarkType.Drain, Until: null };
+    private static bool IsLastingDrain(ClusterJob job) => job is { Type: ClusterJobType.Drain, Until: null };
 
     private static byte[] GetKey(PeerId peer) => [KeyPrefix, .. peer.Bytes];
 
-    private void OnJobRemoved(Mark job)
+    private void OnJobRemoved(ClusterJob job)
     {
         if (IsLastingDrain(job))
             _drainEndedAt[job.Peer] = _timeProvider.GetTimestamp();

@@ -44,7 +44,7 @@ public sealed class CensusApiService(
             var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
             if (!request.After.IsEmpty)
                 query = query with { After = request.After.ToCid(), Refresh = false };
-            if ((PinHealth)request.Health is not 0 and var health)
+            if (request.Health is not PinHealth.Unspecified and var health)
                 query = query with { Filter = count => count.Health == health };
             if (request.Stopping.Count == 0)
                 await census.TakeAsync(query, AddAsync, context.CancellationToken);
@@ -114,10 +114,10 @@ public sealed class CensusApiService(
         var known = await knownMembers.GetQuorumAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
 
-        // A drained peer that has stopped is neither a member nor allocated, but its order is still to be cancelled.
-        var ordered = consensus.State.Marks.All.Where(mark => mark.Type is MarkType.Drain or MarkType.Maintenance)
-            .Select(mark => mark.Peer);
-        return [.. members.Union(known.Members).Union(snapshot.GetAllocatedPeers()).Union(ordered)];
+        // A drained peer that has stopped is neither a member nor allocated, but its job is still to be cancelled.
+        var withJobs = consensus.State.Jobs.All.Where(job => job.Type is ClusterJobType.Drain or ClusterJobType.Maintenance)
+            .Select(job => job.Peer);
+        return [.. members.Union(known.Members).Union(snapshot.GetAllocatedPeers()).Union(withJobs)];
     }
 
     private async Task<CensusQuery> CreateQueryAsync(IEnumerable<ByteString> stopping, CancellationToken cancellationToken)
@@ -141,7 +141,7 @@ public sealed class CensusApiService(
     private V1.CountCopiesResponse.Types.Holder ToMessage(PeerCensus peer) => new()
     {
         Peer = ToMessage(peer.Peer),
-        Presence = (V1.PeerPresence)peer.Presence,
+        Presence = peer.Presence,
         Error = peer.Error,
         Copies = { peer.Copies.ToDictionary(copies => (int)copies.Key, copies => copies.Value) },
     };
@@ -150,7 +150,7 @@ public sealed class CensusApiService(
     {
         Cid = pin.Pin.Cid.ToByteString(),
         Name = pin.Pin.Options.Name,
-        Health = (V1.PinHealth)pin.Count.Health,
+        Health = pin.Count.Health,
         Good = pin.Count.Good,
         Needed = pin.Count.Needed,
         Holders = { pin.Copies.Select(ToMessage) },
@@ -161,7 +161,7 @@ public sealed class CensusApiService(
         Peer = ToMessage(copy.Peer),
         Copy = new()
         {
-            State = (V1.CopyState)copy.State,
+            State = copy.State,
             Error = copy.Error,
             Since = copy.Since?.ToMessage(),
             Size = copy.Size,

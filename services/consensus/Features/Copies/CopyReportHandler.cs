@@ -22,8 +22,8 @@ public sealed class CopyReportHandler(LocalCopyReporter reporter)
         MaxStreamsPerPeer = 64,
         Refusal = new(
             NotTrusted,
-            static _ => LocalCopyReporter.CreateError(V1.PeerPresence.Rejecting, NotTrusted),
-            static page => page.Header?.Presence == V1.PeerPresence.Rejecting),
+            static _ => LocalCopyReporter.CreateError(PeerPresence.Rejecting, NotTrusted),
+            static page => page.Header?.Presence == PeerPresence.Rejecting),
     };
 
     /// <summary>Streams the pages of the report. If the tracker fails, the last page says so.</summary>
@@ -48,6 +48,6 @@ public sealed class CopyReportHandler(LocalCopyReporter reporter)
             yield return pages.Current;
         }
 
-        yield return LocalCopyReporter.CreateError(V1.PeerPresence.Unreachable, $"its tracker failed: {failure}");
+        yield return LocalCopyReporter.CreateError(PeerPresence.Unreachable, $"its tracker failed: {failure}");
     }
 }

@@ -53,7 +53,7 @@ public sealed class ReleaseApiService(
         var doubt = RelianceRule.FindDoubt(new CopyEvidence(CopyState.Good)
         {
             IsUntrusted = !new TrustPolicy(consensus, options).CountsCopiesOf(peer),
-            IsLeaving = consensus.State.Marks.IsClosed(peer, timeProvider),
+            IsLeaving = consensus.State.Jobs.IsClosed(peer, timeProvider),
         });
         if (doubt is not null)
             return pins.ToDictionary(pin => pin.Cid, _ => new PeerConfirmation(string.Empty, doubt));

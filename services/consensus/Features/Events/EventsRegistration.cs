@@ -35,7 +35,7 @@ internal static class EventsRegistration
             var jobs = new JobObserver(provider.GetRequiredService<PlacementContext>(), healings.FollowScrubAsync);
             scrubs.Started += jobs.OnScrubStarted;
             provider.GetRequiredService<JobRunner>().Completed += jobs.OnCompleted;
-            provider.GetRequiredService<PlacementContext>().Marks.Removed += jobs.OnMarkRemoved;
+            provider.GetRequiredService<PlacementContext>().Jobs.Removed += jobs.OnJobRemoved;
             return jobs;
         });
         services.AddSingleton(provider => new WebhookSender(identity.Key, provider.GetRequiredService<TimeProvider>()));

@@ -38,7 +38,7 @@ public sealed class PeerFiguresReader(
             var figures = new V1.PeerFigures
             {
                 Peer = GetName(peer),
-                Presence = V1.PeerPresence.Unreachable,
+                Presence = PeerPresence.Unreachable,
                 Error = "it sends no pings",
                 Local = peer == local.Id,
                 LastSeen = lastSeen.TryGetValue(peer, out var time) ? time.ToMessage() : null,
@@ -72,7 +72,7 @@ public sealed class PeerFiguresReader(
 
         // In CRDT mode a dead peer drops out of the peerset, and pins on all peers name no allocations.
         var recent = lastSeen.Where(seen => placement.Time.GetUtcNow() - seen.Value < AbsenceTtl).Select(seen => seen.Key)
-            .Where(peer => consensus.IsMember(peer) && consensus.IsTrusted(peer) && placement.FindMark(MarkType.Drain, peer) is null);
+            .Where(peer => consensus.IsMember(peer) && consensus.IsTrusted(peer) && placement.FindJob(ClusterJobType.Drain, peer) is null);
         var members = await consensus.PeersAsync(cancellationToken);
         var known = await placement.Members.GetQuorumAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
@@ -87,9 +87,9 @@ public sealed class PeerFiguresReader(
             CallAsync(async ended => figures.Space = await daemon.RepoStatAsync(ended), cancellationToken));
         var ping = placement.Metrics.PingOf(peer);
         var (presence, error) = PresenceRule.Apply(errors[0], errors[1], ping.IsDaemonDown || ping.HasNoDaemon);
-        var hasTimedOut = presence == V1.PeerPresence.Unreachable && (errors[0] ?? errors[1]) is { InnerException: TimeoutException };
+        var hasTimedOut = presence == PeerPresence.Unreachable && (errors[0] ?? errors[1]) is { InnerException: TimeoutException };
         if (_slowPeers.IsExcused(peer, hasTimedOut && placement.GetLivePeers().Contains(peer)))
-            presence = V1.PeerPresence.Lagging;
+            presence = PeerPresence.Lagging;
         (figures.Presence, figures.Error) = (presence, Cut(error));
         if (figures.Counts?.Scrub is { } scrub)
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);

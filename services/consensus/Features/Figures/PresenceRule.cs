@@ -1,5 +1,3 @@
-using Cluster.Contracts.V1;
-
 namespace Cluster.Consensus.Figures;
 
 /// <summary>Derives the state of a peer from its two responses.</summary>

@@ -25,7 +25,7 @@ public sealed class AlertHandler(PlacementContext context, AlertList alerts, Fau
 
         // A draining peer withholds metrics on purpose.
         var isPing = alert.Metric.Name == "ping";
-        if (!isPing && context.FindMark(MarkType.Drain, peer) is not null)
+        if (!isPing && context.FindJob(ClusterJobType.Drain, peer) is not null)
             return;
         ClusterLog.MetricAlert(context.Logger, alert.Metric.Name, peer);
         alerts.Add(alert);

@@ -33,7 +33,7 @@ internal static class PinningRegistration
                 provider.GetRequiredService<Random>(),
                 provider.GetRequiredService<ILogger>())
             {
-                IsClosed = peer => consensus.State.Marks.IsClosed(peer, time),
+                IsClosed = peer => consensus.State.Jobs.IsClosed(peer, time),
             };
         });
         services.AddSingleton<PinPlanner>();

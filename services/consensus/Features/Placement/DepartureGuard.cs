@@ -33,7 +33,7 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
             ThrowIfAny(peer, report.BlockedLastCopies);
             if (!IsMoved(report))
             {
-                await context.SetMarkAsync(MarkType.Drain, peer, null, cancellationToken);
+                await context.SetJobAsync(ClusterJobType.Drain, peer, null, cancellationToken);
                 await consensus.SynchronizeAsync(cancellationToken);
                 if (!(await WaitAsync(peer, static report => !report.Ordered || IsMoved(report), cancellationToken)).Ordered)
                     throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"{peer} stays a member: its drain was cancelled");
@@ -60,8 +60,8 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
             if (Drains && !IsFetched(await survey.SurveyDepartureAsync(local, ended.Token)))
             {
                 // It expires, so that a peer that is killed now does not come back drained.
-                if (context.FindMark(MarkType.Drain, local) is null)
-                    await context.SetMarkAsync(MarkType.Drain, local, LeaveTimeout, ended.Token);
+                if (context.FindJob(ClusterJobType.Drain, local) is null)
+                    await context.SetJobAsync(ClusterJobType.Drain, local, LeaveTimeout, ended.Token);
                 await WaitAsync(local, IsFetched, ended.Token);
             }
         }
@@ -71,19 +71,19 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
         }
 
         var lastCopies = (await CheckStopAsync(local, TimeSpan.Zero, cancellationToken)).LastCopies;
-        if (context.Marks.All.Any(mark => mark is { Type: MarkType.Drain, Until: not null } && mark.Peer == local))
-            await context.RemoveMarkAsync(MarkType.Drain, local, cancellationToken);
+        if (context.Jobs.All.Any(job => job is { Type: ClusterJobType.Drain, Until: not null } && job.Peer == local))
+            await context.RemoveJobAsync(ClusterJobType.Drain, local, cancellationToken);
         return lastCopies;
 
         // Confirmations take release_delay, which is longer than a shutdown. The others make the second writes.
         static bool IsFetched(V1.MoveReport report) => report is { Queued: 0, Fetching: 0 };
     }
 
-    /// <summary>Removes the marks of a departed peer, so that it takes copies if it joins again.</summary>
+    /// <summary>Removes the jobs of a departed peer, so that it takes copies if it joins again.</summary>
     public async Task ForgetAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        await context.RemoveMarkAsync(MarkType.Drain, peer, cancellationToken);
-        await context.RemoveMarkAsync(MarkType.Maintenance, peer, cancellationToken);
+        await context.RemoveJobAsync(ClusterJobType.Drain, peer, cancellationToken);
+        await context.RemoveJobAsync(ClusterJobType.Maintenance, peer, cancellationToken);
     }
 
     private static void ThrowIfAny(PeerId peer, long lastCopies)

@@ -7,7 +7,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Placement;
 
-/// <summary>The contract <c>PlacementService</c>.</summary>
+/// <summary>The contract <c>PlacementService</c>, whose released messages call a job an order.</summary>
 public sealed class PlacementApiService(PlacementContext placement, PlacementCommands commands, MoveSurvey survey)
     : V1.PlacementService.PlacementServiceBase
 {
@@ -16,7 +16,7 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
     {
         var (type, peer) = Read(request.Order);
         var duration = TimeSpan.FromTicks(request.DurationNanoseconds / TimeSpan.NanosecondsPerTick);
-        await (type == MarkType.Maintenance
+        await (type == ClusterJobType.Maintenance
             ? commands.StartMaintenanceAsync(peer, duration, context.CancellationToken)
             : commands.StartAsync(type, peer, context.CancellationToken));
         return new V1.StartOrderResponse();
@@ -35,12 +35,12 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
     {
         if (!request.Local)
             await placement.Consensus.SynchronizeAsync(context.CancellationToken);
-        var entries = placement.Marks.All.Where(mark => mark.IsActive(placement.Time.GetUtcNow()))
-            .Select(static mark => new V1.ListOrdersResponse.Types.Entry
+        var entries = placement.Jobs.All.Where(job => job.IsActive(placement.Time.GetUtcNow()))
+            .Select(static job => new V1.ListOrdersResponse.Types.Entry
             {
-                Order = new V1.PlacementOrder { Type = (V1.OrderType)mark.Type, Peer = mark.Peer.ToByteString() },
-                UntilUnixSeconds = mark.Until?.ToUnixTimeSeconds() ?? 0,
-                SinceUnixSeconds = mark.Since.ToUnixTimeSeconds(),
+                Order = new V1.PlacementOrder { Type = (V1.OrderType)job.Type, Peer = job.Peer.ToByteString() },
+                UntilUnixSeconds = job.Until?.ToUnixTimeSeconds() ?? 0,
+                SinceUnixSeconds = job.Since.ToUnixTimeSeconds(),
             });
         return new V1.ListOrdersResponse { Entries = { entries } };
     }
@@ -60,12 +60,12 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
         return new V1.SurveyMovesResponse { Report = await SurveyAsync(request, context.CancellationToken) };
     }
 
-    private static (MarkType Type, PeerId Peer) Read(V1.PlacementOrder? order) => order switch
+    private static (ClusterJobType Type, PeerId Peer) Read(V1.PlacementOrder? job) => job switch
     {
-        { Type: V1.OrderType.Drain or V1.OrderType.Maintenance, Peer.IsEmpty: false } => ((MarkType)order.Type, order.Peer.ToPeerId()),
-        { Type: V1.OrderType.Rebalance or V1.OrderType.Repair, Peer.IsEmpty: true } => ((MarkType)order.Type, default(PeerId)),
+        { Type: V1.OrderType.Drain or V1.OrderType.Maintenance, Peer.IsEmpty: false } => ((ClusterJobType)job.Type, job.Peer.ToPeerId()),
+        { Type: V1.OrderType.Rebalance or V1.OrderType.Repair, Peer.IsEmpty: true } => ((ClusterJobType)job.Type, default(PeerId)),
         _ => throw new ClusterException(
-            ClusterErrorKind.InvalidArgument, "an order is a drain or maintenance with a peer, or a rebalance or repair without one"),
+            ClusterErrorKind.InvalidArgument, "a job is a drain or maintenance with a peer, or a rebalance or repair without one"),
     };
 
     private Task<V1.MoveReport> SurveyAsync(V1.SurveyMovesRequest request, CancellationToken cancellationToken)
@@ -79,10 +79,10 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
 
         return Read(request.Order) switch
         {
-            (MarkType.Drain, var peer) => survey.SurveyDrainAsync(peer, cancellationToken),
-            (MarkType.Repair, _) => survey.SurveyRepairAsync(cancellationToken),
-            (MarkType.Rebalance, _) => survey.SurveyRebalanceAsync(cancellationToken),
-            _ => throw new ClusterException(ClusterErrorKind.InvalidArgument, "a maintenance moves nothing; name another order or a CID"),
+            (ClusterJobType.Drain, var peer) => survey.SurveyDrainAsync(peer, cancellationToken),
+            (ClusterJobType.Repair, _) => survey.SurveyRepairAsync(cancellationToken),
+            (ClusterJobType.Rebalance, _) => survey.SurveyRebalanceAsync(cancellationToken),
+            _ => throw new ClusterException(ClusterErrorKind.InvalidArgument, "a maintenance moves nothing; name another job or a CID"),
         };
     }
 }

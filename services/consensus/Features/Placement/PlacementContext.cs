@@ -15,30 +15,30 @@ public sealed record PlacementContext(
     ICopyConfirmer Confirmer, PinOperations Operations, Reallocator Reallocator, KnownMembers Members, ClusterOptions Options,
     TimeProvider Time, ILogger Logger)
 {
-    /// <summary>The replicated orders of operators.</summary>
-    public MarkState Marks => Consensus.State.Marks;
+    /// <summary>The replicated jobs of operators.</summary>
+    public ClusterJobState Jobs => Consensus.State.Jobs;
 
-    /// <summary>Returns a mark unless it has expired.</summary>
-    public Mark? FindMark(MarkType type, PeerId peer = default) => Marks.Find(type, peer, Time.GetUtcNow());
+    /// <summary>Returns a job unless it has expired.</summary>
+    public ClusterJob? FindJob(ClusterJobType type, PeerId peer = default) => Jobs.Find(type, peer, Time.GetUtcNow());
 
-    /// <summary>Sets or renews a mark, for a time or until it is removed.</summary>
-    public ValueTask SetMarkAsync(MarkType type, PeerId peer, TimeSpan? duration, CancellationToken cancellationToken)
+    /// <summary>Sets or renews a job, for a time or until it is removed.</summary>
+    public ValueTask SetJobAsync(ClusterJobType type, PeerId peer, TimeSpan? duration, CancellationToken cancellationToken)
     {
         var now = Time.GetUtcNow();
-        var pin = new Mark(type, peer) { Since = now, Until = now + duration }.ToPin();
+        var pin = new ClusterJob(type, peer) { Since = now, Until = now + duration }.ToPin();
         return Operations.WriteAsync(PinScope.All, pin.Cid, [StateOperation.Put(pin)], cancellationToken);
     }
 
-    /// <summary>Removes a mark if it exists.</summary>
-    public async Task RemoveMarkAsync(MarkType type, PeerId peer, CancellationToken cancellationToken)
+    /// <summary>Removes a job if it exists.</summary>
+    public async Task RemoveJobAsync(ClusterJobType type, PeerId peer, CancellationToken cancellationToken)
     {
-        if (Marks.All.FirstOrDefault(mark => mark.Type == type && mark.Peer == peer) is { Cid: var cid })
+        if (Jobs.All.FirstOrDefault(job => job.Type == type && job.Peer == peer) is { Cid: var cid })
             await Operations.WriteAsync(PinScope.All, cid, [StateOperation.Remove(cid)], cancellationToken);
     }
 
-    /// <summary>Returns whether a drain keeps a local metric from peers that know no marks. Tags stay: they tell the region.</summary>
+    /// <summary>Returns whether a drain keeps a local metric from peers that know no jobs. Tags stay: they tell the region.</summary>
     public bool IsWithheld(string metric) => Options.AllocateBy.Contains(metric) && !metric.StartsWith("tag:", StringComparison.Ordinal)
-        && FindMark(MarkType.Drain, LocalPeer) is not null;
+        && FindJob(ClusterJobType.Drain, LocalPeer) is not null;
 
     /// <summary>Returns the peers with a valid ping, and the local one.</summary>
     public HashSet<PeerId> GetLivePeers() => [LocalPeer, .. Metrics.Latest("ping").Select(static ping => ping.Peer)];
@@ -50,9 +50,9 @@ public sealed record PlacementContext(
     /// <summary>Returns the present view, in which every fault is overdue.</summary>
     public PlacementView CreateView() => new(Allocator.GetMetrics())
     {
-        Repairs = !Options.DisableRepinning || FindMark(MarkType.Repair) is not null,
-        Draining = Marks.GetPeers(MarkType.Drain, Time.GetUtcNow()),
-        InMaintenance = Marks.GetPeers(MarkType.Maintenance, Time.GetUtcNow()),
+        Repairs = !Options.DisableRepinning || FindJob(ClusterJobType.Repair) is not null,
+        Draining = Jobs.GetPeers(ClusterJobType.Drain, Time.GetUtcNow()),
+        InMaintenance = Jobs.GetPeers(ClusterJobType.Maintenance, Time.GetUtcNow()),
         IsEligible = GetLivePeers().Where(peer => Allocator.IsEligible(peer) && Metrics.IsServing(peer)).ToHashSet().Contains,
         IsReliable = new TrustPolicy(Consensus, Options).CountsCopiesOf,
         IsRemoved = peer => !Consensus.IsMember(peer),

@@ -60,7 +60,7 @@ internal sealed class PinQuery
         IsBackward = token is [_, 1, ..];
         range = range with { IsDescending = IsBackward ^ request.Reverse ^ (_order == PinOrder.Newest) };
         Range = token.IsEmpty ? range : range.From([.. token[2..]]);
-        States = [.. request.States.Select(state => (CopyState)state), .. request.Fetching ? [CopyState.Waiting] : (CopyState[])[]];
+        States = [.. request.States, .. request.Fetching ? [CopyState.Waiting] : (CopyState[])[]];
     }
 
     public PinIndex Index { get; }
@@ -88,7 +88,7 @@ internal sealed class PinQuery
 
     /// <summary>Whether every match has a copy that is not good. Peers list such copies much faster than they look up every pin.</summary>
     public bool WantsExceptions => (States.Length > 0 && !States.Contains(CopyState.Good))
-        || (_request.Health.Count > 0 && !_request.Health.Contains(V1.PinHealth.Healthy));
+        || (_request.Health.Count > 0 && !_request.Health.Contains(PinHealth.Healthy));
 
     public int PageSize => _request.PageSize <= 0 ? 100 : Math.Min(_request.PageSize, 1000);
 
@@ -129,10 +129,10 @@ internal sealed class PinQuery
             && pin.Timestamp.UnixSeconds < _end;
     }
 
-    public bool Matches(CopyCount count) => _request.Health.Count == 0 || _request.Health.Contains((V1.PinHealth)count.Health);
+    public bool Matches(CopyCount count) => _request.Health.Count == 0 || _request.Health.Contains(count.Health);
 
     public bool Matches(PeerCopy copy) => (!_peer.IsDefined || copy.Peer == _peer)
-        && (copy is { State: CopyState.Waiting, Fetch: not null } ? _request.Fetching : _request.States.Contains((V1.CopyState)copy.State));
+        && (copy is { State: CopyState.Waiting, Fetch: not null } ? _request.Fetching : _request.States.Contains(copy.State));
 
     // People paste links into a search field.
     private static string RemoveLink(string text) =>

@@ -118,7 +118,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     /// <summary>A request that has failed, or whose content an administrator has unpinned, has no copy that could match.</summary>
     private bool IsWantedFailure(Cid cid) => HasOwner && request.Peer.IsEmpty
         && (_query.States.Length == 0 || _query.States.Contains(CopyState.Failed))
-        && (request.Health.Count == 0 || request.Health.Contains(V1.PinHealth.Unavailable))
+        && (request.Health.Count == 0 || request.Health.Contains(PinHealth.Unavailable))
         && snapshot.Find(snapshot.Owned.FindNewest(request.Owner, cid)!.HeldCid) is null;
 
     private async Task<IndexRange?> SearchExceptionsAsync(IndexRange range, CancellationToken cancellationToken)

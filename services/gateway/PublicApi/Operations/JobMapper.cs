@@ -3,7 +3,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Operations;
 
-/// <summary>Converts orders and their reports. The enums of both contracts have the same numbers.</summary>
+/// <summary>Converts jobs, which the internal contract calls orders, and their reports. Both use the same numbers.</summary>
 internal static class JobMapper
 {
     public static V1.PlacementOrder ToOrder(JobType type, string peer) => type is JobType.Drain or JobType.Maintenance

@@ -25,7 +25,7 @@ public sealed class BoundedHistoryTests
         await using var a = await new ReplicatingTestPeer(10, settings: Limited).StartAsync();
         await using var b = await new ReplicatingTestPeer(10, settings: Limited).StartAsync();
         var before = b.State.Totals;
-        var mark = new Mark(MarkType.Drain, a.Id);
+        var mark = new ClusterJob(ClusterJobType.Drain, a.Id);
         await CommitAsync(a, Unpin(1), Unpin(2), StateOperation.Put(mark.ToPin()), Pin(20), Pin(21));
         await CommitAsync(b, Unpin(3), Pin(2), Pin(30), Pin(31));
         await Task.WhenAll(UntilTrimmedAsync(a), UntilTrimmedAsync(b));
@@ -40,7 +40,7 @@ public sealed class BoundedHistoryTests
         }
 
         await b.CatchUpAsync(a);
-        Assert.Equal([mark], b.State.Marks.All);
+        Assert.Equal([mark], b.State.Jobs.All);
         Assert.Equal(before.Epoch.ToArray(), b.State.Totals.Epoch.ToArray());
 
         // The tracker learns of the removal as of any other, and after all additions.

@@ -18,25 +18,3 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
 /// <param name="Error">The reason why its copies do not count; empty if they do.</param>
 /// <param name="Copies">Number of its copies for each state.</param>
 public sealed record PeerCensus(PeerId Peer, PeerPresence Presence, string Error, IReadOnlyDictionary<CopyState, long> Copies);
-
-/// <summary>Kinds of reports, numbered as in <c>census.proto</c>.</summary>
-public enum PeerPresence
-{
-    /// <summary>The peer has reported.</summary>
-    Present = 1,
-
-    /// <summary>It has listed its statuses. Its version, such as v1.1.6, neither scrubs nor retains.</summary>
-    Legacy,
-
-    /// <summary>Its pinset differs from the local one, its tracker is behind, or it is too busy to report in time.</summary>
-    Lagging,
-
-    /// <summary>It does not trust the local peer.</summary>
-    Rejecting,
-
-    /// <summary>Its IPFS daemon does not respond.</summary>
-    IpfsDown,
-
-    /// <summary>It does not respond.</summary>
-    Unreachable,
-}

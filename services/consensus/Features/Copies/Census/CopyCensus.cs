@@ -71,7 +71,7 @@ public sealed class CopyCensus(
     /// <summary>Returns the time, in Unix seconds, up to which a peer that cannot report now may have accepted content.</summary>
     private long GetUnknownUntil(PeerReport[] reports, Quorum quorum)
     {
-        var draining = consensus.State.Marks.GetPeers(MarkType.Drain, timeProvider.GetUtcNow());
+        var draining = consensus.State.Jobs.GetPeers(ClusterJobType.Drain, timeProvider.GetUtcNow());
         var expected = reports.Select(static report => report.Peer).Concat(quorum.Members).Concat(draining).Where(_trust.CountsCopiesOf);
         var reachable = reports.Where(static report => report.Presence is not (PeerPresence.Unreachable or PeerPresence.IpfsDown));
         var silent = expected.Except(reachable.Select(static report => report.Peer)).ToList();
@@ -85,7 +85,7 @@ public sealed class CopyCensus(
 
     private async Task OpenAsync(ReportStreams streams, PeerReport report, CancellationToken cancellationToken)
     {
-        if (await streams.ReadAsync(report) is not { Header: { Presence: V1.PeerPresence.Present, Position: { IsEmpty: false } position } })
+        if (await streams.ReadAsync(report) is not { Header: { Presence: PeerPresence.Present, Position: { IsEmpty: false } position } })
             return;
 
         // The index of another Raft log says nothing here, and the changes of an untrusted peer never arrive.
@@ -104,7 +104,7 @@ public sealed class CopyCensus(
             {
                 IsMember = members.Contains(peer),
                 IsLeaving = query.Leaving.Contains(peer),
-                IsClosed = consensus.State.Marks.IsClosed(peer, timeProvider),
+                IsClosed = consensus.State.Jobs.IsClosed(peer, timeProvider),
                 IsTrusted = _trust.CountsCopiesOf(peer),
                 IsCandidate = members.Contains(peer) && latest.Has(peer) && _trust.MayReceive(peer),
                 Region = latest.GetRegion(peer),

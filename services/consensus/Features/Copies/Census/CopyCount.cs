@@ -15,22 +15,3 @@ public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, 
     /// <summary>Whether a leaving peer that is not allocated may retain a copy, because its report is missing or incomplete.</summary>
     public bool MayBeRetained { get; init; }
 }
-
-/// <summary>States of a pin, numbered as in <c>census.proto</c>.</summary>
-public enum PinHealth
-{
-    /// <summary>The good copies reach the minimum.</summary>
-    Healthy = 1,
-
-    /// <summary>They reach it, but one is retained or all are needlessly in one region.</summary>
-    Misplaced,
-
-    /// <summary>There are fewer.</summary>
-    Degraded,
-
-    /// <summary>There is none, and waiting is not enough.</summary>
-    Unavailable,
-
-    /// <summary>There has never been one, and the allocated peers are fetching.</summary>
-    Pending,
-}

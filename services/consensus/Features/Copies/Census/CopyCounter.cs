@@ -114,7 +114,7 @@ public sealed class CopyCounter
         var peers = _holders.Select(holder => new PeerCensus(
             holder.Report.Peer, holder.Report.Presence, holder.Report.Error,
             Enum.GetValues<CopyState>().Skip(1).ToDictionary(state => state, state => holder.Copies[(int)state])));
-        var pins = Enum.GetValues<PinHealth>().ToDictionary(health => health, health => _pinsByHealth[(int)health]);
+        var pins = Enum.GetValues<PinHealth>().Skip(1).ToDictionary(health => health, health => _pinsByHealth[(int)health]);
         return new(pins, _lastCopies, [.. peers]);
     }
 
@@ -145,7 +145,7 @@ public sealed class CopyCounter
         {
             var report = holder.Report;
             holder.State = report.GetState(holder.IsAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
-            if (holder.State == CopyState.None)
+            if (holder.State == CopyState.Unspecified)
             {
                 mayBeRetained |= report.IsLeaving && report.MayRetainMore;
                 continue;

@@ -28,7 +28,7 @@ public sealed class LegacyCopyReporter(IRemotePeers peers, PinStore state, Metri
         var tracker = peers.TrackerOf(peer);
         var page = new V1.ReportCopiesResponse
         {
-            Header = new() { Presence = V1.PeerPresence.Legacy, IpfsPeerId = metrics.PingOf(peer).IpfsId },
+            Header = new() { Presence = PeerPresence.Legacy, IpfsPeerId = metrics.PingOf(peer).IpfsId },
         };
         foreach (var cids in request.Cids.Chunk(MaxConcurrentStatuses))
         {
@@ -66,10 +66,10 @@ public sealed class LegacyCopyReporter(IRemotePeers peers, PinStore state, Metri
         Fetch = status.Status == V1.TrackerStatus.Pinning ? new() : null,
         State = status.Status switch
         {
-            V1.TrackerStatus.Pinned => V1.CopyState.Good,
-            V1.TrackerStatus.PinError or V1.TrackerStatus.UnexpectedlyUnpinned => V1.CopyState.Failed,
-            V1.TrackerStatus.ClusterError => V1.CopyState.Absent,
-            _ => V1.CopyState.Waiting,
+            V1.TrackerStatus.Pinned => CopyState.Good,
+            V1.TrackerStatus.PinError or V1.TrackerStatus.UnexpectedlyUnpinned => CopyState.Failed,
+            V1.TrackerStatus.ClusterError => CopyState.Absent,
+            _ => CopyState.Waiting,
         },
     };
 }

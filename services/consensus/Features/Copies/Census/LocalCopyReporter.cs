@@ -12,7 +12,7 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
     private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(6);
 
     /// <summary>Creates the whole report of a peer whose copies do not count.</summary>
-    public static V1.ReportCopiesResponse CreateError(V1.PeerPresence presence, string error) =>
+    public static V1.ReportCopiesResponse CreateError(PeerPresence presence, string error) =>
         new() { Header = new() { Presence = presence, Error = error }, Complete = true };
 
     /// <summary>Streams the report. If the request has a position, so has the header.</summary>
@@ -22,7 +22,7 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
     {
         if (!request.Position.IsEmpty && !await consensus.TryReachAsync(request.Position.Memory, timeProvider, cancellationToken))
         {
-            yield return CreateError(V1.PeerPresence.Lagging, "its pinset is behind that of the counting peer");
+            yield return CreateError(PeerPresence.Lagging, "its pinset is behind that of the counting peer");
             yield break;
         }
 

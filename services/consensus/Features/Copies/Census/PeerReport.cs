@@ -53,15 +53,15 @@ public sealed class PeerReport(PeerId peer)
         HasAnswered = true;
         if (page.Header is { } header)
         {
-            (Presence, Error, IpfsId) = ((PeerPresence)header.Presence, header.Error, header.IpfsPeerId);
+            (Presence, Error, IpfsId) = (header.Presence, header.Error, header.IpfsPeerId);
             _mayRetainMore = header.MayRetainMore;
         }
 
         (_page, _next, _isComplete) = ([.. page.Copies], 0, page.Complete);
-        var isValid = Enum.IsDefined(Presence);
+        var isValid = Presence != PeerPresence.Unspecified && Enum.IsDefined(Presence);
         foreach (var copy in _page)
         {
-            isValid &= copy.Cid.Span.SequenceCompareTo(_lastCid.Span) > 0 && copy.State is >= V1.CopyState.Good and <= V1.CopyState.Unknown;
+            isValid &= copy.Cid.Span.SequenceCompareTo(_lastCid.Span) > 0 && copy.State is >= CopyState.Good and <= CopyState.Unknown;
             _lastCid = copy.Cid.Memory;
         }
 
@@ -90,19 +90,19 @@ public sealed class PeerReport(PeerId peer)
         return _isComplete;
     }
 
-    /// <summary>Returns the state of the copy at the cursor.</summary>
+    /// <summary>Returns the state of the copy at the cursor; unspecified if the peer is neither allocated nor retains one.</summary>
     /// <param name="isAllocated">Whether the local pinset allocates the CID to the peer.</param>
     /// <param name="isCovered">Whether the report lists exceptions only, and the peer knew of the allocation when it made it.</param>
     /// <param name="isDirect">Whether the root block is enough. A peer that lags may have no more of a pin that is now recursive.</param>
     internal CopyState GetState(bool isAllocated, bool isCovered, bool isDirect)
     {
-        var reported = Current is null ? CopyState.None : (CopyState)Current.State;
+        var reported = Current is null ? CopyState.Unspecified : Current.State;
         var isHeld = reported is CopyState.Good or CopyState.Retained;
         if (isHeld && Current!.Direct && !isDirect)
-            return isAllocated ? CopyState.Waiting : CopyState.None;
+            return isAllocated ? CopyState.Waiting : CopyState.Unspecified;
         if (!isAllocated)
             return Presence == PeerPresence.Present && isHeld ? CopyState.Retained : reported == CopyState.Damaged ? reported : default;
-        if (reported != CopyState.None)
+        if (reported != CopyState.Unspecified)
             return isHeld ? CopyState.Good : reported;
         return Presence switch
         {

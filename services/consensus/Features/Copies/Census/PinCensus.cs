@@ -44,31 +44,3 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
     /// <summary>The progress of the running attempt; null if there is none.</summary>
     public Contracts.V1.FetchProgress? Fetch { get; init; }
 }
-
-/// <summary>States of a copy, numbered as in <c>census.proto</c>.</summary>
-public enum CopyState
-{
-    /// <summary>Neither allocated nor retained.</summary>
-    None,
-
-    /// <summary>Allocated, pinned and not known to be damaged.</summary>
-    Good,
-
-    /// <summary>As good, but no longer allocated to the peer.</summary>
-    Retained,
-
-    /// <summary>Queued or being fetched.</summary>
-    Waiting,
-
-    /// <summary>The last attempt to pin it failed, or the IPFS daemon has lost the pin.</summary>
-    Failed,
-
-    /// <summary>A block is missing or corrupt.</summary>
-    Damaged,
-
-    /// <summary>The peer or its IPFS daemon does not respond.</summary>
-    Absent,
-
-    /// <summary>The peer is up, but lags, is busy or rejects the request.</summary>
-    Unknown,
-}

@@ -14,7 +14,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Events;
 
-/// <summary>Records the ends of replicated orders, of the local peer's jobs, and of the scrubs that were requested through it.</summary>
+/// <summary>Records the ends of replicated jobs, of those of the local runner, and of the scrubs that were requested through it.</summary>
 internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub)
     : IWorker
 {
@@ -30,22 +30,22 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
 
     private readonly PinStore _state = context.Consensus.State;
     private readonly Signal _signal = new();
-    private ImmutableHashSet<Job> _removed = [];
-    private Task _marksChanged = Task.CompletedTask;
+    private ImmutableHashSet<ObservedJob> _removed = [];
+    private Task _jobsChanged = Task.CompletedTask;
 
     public string Name => "job-events";
 
-    /// <summary>Notes the removal of an order, which may have come and gone between two steps. Thread-safe.</summary>
-    public void OnMarkRemoved(Mark mark)
+    /// <summary>Notes the removal of a job, which may have come and gone between two steps. Thread-safe.</summary>
+    public void OnJobRemoved(ClusterJob job)
     {
-        if (Job.FromMark(mark) is { } job)
-            ImmutableInterlocked.Update(ref _removed, jobs => jobs.Add(job));
+        if (ObservedJob.FromStored(job) is { } observed)
+            ImmutableInterlocked.Update(ref _removed, jobs => jobs.Add(observed));
     }
 
     /// <summary>Notes a scrub whose end is to be awaited. Thread-safe.</summary>
     public void OnScrubStarted(PeerId peer, Cid cid) => Report(() =>
     {
-        _state.Database.Put(new Job(Scrub, peer, cid).Key, [0], Durability.Buffered);
+        _state.Database.Put(new ObservedJob(Scrub, peer, cid).Key, [0], Durability.Buffered);
         _signal.Set();
     });
 
@@ -54,16 +54,16 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
     {
         var reason = progress.Failed > 0 ? $"{progress.Failed} pins have failed" : string.Empty;
         if (job.Kind != JobKind.Expiry || progress.Changed + progress.Failed > 0)
-            Report(() => End(new Job(job.Kind.ToString().ToLowerInvariant(), job.Peer), reason, isOrdered: false));
+            Report(() => End(new ObservedJob(job.Kind.ToString().ToLowerInvariant(), job.Peer), reason, isInForce: false));
     }
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(StepTimeout, context.Time, cancellationToken);
         _signal.Reset();
-        _marksChanged = context.Marks.WhenChanged;
-        var ordered = context.Marks.All.Select(Job.FromMark).OfType<Job>().ToHashSet();
-        foreach (var job in ordered.Union(Interlocked.Exchange(ref _removed, [])).Where(job => !_state.Database.Contains(job.Key)))
+        _jobsChanged = context.Jobs.WhenChanged;
+        var inForce = context.Jobs.All.Select(ObservedJob.FromStored).OfType<ObservedJob>().ToHashSet();
+        foreach (var job in inForce.Union(Interlocked.Exchange(ref _removed, [])).Where(job => !_state.Database.Contains(job.Key)))
             _state.Database.Put(job.Key, [0], Durability.Buffered);
 
         var began = context.Time.GetTimestamp();
@@ -71,14 +71,14 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
         var isRunning = rows.Count == MaxJobsPerStep;
         foreach (var (key, value) in rows)
         {
-            var job = Job.Parse(key);
-            var isOrdered = ordered.Contains(job);
-            if (value is [1] && isOrdered)
+            var job = ObservedJob.Parse(key);
+            var isInForce = inForce.Contains(job);
+            if (value is [1] && isInForce)
                 continue;
             if (value is [1])
-                End(job, null, isOrdered);
-            else if (await FindOutcomeAsync(job, isOrdered, deadline.Token) is { } reason)
-                End(job, reason, isOrdered);
+                End(job, null, isInForce);
+            else if (await FindOutcomeAsync(job, isInForce, deadline.Token) is { } reason)
+                End(job, reason, isInForce);
             else
                 isRunning = true;
         }
@@ -86,10 +86,10 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
         return isRunning ? Pace.IdleFor(MinDelay + (context.Time.GetElapsedTime(began) * DelayFactor)) : Pace.Idle;
     }
 
-    public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(_marksChanged, cancellationToken);
+    public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(_jobsChanged, cancellationToken);
 
     /// <summary>Returns what a job has left undone, which may be nothing; null while it runs.</summary>
-    private async Task<string?> FindOutcomeAsync(Job job, bool isOrdered, CancellationToken cancellationToken)
+    private async Task<string?> FindOutcomeAsync(ObservedJob job, bool isInForce, CancellationToken cancellationToken)
     {
         if (job.Name == Scrub)
         {
@@ -99,11 +99,11 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
                 : progress.Damaged > 0 ? $"{progress.Damaged} copies are damaged" : string.Empty;
         }
 
-        // The indexes spare each peer a census until the last move is over. The order of a drain stays, the others remove themselves.
+        // The indexes spare each peer a census until the last move is over. A drain stays in force, other jobs remove themselves.
         var hasMoves = HasMoves(job);
-        if (job.Name == Drain && !isOrdered)
+        if (job.Name == Drain && !isInForce)
             return hasMoves ? "it was withdrawn" : string.Empty;
-        if (hasMoves || (job.Name != Drain && isOrdered))
+        if (hasMoves || (job.Name != Drain && isInForce))
             return null;
 
         // Other peers report no copies to a follower.
@@ -117,18 +117,18 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
             : report.Blocked + report.Queued is > 0 and var left ? $"{left} pins still lack a copy" : string.Empty;
     }
 
-    private bool HasMoves(Job job)
+    private bool HasMoves(ObservedJob job)
     {
         using var snapshot = _state.CreateSnapshot();
         using var pins = job.Name == Drain ? snapshot.AllocatedTo(job.Peer) : snapshot.Moving();
         return pins.MoveNext();
     }
 
-    /// <summary>Ends a job, with an event unless the reason is null. Its row stays as long as its order.</summary>
-    private void End(Job job, string? reason, bool isOrdered)
+    /// <summary>Ends a job, with an event unless the reason is null. Its row stays as long as it is in force.</summary>
+    private void End(ObservedJob job, string? reason, bool isInForce)
     {
         using var batch = new WriteBatch();
-        if (isOrdered)
+        if (isInForce)
             batch.Put(job.Key, [1]);
         else
             batch.Delete(job.Key);
@@ -157,7 +157,7 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
         }
     }
 
-    private sealed record Job(string Name, PeerId Peer, Cid Cid = default)
+    private sealed record ObservedJob(string Name, PeerId Peer, Cid Cid = default)
     {
         public string PeerText => Peer.IsDefined ? Peer.ToString() : string.Empty;
 
@@ -165,11 +165,12 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
 
         public byte[] Key => [.. ObserverKeys.Jobs, .. Encoding.ASCII.GetBytes($"{Name}/{PeerText}/{CidText}")];
 
-        public static Job? FromMark(Mark mark) => mark.Type is MarkType.Drain or MarkType.Repair or MarkType.Rebalance
-            ? new(mark.Type.ToString().ToLowerInvariant(), mark.Peer)
-            : null;
+        public static ObservedJob? FromStored(ClusterJob job) =>
+            job.Type is ClusterJobType.Drain or ClusterJobType.Repair or ClusterJobType.Rebalance
+                ? new(job.Type.ToString().ToLowerInvariant(), job.Peer)
+                : null;
 
-        public static Job Parse(byte[] key)
+        public static ObservedJob Parse(byte[] key)
         {
             var parts = Encoding.ASCII.GetString(key).Split('/');
             return new(parts[0], parts[1] is "" ? default : PeerId.Parse(parts[1]), parts[2] is "" ? default : Cid.Parse(parts[2]));

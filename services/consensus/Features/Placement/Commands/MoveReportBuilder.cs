@@ -7,11 +7,11 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Sums the stages of any number of pins in bounded memory. Not thread-safe.</summary>
-internal sealed class MoveReportBuilder(PlacementContext context, bool isOrdered)
+internal sealed class MoveReportBuilder(PlacementContext context, bool isInForce)
 {
     private const int MaxListedPerStage = 100;
 
-    private readonly V1.MoveReport _report = new() { Ordered = isOrdered };
+    private readonly V1.MoveReport _report = new() { Ordered = isInForce };
     private readonly List<(Cid Cid, int Transfers)> _sample = [];
     private long _unsizedTransfers;
 
@@ -49,7 +49,7 @@ internal sealed class MoveReportBuilder(PlacementContext context, bool isOrdered
         _report.Pins.Add(new V1.MoveReport.Types.Item
         {
             Cid = pin.Cid.ToByteString(),
-            Stage = (V1.MoveStage)status.Stage,
+            Stage = status.Stage,
             From = { (status.Move?.Replaced ?? pin.LeavingPeers).Select(static peer => peer.ToByteString()) },
             To = { (status.Move?.Receivers ?? pin.GetStayingPeers()).Select(static peer => peer.ToByteString()) },
             Obstacle = status.Obstacle,

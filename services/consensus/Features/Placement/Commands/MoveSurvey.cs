@@ -21,7 +21,7 @@ public sealed class MoveSurvey(PlacementContext context)
     /// </summary>
     public Task<V1.MoveReport> SurveyDrainAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var job = context.FindMark(MarkType.Drain, peer);
+        var job = context.FindJob(ClusterJobType.Drain, peer);
         var since = job?.Since ?? context.Time.GetUtcNow();
         var options = new StopCheckOptions
         {
@@ -43,26 +43,26 @@ public sealed class MoveSurvey(PlacementContext context)
     public Task<V1.MoveReport> SurveyDepartureAsync(PeerId peer, CancellationToken cancellationToken) => SurveyDrainAsync(
         new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false },
         new StopCheckOptions { NeedsHash = static _ => false },
-        context.FindMark(MarkType.Drain, peer)?.Since ?? context.Time.GetUtcNow(),
+        context.FindJob(ClusterJobType.Drain, peer)?.Since ?? context.Time.GetUtcNow(),
         cancellationToken);
 
     /// <summary>Reports the moves that a repair would make now, and the copies that are still missing.</summary>
     public async Task<V1.MoveReport> SurveyRepairAsync(CancellationToken cancellationToken)
     {
         var view = context.CreateView() with { Repairs = true };
-        var isOrdered = context.FindMark(MarkType.Repair) is not null;
-        var report = new MoveReportBuilder(context, isOrdered);
+        var isInForce = context.FindJob(ClusterJobType.Repair) is not null;
+        var report = new MoveReportBuilder(context, isInForce);
         var query = new CensusQuery { Filter = static count => count.HasFault || count.Good < count.Needed };
         await WalkAsync(query, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
-        return await report.BuildAsync(isOrdered, cancellationToken);
+        return await report.BuildAsync(isInForce, cancellationToken);
     }
 
     /// <summary>Reports the moves of one pass of a rebalance, and all moves in progress.</summary>
     public async Task<V1.MoveReport> SurveyRebalanceAsync(CancellationToken cancellationToken)
     {
         var view = context.CreateView();
-        var isOrdered = context.FindMark(MarkType.Rebalance) is not null;
-        var report = new MoveReportBuilder(context, isOrdered);
+        var isInForce = context.FindJob(ClusterJobType.Rebalance) is not null;
+        var report = new MoveReportBuilder(context, isInForce);
         var pass = new RebalancePass(context);
         while (!pass.IsCompleted)
         {
@@ -83,7 +83,7 @@ public sealed class MoveSurvey(PlacementContext context)
         }
         while (cursor.Length > 0);
 
-        var result = await report.BuildAsync(isOrdered, cancellationToken);
+        var result = await report.BuildAsync(isInForce, cancellationToken);
         result.Peers.Add(pass.Usage.Select(usage => new V1.MoveReport.Types.Usage
         {
             Peer = usage.Peer.ToByteString(),
@@ -98,7 +98,7 @@ public sealed class MoveSurvey(PlacementContext context)
     public async Task<V1.MoveReport> SurveyPinAsync(Cid cid, CancellationToken cancellationToken)
     {
         var view = context.CreateView();
-        var report = new MoveReportBuilder(context, isOrdered: true);
+        var report = new MoveReportBuilder(context, isInForce: true);
         await WalkAsync(new CensusQuery { Cids = [cid] }, report, pin => MoveStatus.FromMove(pin, view), cancellationToken);
         return await report.BuildAsync(isOpen: false, cancellationToken);
     }
@@ -133,11 +133,11 @@ public sealed class MoveSurvey(PlacementContext context)
             // The peer has not told whether it retains this pin. While it is up, that is a matter of time, and a later pin of other peers
             // does not hold the drain up: under steady ingest there would always be one.
             if (risk == StopRisk.LastCopy && !pin.Count.IsOnLeaving)
-                return new(IsLater(pin.Pin, since) && !isSilent ? MoveStage.Completed : MoveStage.Releasing);
+                return IsLater(pin.Pin, since) && !isSilent ? MoveStatus.Completed : new(MoveStage.Releasing);
 
             // For the same reason, a later pin on all peers needs only one other copy.
             if (risk == StopRisk.None && pin.Pin.IsOnAllPeers && IsLater(pin.Pin, since))
-                return new(MoveStage.Completed);
+                return MoveStatus.Completed;
             return MoveStatus.FromDrain(pin, risk, peer, view);
         }
     }

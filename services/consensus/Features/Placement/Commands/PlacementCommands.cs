@@ -6,25 +6,25 @@ using Libp2p;
 
 namespace Cluster.Consensus.Placement;
 
-/// <summary>Checks and stores the orders of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
+/// <summary>Checks and stores the jobs of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
 public sealed class PlacementCommands(PlacementContext context)
 {
     private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
 
-    /// <summary>Orders a drain, a repair or a rebalance.</summary>
-    public async Task StartAsync(MarkType type, PeerId peer, CancellationToken cancellationToken)
+    /// <summary>Starts a drain, a repair or a rebalance.</summary>
+    public async Task StartAsync(ClusterJobType type, PeerId peer, CancellationToken cancellationToken)
     {
         await PrepareAsync(cancellationToken);
-        if (type == MarkType.Drain)
+        if (type == ClusterJobType.Drain)
             await ThrowIfUnknownAsync(peer, cancellationToken);
-        await context.SetMarkAsync(type, peer, null, cancellationToken);
+        await context.SetJobAsync(type, peer, null, cancellationToken);
     }
 
-    /// <summary>Withdraws an order. Moves that have started are completed.</summary>
-    public async Task CancelAsync(MarkType type, PeerId peer, CancellationToken cancellationToken)
+    /// <summary>Cancels a job. Moves that have started are completed.</summary>
+    public async Task CancelAsync(ClusterJobType type, PeerId peer, CancellationToken cancellationToken)
     {
         await PrepareAsync(cancellationToken);
-        await context.RemoveMarkAsync(type, peer, cancellationToken);
+        await context.RemoveJobAsync(type, peer, cancellationToken);
     }
 
     /// <summary>Starts or extends the maintenance of a peer, if every pin has a good copy outside all peers in maintenance.</summary>
@@ -34,7 +34,7 @@ public sealed class PlacementCommands(PlacementContext context)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "a maintenance lasts more than 0s and at most 8760h");
         await PrepareAsync(cancellationToken);
         await ThrowIfUnknownAsync(peer, cancellationToken);
-        PeerId[] away = [.. context.Marks.GetPeers(MarkType.Maintenance, context.Time.GetUtcNow()).Union([peer])];
+        PeerId[] away = [.. context.Jobs.GetPeers(ClusterJobType.Maintenance, context.Time.GetUtcNow()).Union([peer])];
 
         // The peer comes back with its disk, so a reboot need not wait for the others to hash all that it holds.
         var check = context.CreateStopCheck(new StopCheckOptions { NeedsHash = static _ => false });
@@ -45,7 +45,7 @@ public sealed class PlacementCommands(PlacementContext context)
             throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"");
         }
 
-        await context.SetMarkAsync(MarkType.Maintenance, peer, duration, cancellationToken);
+        await context.SetJobAsync(ClusterJobType.Maintenance, peer, duration, cancellationToken);
     }
 
     /// <summary>Starts to move a pin to exactly the given peers, where a rebalance leaves it.</summary>
@@ -90,7 +90,7 @@ public sealed class PlacementCommands(PlacementContext context)
         var known = await context.Members.GetQuorumAsync(cancellationToken);
         var members = known.Members.Union(await context.Consensus.PeersAsync(cancellationToken));
         using var snapshot = context.Consensus.State.CreateSnapshot();
-        if (!members.Concat(snapshot.GetAllocatedPeers()).Concat(context.Marks.All.Select(static mark => mark.Peer)).Contains(peer))
+        if (!members.Concat(snapshot.GetAllocatedPeers()).Concat(context.Jobs.All.Select(static job => job.Peer)).Contains(peer))
             throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");
     }
 }

@@ -50,7 +50,7 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
     private async Task<IEnumerable<Reallocation>> DropEmptyHoldersAsync(List<Pin> pins, CancellationToken cancellationToken)
     {
         var writes = new Dictionary<Cid, Reallocation>();
-        foreach (var peer in context.Marks.GetPeers(MarkType.Drain, context.Time.GetUtcNow()).Where(context.Metrics.IsServing))
+        foreach (var peer in context.Jobs.GetPeers(ClusterJobType.Drain, context.Time.GetUtcNow()).Where(context.Metrics.IsServing))
         {
             var leaving = pins.FindAll(pin => pin.LeavingPeers.Contains(peer) && pin.GetStayingPeers().Length > 0);
             if (leaving.Count == 0)

@@ -7,7 +7,7 @@ using Libp2p;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>
-/// Starts moves as their receivers have slots: repairs first, then drains, then a rebalance. Its queue is only a cache of the marks, the
+/// Starts moves as their receivers have slots: repairs first, then drains, then a rebalance. Its queue is only a cache of the jobs, the
 /// records and the census, so any peer can take over at any time. Not thread-safe, except for <see cref="GetPending"/>.
 /// </summary>
 public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordinator, FaultClock faults)
@@ -21,7 +21,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     private const int MinMovesForReserve = 20;
 
     private static readonly TimeSpan MinScanInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxOrderScanInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxJobScanInterval = TimeSpan.FromSeconds(10);
 
     private readonly MoveWindow _window = new(context.Options.ConcurrentMoves, context.Time);
     private readonly Rebalancer _rebalancer = new(context);
@@ -86,8 +86,8 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         using var snapshot = context.Consensus.State.CreateSnapshot();
         using var moving = snapshot.Moving();
         var now = context.Time.GetUtcNow();
-        Mark[] marks = [.. context.Marks.All.Where(mark => mark.IsActive(now))];
-        if (context.Options is { DisableRepinning: true, AutoRebalance: false } && marks.Length == 0 && !moving.MoveNext())
+        ClusterJob[] jobs = [.. context.Jobs.All.Where(job => job.IsActive(now))];
+        if (context.Options is { DisableRepinning: true, AutoRebalance: false } && jobs.Length == 0 && !moving.MoveNext())
         {
             faults.Observe([], []);
             return null;
@@ -102,9 +102,9 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         if (IsStarting && missing.Except(lost).Any())
             return null;
         var view = present with { IsEligible = peer => present.IsEligible(peer) && !lost.Contains(peer) };
-        if (!marks.Any(static mark => mark.Type == MarkType.Repair))
+        if (!jobs.Any(static job => job.Type == ClusterJobType.Repair))
             view = view with { IsOverdue = faults.IsOverdue };
-        return new(view, marks, lost, [.. view.Metrics.Peers.Where(view.CanReceive).Order()], holders.Any(view.Draining.Contains));
+        return new(view, jobs, lost, [.. view.Metrics.Peers.Where(view.CanReceive).Order()], holders.Any(view.Draining.Contains));
     }
 
     private async Task<bool> AdvanceAsync(Situation situation, CancellationToken cancellationToken)
@@ -115,8 +115,8 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         if (_queue.Count > 0 || !_scan!.IsCompleted)
             return await StartQueuedAsync(view, cancellationToken) || freed;
 
-        if (context.FindMark(MarkType.Repair) is { } order && situation.Marks.Contains(order) && MayEnd(order) && !NeedsRescan(order))
-            await context.RemoveMarkAsync(MarkType.Repair, default, cancellationToken);
+        if (context.FindJob(ClusterJobType.Repair) is { } job && situation.Jobs.Contains(job) && MayEnd(job) && !NeedsRescan(job))
+            await context.RemoveJobAsync(ClusterJobType.Repair, default, cancellationToken);
         if (view.Standing != Standing.Majority || _window.Moves.Any(static move => move.Reason != MoveReason.Rebalance))
             return freed;
         var planned = await _rebalancer.PlanAsync(view, MayEnd, cancellationToken);
@@ -132,8 +132,8 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         var regular = Min(context.Options.StateSyncInterval, context.Options.RepairDelay);
 
         // A peer that had not heard of the drain yet may have allocated more.
-        var isOpen = situation.IsDraining || situation.Marks.Any(NeedsRescan);
-        var interval = isOpen && _queue.Count == 0 ? Min(regular, MaxOrderScanInterval) : regular;
+        var isOpen = situation.IsDraining || situation.Jobs.Any(NeedsRescan);
+        var interval = isOpen && _queue.Count == 0 ? Min(regular, MaxJobScanInterval) : regular;
         var elapsed = context.Time.GetElapsedTime(_scannedAt);
         if (_scan is null || !situation.IsLike(_scanned!) || (elapsed >= interval && elapsed >= MinScanInterval))
         {
@@ -180,16 +180,16 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
         return due.Count > 0;
     }
 
-    /// <summary>Keeps an order from before the start until the peers that could take its moves are known.</summary>
-    private bool MayEnd(Mark order) => !IsStarting || order.Since >= _startedAt;
+    /// <summary>Keeps a job from before the start until the peers that could take its moves are known.</summary>
+    private bool MayEnd(ClusterJob job) => !IsStarting || job.Since >= _startedAt;
 
-    /// <summary>Keeps a repair order while a peer lags, but not for ever: it replaces faulty holders without delay.</summary>
-    private bool NeedsRescan(Mark order) =>
-        order.Type == MarkType.Repair && _scan is { HasGaps: true } && context.Time.GetUtcNow() - order.Since < context.Options.RepairDelay;
+    /// <summary>Keeps a repair job while a peer lags, but not for ever: it replaces faulty holders without delay.</summary>
+    private bool NeedsRescan(ClusterJob job) => job.Type == ClusterJobType.Repair
+        && _scan is { HasGaps: true } && context.Time.GetUtcNow() - job.Since < context.Options.RepairDelay;
 
-    private sealed record Situation(PlacementView View, Mark[] Marks, PeerId[] Lost, PeerId[] Receivers, bool IsDraining)
+    private sealed record Situation(PlacementView View, ClusterJob[] Jobs, PeerId[] Lost, PeerId[] Receivers, bool IsDraining)
     {
         public bool IsLike(Situation other) => View.Standing == other.View.Standing
-            && Marks.SequenceEqual(other.Marks) && Lost.SequenceEqual(other.Lost) && Receivers.SequenceEqual(other.Receivers);
+            && Jobs.SequenceEqual(other.Jobs) && Lost.SequenceEqual(other.Lost) && Receivers.SequenceEqual(other.Receivers);
     }
 }

@@ -11,7 +11,7 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(200);
 
-    private Task _marksChanged = Task.CompletedTask;
+    private Task _jobsChanged = Task.CompletedTask;
     private TimeSpan _delay = MinBackoff;
     private bool _isCaughtUp;
 
@@ -27,7 +27,7 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
     /// <inheritdoc/>
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        _marksChanged = consensus.State.Marks.WhenChanged;
+        _jobsChanged = consensus.State.Jobs.WhenChanged;
         if (!_isCaughtUp)
             await consensus.CaughtUpAsync(cancellationToken);
         _isCaughtUp = true;
@@ -42,7 +42,7 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
     }
 
     /// <inheritdoc/>
-    public Task WaitAsync(CancellationToken cancellationToken) => _marksChanged.WaitAsync(cancellationToken);
+    public Task WaitAsync(CancellationToken cancellationToken) => _jobsChanged.WaitAsync(cancellationToken);
 
     /// <summary>Does the work that is possible now, and returns whether it got further.</summary>
     protected abstract Task<bool> AdvanceAsync(CancellationToken cancellationToken);

@@ -3,7 +3,7 @@ using Libp2p;
 
 namespace Cluster.Consensus.Placement;
 
-/// <summary>Repeats passes while a rebalance is ordered, and ends the order when one finds nothing. Not thread-safe.</summary>
+/// <summary>Repeats passes while a rebalance is in force, and ends the job when one finds nothing. Not thread-safe.</summary>
 internal sealed class Rebalancer(PlacementContext context)
 {
     private static readonly TimeSpan PassDelay = TimeSpan.FromSeconds(2);
@@ -13,7 +13,7 @@ internal sealed class Rebalancer(PlacementContext context)
     private readonly HashSet<PeerId> _failed = [];
 
     private RebalancePass? _pass;
-    private Mark? _order;
+    private ClusterJob? _job;
     private PeerId[] _receivers = [];
     private DateTimeOffset _nextPassAt;
 
@@ -32,22 +32,22 @@ internal sealed class Rebalancer(PlacementContext context)
 
     /// <summary>Fills an empty queue from the next page; returns whether a page was read.</summary>
     /// <param name="view">The present view.</param>
-    /// <param name="mayEnd">Returns whether an order for which nothing is left to do may be removed.</param>
+    /// <param name="mayEnd">Returns whether a job for which nothing is left to do may be removed.</param>
     /// <param name="cancellationToken">Cancels the step.</param>
-    public async Task<bool> PlanAsync(PlacementView view, Func<Mark, bool> mayEnd, CancellationToken cancellationToken)
+    public async Task<bool> PlanAsync(PlacementView view, Func<ClusterJob, bool> mayEnd, CancellationToken cancellationToken)
     {
-        var order = context.FindMark(MarkType.Rebalance);
+        var job = context.FindJob(ClusterJobType.Rebalance);
         PeerId[] receivers = [.. view.Metrics.Peers.Where(view.CanReceive).Order()];
-        if (order != _order || !receivers.SequenceEqual(_receivers))
+        if (job != _job || !receivers.SequenceEqual(_receivers))
         {
             Interrupt();
-            if (order != _order)
+            if (job != _job)
                 _failed.Clear();
-            (_order, _receivers, _nextPassAt) = (order, receivers, default);
+            (_job, _receivers, _nextPassAt) = (job, receivers, default);
         }
 
         var now = context.Time.GetUtcNow();
-        if ((order is null && !context.Options.AutoRebalance) || Queue.Count > 0 || now < _nextPassAt)
+        if ((job is null && !context.Options.AutoRebalance) || Queue.Count > 0 || now < _nextPassAt)
             return false;
         _pass ??= new RebalancePass(context);
         if (!_pass.IsCompleted)
@@ -57,9 +57,9 @@ internal sealed class Rebalancer(PlacementContext context)
             return true;
         }
 
-        var ends = !_pass.NeedsRepetition && (order is null || mayEnd(order));
-        if (ends && order is not null)
-            await context.RemoveMarkAsync(MarkType.Rebalance, default, cancellationToken);
+        var ends = !_pass.NeedsRepetition && (job is null || mayEnd(job));
+        if (ends && job is not null)
+            await context.RemoveJobAsync(ClusterJobType.Rebalance, default, cancellationToken);
         if (ends)
             _failed.Clear();
         (_pass, _nextPassAt) = (null, now + (ends ? AutomaticInterval : PassDelay));

@@ -13,7 +13,7 @@ internal static class CopyFacts
     public static PeerId[] GetStayingPeers(this Pin pin) => [.. (pin.Allocations ?? []).Except(pin.LeavingPeers)];
 
     public static PeerCopy GetCopy(this PinCensus pin, PeerId peer) =>
-        pin.Copies.FirstOrDefault(copy => copy.Peer == peer) ?? new PeerCopy(peer, CopyState.None);
+        pin.Copies.FirstOrDefault(copy => copy.Peer == peer) ?? new PeerCopy(peer, CopyState.Unspecified);
 
     /// <summary>Returns the bytes of the content; 0 if no peer has reported them.</summary>
     public static long GetSize(this PinCensus pin) =>

@@ -4,34 +4,15 @@ using Libp2p;
 
 namespace Cluster.Consensus.Placement;
 
-/// <summary>Stages of a move, numbered as in <c>placement.proto</c>.</summary>
-public enum MoveStage
-{
-    /// <summary>Nothing is left to do.</summary>
-    Completed,
-
-    /// <summary>The first write is planned.</summary>
-    Queued,
-
-    /// <summary>A new holder is fetching.</summary>
-    Fetching,
-
-    /// <summary>The new holders have the content, and have not confirmed it yet.</summary>
-    Confirming,
-
-    /// <summary>The former holder still retains its copy.</summary>
-    Releasing,
-
-    /// <summary>Waiting is not enough.</summary>
-    Blocked,
-}
-
 /// <summary>The progress of one pin, derived from its record and its copies alone, so that every peer can tell it.</summary>
 /// <param name="Stage">The stage.</param>
 /// <param name="Move">The plan of a queued move.</param>
 /// <param name="Obstacle">The reason why it is blocked.</param>
 public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obstacle = "")
 {
+    /// <summary>Nothing is left to do. The contract has no stage for that, because reports leave such pins out.</summary>
+    public static readonly MoveStatus Completed = new(MoveStage.Unspecified);
+
     private static readonly MoveStatus NoRoom = Block("no other peer can take a copy; add a peer or lower the replication factor");
 
     private static readonly MoveStatus NoMajority =
@@ -44,7 +25,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         {
             // Content that never had a copy is given to other peers if there are any, but the drain does not wait for them to find it.
             var move = ReplicaPlanner.Plan(census, view);
-            return move is { Receivers.Count: > 0 } ? new(MoveStage.Queued, move) : new(MoveStage.Completed);
+            return move is { Receivers.Count: > 0 } ? new(MoveStage.Queued, move) : Completed;
         }
 
         if (census.Pin.IsOnAllPeers)
@@ -65,10 +46,10 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
     public static MoveStatus FromRepair(PinCensus census, PlacementView view)
     {
         if (census.Pin.IsOnAllPeers || (census.Count.Health == PinHealth.Pending && !census.Count.HasFault))
-            return new(MoveStage.Completed);
+            return Completed;
         var status = FromMove(census, view);
         return status.Stage == MoveStage.Queued ? status
-            : census.Count.Good >= census.Count.Needed ? new(MoveStage.Completed)
+            : census.Count.Good >= census.Count.Needed ? Completed
             : status.Stage is MoveStage.Fetching or MoveStage.Blocked ? status : NoRoom;
     }
 
@@ -92,7 +73,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
                 : $"a holder is not replaced ({Describe(faulty)})");
         }
 
-        return new(isMoving ? MoveStage.Confirming : MoveStage.Completed);
+        return isMoving ? new(MoveStage.Confirming) : Completed;
     }
 
     /// <summary>Returns the progress of a pin that no move takes off the draining peer, so that only the other copies matter.</summary>
@@ -102,7 +83,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
             Block($"no other peer has a reliable copy ({Describe(faulty)})"),
         StopRisk.LastCopy => Block("no other peer has a reliable copy; those on draining peers and peers in maintenance do not count"),
         StopRisk.Verifying => new(MoveStage.Confirming),
-        _ => new(MoveStage.Completed),
+        _ => Completed,
     };
 
     /// <summary>Returns the progress of a pin that is allocated to the draining peer or is retained by it.</summary>
@@ -113,7 +94,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
             return status;
         if ((status.Move?.Write.Result ?? census.Pin).GetStayingPeers().Contains(peer))
             return status.Stage == MoveStage.Fetching && census.Count.LosesLastCopy && census.Copies.Count > 1 ? status : NoRoom;
-        if (status.Stage != MoveStage.Completed)
+        if (status != Completed)
             return status;
         return census.Count.GoodElsewhere < census.Count.Needed
             ? Block("too few other holders count: they are untrusted, draining or in maintenance, or they share an IPFS daemon")

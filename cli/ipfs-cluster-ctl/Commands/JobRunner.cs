@@ -7,8 +7,8 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Ctl.Commands;
 
-/// <summary>Gives an order, follows it and prints its report. The work is the cluster's, and goes on without this program.</summary>
-internal sealed class OrderRunner(Invocation invocation, CtlContext context)
+/// <summary>Starts a job, follows it and prints its report. The work is the cluster's, and goes on without this program.</summary>
+internal sealed class JobRunner(Invocation invocation, CtlContext context)
 {
     private const string Operation = "moving copies";
 
@@ -17,14 +17,14 @@ internal sealed class OrderRunner(Invocation invocation, CtlContext context)
     private long _totalPins;
     private long _totalBytes;
 
-    /// <summary>Gives an order, and with <c>--wait</c> follows it to its end.</summary>
-    /// <param name="order">The request that gives it.</param>
+    /// <summary>Starts a job, and with <c>--wait</c> follows it to its end.</summary>
+    /// <param name="job">The request that starts it.</param>
     /// <param name="query">The request for its report.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <param name="staysInForce">Whether the order outlasts its work, so that its end means that it was cancelled.</param>
-    public async Task StartAsync(IMessage order, IMessage query, CancellationToken cancellationToken, bool staysInForce = false)
+    /// <param name="staysInForce">Whether the job outlasts its work, so that its end means that it was cancelled.</param>
+    public async Task StartAsync(IMessage job, IMessage query, CancellationToken cancellationToken, bool staysInForce = false)
     {
-        await context.Client.CallAsync<Empty>(order, cancellationToken);
+        await context.Client.CallAsync<Empty>(job, cancellationToken);
         var waits = invocation.Boolean("wait");
         MoveReport report;
         using (var bar = ProgressBar.Create(invocation, context))
@@ -42,16 +42,16 @@ internal sealed class OrderRunner(Invocation invocation, CtlContext context)
         if (waits && report.Blocked is > 0 and var blocked)
             throw new CommandException(Operation, $"{blocked} pins are blocked");
         if (waits && (!report.Settled || (staysInForce && !report.Ordered)))
-            throw new CommandException(Operation, "the order was cancelled, or has ended with work left; give it again");
+            throw new CommandException(Operation, "the job was cancelled, or has ended with work left; start it again");
     }
 
-    /// <summary>Prints the work that is left of an order, or that it would cause.</summary>
+    /// <summary>Prints the work that is left of a job, or that it would cause.</summary>
     public async Task ShowAsync(IMessage query, CancellationToken cancellationToken) => await PrintAsync(
         await context.Client.CallAsync<MoveReport>(query, cancellationToken),
         (message, names) => MoveOutput.FormatReport(message, names, listsAll: true),
         cancellationToken);
 
-    /// <summary>Sets or removes an order, and prints those in force.</summary>
+    /// <summary>Starts or cancels a job, and prints those in force.</summary>
     public async Task ChangeAsync(IMessage change, CancellationToken cancellationToken)
     {
         await context.Client.CallAsync<Empty>(change, cancellationToken);
@@ -60,10 +60,10 @@ internal sealed class OrderRunner(Invocation invocation, CtlContext context)
 
     public async Task ListAsync(CancellationToken cancellationToken) => await PrintAsync(
         await context.Client.CallAsync<ListJobsResponse>(new ListJobsRequest(), cancellationToken),
-        MoveOutput.FormatOrders,
+        MoveOutput.FormatJobs,
         cancellationToken);
 
-    /// <summary>Shows the progress of an order while another request runs.</summary>
+    /// <summary>Shows the progress of a job while another request runs.</summary>
     public async Task ShowProgressAsync(IMessage query, Task request, CancellationToken cancellationToken)
     {
         using var bar = ProgressBar.Create(invocation, context);

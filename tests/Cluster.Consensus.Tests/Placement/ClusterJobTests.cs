@@ -6,9 +6,9 @@ using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Consensus.Tests.Placement;
 
-public sealed class MarkTests
+public sealed class ClusterJobTests
 {
-    private static readonly Mark Drain = new(MarkType.Drain, TestPeer.Id(1));
+    private static readonly ClusterJob Drain = new(ClusterJobType.Drain, TestPeer.Id(1));
 
     [Fact]
     public void Random_marks_survive_their_record()
@@ -16,12 +16,12 @@ public sealed class MarkTests
         var random = new Random(1);
         for (var i = 0; i < 500; i++)
         {
-            var mark = new Mark((MarkType)random.Next(256), i % 2 == 0 ? default : TestPeer.Id(random.Next()))
+            var job = new ClusterJob((ClusterJobType)random.Next(256), i % 2 == 0 ? default : TestPeer.Id(random.Next()))
             {
                 Since = DateTimeOffset.FromUnixTimeMilliseconds(random.NextInt64(1L << 42)),
                 Until = i % 3 == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(random.NextInt64(1L << 42)),
             };
-            Assert.Equal(mark, Mark.FromPin(PinRecord.Read(PinRecord.ToBytes(mark.ToPin()))));
+            Assert.Equal(job, ClusterJob.FromPin(PinRecord.Read(PinRecord.ToBytes(job.ToPin()))));
         }
     }
 
@@ -34,7 +34,7 @@ public sealed class MarkTests
     {
         var pin = Drain.ToPin();
         var metadata = Metadata.From(pin.Options.Metadata!.Where(entry => entry.Key != key).Append(KeyValuePair.Create(key, value)));
-        Assert.Null(Mark.FromPin(pin with { Options = pin.Options with { Metadata = metadata } }));
+        Assert.Null(ClusterJob.FromPin(pin with { Options = pin.Options with { Metadata = metadata } }));
     }
 
     [Fact]
@@ -42,17 +42,17 @@ public sealed class MarkTests
     {
         await using var peer = new TestPeer();
         await peer.ForceAsync(Drain.ToPin(), Drain.ToPin());
-        Assert.Equal([Drain], PinStore.Open(peer.Database).Marks.All);
+        Assert.Equal([Drain], PinStore.Open(peer.Database).Jobs.All);
         Assert.Empty(peer.Copies.List());
 
-        var rebalance = new Mark(MarkType.Rebalance);
+        var rebalance = new ClusterJob(ClusterJobType.Rebalance);
         using (var replacement = peer.State.BeginReplacement())
         {
             replacement.Add(rebalance.ToPin());
             replacement.Finish();
         }
 
-        Assert.Equal([rebalance], peer.State.Marks.All);
+        Assert.Equal([rebalance], peer.State.Jobs.All);
         await peer.Consensus.CommitAsync([StateOperation.Remove(rebalance.Cid)], default);
         Assert.True(peer.State.IsEmpty);
     }

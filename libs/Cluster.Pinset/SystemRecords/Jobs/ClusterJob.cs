@@ -6,8 +6,8 @@ using Libp2p;
 
 namespace Cluster.Pinset.SystemRecords;
 
-/// <summary>Types of marks. The numbers are replicated.</summary>
-public enum MarkType : byte
+/// <summary>Types of jobs. The numbers are replicated.</summary>
+public enum ClusterJobType : byte
 {
     /// <summary>All copies are to leave a peer.</summary>
     Drain = 1,
@@ -22,17 +22,17 @@ public enum MarkType : byte
     Repair = 4,
 }
 
-/// <summary>An operator's order that all peers know, so that it outlasts any of them. There is one for each type and peer.</summary>
+/// <summary>A job that an operator has started. It is replicated, and there is at most one for each type and peer.</summary>
 /// <param name="Type">The type.</param>
 /// <param name="Peer">The peer that it concerns; undefined for the whole cluster.</param>
-public sealed record Mark(MarkType Type, PeerId Peer = default)
+public sealed record ClusterJob(ClusterJobType Type, PeerId Peer = default)
 {
     private const int PeerHashBytes = 16;
 
-    /// <summary>Start of every mark's CID: version 1, raw, an identity hash of 29 bytes. The type and a hash of the peer follow.</summary>
+    /// <summary>Start of every job's CID: version 1, raw, an identity hash of 29 bytes. The type and a hash of the peer follow.</summary>
     internal static readonly byte[] CidPrefix = [1, 0x55, 0, 29, .. "cluster-mark"u8];
 
-    /// <summary>Time of the order, to a millisecond. It tells a repeated order from the one before.</summary>
+    /// <summary>Time at which it was started, to a millisecond. It tells a repeated job from the one before.</summary>
     public DateTimeOffset Since { get; init; } = DateTimeOffset.UnixEpoch;
 
     /// <summary>Time of expiry, to a millisecond; null for none.</summary>
@@ -41,11 +41,11 @@ public sealed record Mark(MarkType Type, PeerId Peer = default)
     /// <summary>The CID of the meta-pin.</summary>
     public Cid Cid => Cid.FromBytes([.. CidPrefix, (byte)Type, .. SHA256.HashData(Peer.Bytes).AsSpan(0, PeerHashBytes)]);
 
-    /// <summary>Returns whether a CID is reserved for marks.</summary>
+    /// <summary>Returns whether a CID is reserved for jobs.</summary>
     public static bool IsReserved(Cid cid) => cid.Bytes.StartsWith(CidPrefix);
 
-    /// <summary>Reads a mark; null if the pin is no valid one. Types of later versions are valid.</summary>
-    public static Mark? FromPin(Pin pin)
+    /// <summary>Reads a job; null if the pin is no valid one. Types of later versions are valid.</summary>
+    public static ClusterJob? FromPin(Pin pin)
     {
         if (pin.Type != PinType.Meta || !IsReserved(pin.Cid) || pin.Options.Metadata is not { } metadata)
             return null;
@@ -54,11 +54,11 @@ public sealed record Mark(MarkType Type, PeerId Peer = default)
             return null;
         if (!TryReadTime(metadata, "since", out var since) || since is null || !TryReadTime(metadata, "until", out var until))
             return null;
-        var mark = new Mark((MarkType)pin.Cid.Bytes[CidPrefix.Length], peer) { Since = since.Value, Until = until };
-        return mark.Cid == pin.Cid ? mark : null;
+        var job = new ClusterJob((ClusterJobType)pin.Cid.Bytes[CidPrefix.Length], peer) { Since = since.Value, Until = until };
+        return job.Cid == pin.Cid ? job : null;
     }
 
-    /// <summary>Returns whether the mark has not expired.</summary>
+    /// <summary>Returns whether the job has not expired.</summary>
     public bool IsActive(DateTimeOffset now) => Until is null || now < Until;
 
     /// <summary>Returns the meta-pin. It does not use <c>expire_at</c>, which v1.1.6 would try in vain to carry out.</summary>
