@@ -67,6 +67,7 @@ public sealed class OverviewTests
 
         var expected = new Overview { CreateTime = overview.CreateTime, Gateways = { variables.Values }, MinCopies = -1, MaxCopies = -1 };
         expected.Caller = new() { User = "anna", Role = name };
+        expected.Release = Cluster.Hosting.Release.Description;
         Assert.Equal(expected, overview);
     }
 
