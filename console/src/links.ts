@@ -8,7 +8,8 @@ export function withQuery(path: string, query: Query = {}) {
 export const links = {
   overview: '/console',
   pins: (query?: Query) => withQuery('/console/pins', query),
-  pin: (cid: string) => `/console/pins/${encodeURIComponent(cid)}`,
+  pin: (cid: string, path?: string) => withQuery(`/console/pins/${encodeURIComponent(cid)}`, { path }),
+  removedPins: '/console/pins/removed',
   problems: '/console/problems',
   peers: '/console/peers',
   peer: (id: string) => `/console/peers/${encodeURIComponent(id)}`,

@@ -32,8 +32,14 @@ public sealed class AccessTests(BrowserFixture browser)
             Assert.Equal([kept], await peer.ListAsync("cid"));
         }
 
+        await tab.LoadAsync();
+        await tab.SeeAsync("Your content is on only one machine");
+        await tab.PressAsync("Add a machine");
+        await tab.SeeAsync("ipfs-cluster-service invite");
+
         // The console itself writes and copies, also where the browser has no secure context.
         await tab.LoadAsync($"/pins/{kept}");
+        await tab.SeeAsync("Only one copy is stored.");
         await tab.PressAsync("Copy: CID");
         await tab.Page.GetByRole(AriaRole.Searchbox).PressAsync("Control+v");
         await Expect(tab.Page.GetByRole(AriaRole.Searchbox)).ToHaveValueAsync(kept);
@@ -70,18 +76,25 @@ public sealed class AccessTests(BrowserFixture browser)
         await tab.PressAsync("Add");
         await tab.ChooseFilesAsync("Choose files", files.Create("large", 2_000_000));
         await tab.PressAsync("Upload and pin");
-        await tab.SeeAsync("It has 2 MB, but only 1 MB of your quota is left.");
+        await tab.SeeAsync("The upload needs 2 MB, but only 1 MB of your quota is left.");
         await tab.ChooseFilesAsync("Choose files", files.Create("a"), files.Create("b"));
         await tab.PressAsync("Upload and pin");
-        await tab.PressAsync("Show the pin");
+        await tab.PressAsync("View pin");
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("a and b");
+        await Expect(tab.Page.Locator(".entries a")).ToHaveTextAsync(["a", "b"]);
+        tab.ExpectedErrors.Add("status of 404");
+        await tab.PressAsync("Unpin");
+        await tab.ConfirmAsync("Unpin");
+        await tab.SeeAsync("You have not pinned this CID.");
+        await tab.PressAsync("Undo");
         await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("a and b");
 
         await SwitchUserAsync(tab, "alice", await peer.CreateUserAsync("auditor", "read"));
         var buttons = tab.Page.Locator("button.button:not(.quiet), .button.primary");
         await tab.NavigateAsync("Peers");
-        await Expect(buttons).ToHaveTextAsync(["Plan a rebalance", "May I stop it?"]);
+        await Expect(buttons).ToHaveTextAsync(["Preview rebalance", "Safe to stop?"]);
         await tab.SearchAsync(cid);
-        await Expect(buttons).ToHaveTextAsync(["Share"]);
+        await Expect(buttons).ToHaveTextAsync(["Share", "Open", "Download"]);
         await peer.PinAsync(ApiCalls.CreateUnreadableCid());
         await tab.NavigateAsync("Problems");
         await tab.SeeAsync("1 failed copy");
@@ -113,7 +126,7 @@ public sealed class AccessTests(BrowserFixture browser)
         var brief = JsonNode.Parse(await response.Content.ReadAsStringAsync())!["token"];
         await tab.Page.RouteAsync(
             "**/GetOverview", route => route.ContinueAsync(new() { Headers = [new("Authorization", $"Bearer {brief}")] }));
-        await tab.SeeAsync("Please sign in again. What you typed is still here.");
+        await tab.SeeAsync("Your session has ended. Sign in again to continue.");
         await tab.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
         await SignInAsync("pä:ss");
 
@@ -123,7 +136,7 @@ public sealed class AccessTests(BrowserFixture browser)
         async Task SignInAsync(string password)
         {
             await tab.TypeAsync("User name", "zoë");
-            await tab.TypeAsync("Password", password);
+            await tab.TypeAsync("Password or key", password);
             await tab.PressAsync("Sign in");
         }
     }
@@ -135,10 +148,10 @@ public sealed class AccessTests(BrowserFixture browser)
         await tab.TypeAsync("Name", name);
         await tab.ChooseAsync("Role", role);
         if (role == "pin")
-            await tab.TypeAsync("Storage in GB", "0.001");
+            await tab.TypeAsync("Storage limit (GB)", "0.001");
         await tab.ConfirmAsync("Save");
         await tab.PressAsync("New key", tab.Row(name));
-        await tab.PressAsync("Create the key");
+        await tab.PressAsync("Create key");
         var command = await tab.Dialog.GetByText("ipfs pin remote service add").InnerTextAsync();
         await tab.ConfirmAsync("Close");
         return command.Split(' ');

@@ -24,14 +24,17 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         var key = await fixture.Peer.CreateUserAsync("alice", "pin", new { maxPins = 100, maxBytes = 20_000_000_000 });
         var readerKey = await fixture.Peer.CreateUserAsync("rita", "read");
         await Tab.ShowAsync("");
-        await Tab.SeeAsync("Your content is safe");
+        await Tab.SeeAsync("Some pins have only one copy");
         await VisitAsync("healthy", "", "/pins", $"/pins/{cid}");
         await OpenDialogAsync("Share", "Close");
-        await VisitAsync("healthy", "/problems", "/activity", "/add", "/peers");
+        await VisitContentAsync();
+        await VisitAsync("healthy", "/peers");
+        await OpenDialogAsync("Add a machine", "Close");
+        await VisitAsync("healthy", "/problems", "/activity", "/add");
         await VisitAsync("healthy", $"/peers/{members[1].Id}", "/users");
-        await OpenDialogAsync("Change", "Cancel");
+        await OpenDialogAsync("Edit", "Cancel");
         await Tab.PressAsync("New key");
-        await OpenDialogAsync("Create the key", "Close");
+        await OpenDialogAsync("Create key", "Close");
 
         await VisitRunningJobAsync(members[1].Id);
 
@@ -40,8 +43,8 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         cluster.Separate(LinkState.Cut, members[2]);
         await fixture.Peer.CallAsync("JobService/StartDrain", new { peer = members[1].Id });
         await Tab.ShowAsync("");
-        await Tab.SeeAsync("peer3 has not answered");
-        await Tab.SeeAsync("2 pins have no good copy");
+        await Tab.SeeAsync("Peer peer3 has been offline");
+        await Tab.SeeAsync("2 pins have no available copy");
         await VisitAsync("trouble", "", "/pins", $"/pins/{cid}", "/problems", "/peers", $"/peers/{members[2].Id}", "/activity", "/add");
 
         await OpenDialogAsync("anna", "Sign out");
@@ -57,13 +60,28 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         Tab.AssertCleanLog();
     }
 
-    /// <summary>Real moves of a test end before their rate is known, so the overview gets a prepared job.</summary>
+    private async Task VisitContentAsync()
+    {
+        using var files = new TemporaryFiles();
+        var site = await files.AddSiteAsync(fixture);
+        await VisitAsync("folder", $"/pins/{site}");
+        await VisitAsync("text", $"/pins/{site}?path=index.html");
+        await VisitAsync("image", $"/pins/{site}?path=img/logo.svg");
+        await Tab.PressAsync("Unpin");
+        await Tab.ConfirmAsync("Unpin");
+        Tab.ExpectedErrors.Add("status of 404");
+        await VisitAsync("removed", "/pins/removed");
+        await Tab.LoadAsync();
+    }
+
+    /// <summary>Real moves and outdated counts of a test last only a moment, so the overview gets prepared ones.</summary>
     private async Task VisitRunningJobAsync(string peer)
     {
         await Tab.Page.RouteAsync("**/GetOverview", async route =>
         {
             var response = await route.FetchAsync();
             var overview = JsonNode.Parse(await response.TextAsync())!;
+            overview["countOutdated"] = true;
             overview["jobs"] = JsonNode.Parse($$"""
                 [{"type": "JOB_TYPE_DRAIN", "peer": "{{peer}}", "startTime": "2026-01-01T00:00:00Z", "progress": {"remainingPins": "30",
                   "totalPins": "90", "remainingBytes": "5000000000", "blockedPins": "0", "settled": false, "timeLeft": "720s"} }]
@@ -72,6 +90,7 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         });
         await Tab.ShowAsync("");
         await Tab.SeeAsync("about 12 min left");
+        await Tab.SeeAsync("Out of date: counted");
         await VisitAsync("moving", "");
         await Tab.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
     }
@@ -81,7 +100,7 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         foreach (var path in paths)
         {
             await Tab.ShowAsync(path);
-            var page = path.Split('/') switch
+            var page = path.Split('?')[0].Split('/') switch
             {
                 [_, var list] => list,
                 [_, var list, _] => list.TrimEnd('s'),

@@ -29,14 +29,14 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
 
         await fixture.Peer.KillDaemonAsync();
         await Tab.SeeAsync("It was not pinned.");
-        await Tab.SeeAsync($"No connection to {fixture.Peer.Rest.Authority}. This page shows");
+        await Tab.SeeAsync($"Cannot connect to {fixture.Peer.Rest.Authority}. This page was last updated");
         await LimitUploadsAsync(-1);
         await fixture.Peer.StartDaemonAsync();
         fixture.Peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", fixture.Key);
         await fixture.Cluster.WaitUntilCompleteAsync();
         Assert.Empty(await fixture.Peer.ListAsync());
 
-        await Tab.SeeAsync("Goes to 2 peers");
+        await Tab.SeeAsync("Will be stored on 2 peers");
         await Tab.PressAsync("Try again");
         await Tab.SeeAsync("video is pinned.");
 
@@ -57,16 +57,17 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
         await Tab.LoadAsync("/problems");
 
         await members[1].Ipfs.StopAsync();
-        await Tab.SeeAsync("The IPFS daemon of peer2 does not answer. Its pins wait until it is back.");
+        await Tab.SeeAsync("The IPFS daemon of peer peer2 is offline.");
         await Expect(Tab.Page.Locator("#announcer")).ToContainTextAsync("peer2");
-        await Expect(Tab.Row("report")).ToContainTextAsync("peer2: no answer");
+        await Expect(Tab.Row("report")).ToContainTextAsync("peer2: offline");
+        await Tab.SeeAsync("No repair has been started, and automatic repair is turned off");
         await Tab.PressAsync("Repair now");
         await Tab.ConfirmAsync("Repair");
         await Expect(Tab.Row("report")).ToHaveCountAsync(0);
 
         await members[1].Ipfs.RestartAsync();
         await fixture.Cluster.ConnectDaemonsAsync();
-        await Tab.SeeAsync("Healthy. All 3 peers answer");
+        await Tab.SeeAsync("All 3 peers are online");
     }
 
     [BrowserFact]
@@ -86,7 +87,7 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
         await fixture.Cluster.StoreAsync("news");
         foreach (var page in context.Pages)
         {
-            await page.GetByText("1 new or changed pin: show it").ClickAsync();
+            await page.GetByText("Show 1 new or changed pin").ClickAsync();
             await Expect(page.Locator("td.pin-name")).ToHaveTextAsync("news");
         }
 
@@ -104,7 +105,7 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
 
         await tab.LoadAsync();
 
-        await tab.SeeAsync("This peer only follows the cluster. It shows pins but cannot change them.");
+        await tab.SeeAsync("This peer is a follower, so you can view pins here but not change them.");
         await tab.SeeAsync("A follower does not count copies");
         await Expect(tab.Control("Add")).ToHaveCountAsync(0);
     }

@@ -33,17 +33,20 @@ public sealed class LargePinsetTests(BrowserFixture browser, ITestOutputHelper o
             await CheckBudgetsAsync(tab);
             await ScrollAsync(tab, 0, -1);
             await LoadAsync(tab, "beginning of a name", "?query=item+0000012*", 1200);
+            await LoadAsync(tab, "first rows by name, descending", "?order=name-desc", _count - 1);
+            var cid = (string)(await peer.CallAsync("PinService/ListPins", new { name = "item 000000777" }))["pins"]![0]!["cid"]!;
+            await LoadAsync(tab, "start of a CID", $"?query={cid[..^4]}…{cid[^4..]}", 777);
             await LoadAsync(tab, "text within a name", "?query=000004321", 4321);
             await Expect(tab.Page.GetByText("1 found", new() { Exact = true })).ToBeVisibleAsync();
             output.WriteLine($"end of that scan: {await tab.Page.EvaluateAsync<double>("performance.now()"):F0} ms");
 
             await tab.SearchAsync("item 000001*");
             await tab.PressAsync(tab.Field("Select item 000001000"));
-            await tab.PressAsync("Select all that match");
+            await tab.PressAsync("Select all matches");
             await tab.SeeAsync("1,000 selected");
             await tab.PressAsync("Unpin");
             await tab.ConfirmAsync("Unpin");
-            await tab.PressAsync("Clear the search");
+            await tab.PressAsync("Clear search");
             await tab.SeeAsync($"{_count - 1000:N0} pins");
         }
         finally

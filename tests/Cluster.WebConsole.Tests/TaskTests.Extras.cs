@@ -26,17 +26,17 @@ public sealed partial class TaskTests
     [Trait("Category", "Long")]
     public async Task A_wrong_line_stays_in_the_form_and_recent_unpins_are_restored()
     {
-        const string field = "Or pin what is on IPFS already";
+        const string field = "Or pin content that is already on IPFS";
         string[] cids = [InlineCids.Create(2, 1), InlineCids.Create(2, 2)];
         await BeginAsync(InputDevice.Mouse, "/add");
         await Tab.TypeAsync(field, $"{cids[0]}\r\nnonsense\n\n{cids[1]}");
         await Tab.PressAsync("Pin");
-        await Tab.SeeAsync("Pinning did not work: 1 of 3 failed. The first is nonsense:");
+        await Tab.SeeAsync("Could not pin: 1 of 3 items failed. The first was nonsense:");
         await Expect(Tab.Field(field)).ToHaveValueAsync("nonsense");
         await fixture.ResetAsync();
 
-        await Tab.NavigateAsync("Activity");
-        await Tab.PressAsync("Restore recent unpins");
+        await Tab.ShowAsync("/pins/removed");
+        await Tab.PressAsync("Restore all recent…");
         await Tab.ConfirmAsync("Restore");
 
         Assert.Empty(cids.Except(await Peer.ListAsync("cid")));
@@ -59,7 +59,7 @@ public sealed partial class TaskTests
         await Members[0].SetStorageMaxAsync("12MB");
         await Peer.WaitAsync("JobService/GetRebalance", null, plan => (string?)plan["queued"] != "0");
 
-        await Tab.PressAsync("Plan a rebalance");
+        await Tab.PressAsync("Preview rebalance");
         await Tab.SeeAsync("This moves");
         await Expect(Tab.Dialog.Locator(".bar")).ToHaveCountAsync(6);
         Assert.Empty(await Tab.AuditLooksAsync("dialog-rebalance"));
@@ -77,8 +77,8 @@ public sealed partial class TaskTests
         await Peer.CreateUserAsync("bob", "pin", new { maxBytes = 1_234_567_891 });
         await BeginAsync(InputDevice.Keyboard, "/users?name=bo");
 
-        await Tab.PressAsync("Change");
-        await Tab.TypeAsync("Most pins", "7");
+        await Tab.PressAsync("Edit");
+        await Tab.TypeAsync("Pin limit", "7");
         await Tab.ConfirmAsync("Save");
         var limits = (await Peer.CallAsync("UserService/ListUsers"))["users"]![1]!["limits"]!;
         Assert.Equal("7 1234567891", $"{limits["maxPins"]} {limits["maxBytes"]}");

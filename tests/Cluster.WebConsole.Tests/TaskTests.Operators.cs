@@ -6,15 +6,16 @@ public sealed partial class TaskTests
 {
     [BrowserTheory]
     [MemberData(nameof(Devices))]
-    public async Task The_overview_says_that_the_content_is_safe(InputDevice device)
+    public async Task The_overview_says_that_all_pins_have_their_copies(InputDevice device)
     {
         await fixture.Cluster.StoreAsync("report");
         await BeginAsync(device, "");
 
-        await Tab.SeeAsync("Your content is safe");
-        await Tab.SeeAsync("Healthy. All 3 peers answer, and no copy is failing.");
+        await Tab.SeeAsync("All pins are fully replicated");
+        await Tab.SeeAsync("All 3 peers are online, and no copies have failed.");
         await Expect(Tab.Fact("Healthy")).ToContainTextAsync("1 ");
-        await Expect(Tab.Fact("Oldest scrub")).ToContainTextAsync("ago");
+        await Expect(Tab.Fact("Oldest integrity check")).ToContainTextAsync("ago");
+        await Expect(Tab.Fact("Room for new content")).ToContainTextAsync("with 2 copies");
         await Expect(Tab.Page.Locator("canvas")).ToHaveCountAsync(4);
         await AuditOnceAsync();
 
@@ -34,14 +35,14 @@ public sealed partial class TaskTests
         await BeginAsync(device);
 
         await Tab.SearchAsync(cid);
-        await Tab.SeeAsync("0 of 1 copy is there. 1 is on its way.");
+        await Tab.SeeAsync("0 of 1 copy is stored. 1 is being fetched.");
         await Expect(Tab.Row("peer2")).ToContainTextAsync("attempt 1");
         await Tab.PressAsync("Who has this content?");
-        await Tab.SeeAsync("Nobody found.");
+        await Tab.SeeAsync("No node offers this content.");
         await Tab.ConfirmAsync("Close");
 
         await Members[1].Ipfs.AddFileAsync(file, "&pin=false&cid-version=1");
-        await Tab.SeeAsync("1 of 1 copy is there.");
+        await Tab.SeeAsync("Only one copy is stored.");
         await Tab.PressAsync("Verify now");
         await Expect(Tab.Row("peer2").Locator("[data-title='Last verified'] time")).ToBeVisibleAsync();
         await Expect(Tab.Fact("Size")).ToHaveTextAsync("2 kB");
@@ -65,9 +66,15 @@ public sealed partial class TaskTests
         var before = (int)(await Peer.JsonAsync($"pins/{cid}?local=true"))!["peer_map"]![Peer.Id]!["attempt_count"]!;
         await Tab.PressAsync(device == InputDevice.Mouse ? "Retry" : "Retry all");
 
-        await Tab.SeeAsync("The failed copies are queued again.");
+        await Tab.SeeAsync("The failed copies will be retried.");
         await Peer.WaitAsync("PinService/GetPin", new { cid }, pin => (int)pin["status"]!["copies"]![0]!["attempts"]! > before);
-        await Expect(Tab.Control("Show the pins")).ToHaveAttributeAsync("href", $"/console/pins?status=failed&peer={Peer.Id}");
+        await Expect(Tab.Control("View pins")).ToHaveAttributeAsync("href", $"/console/pins?status=failed&peer={Peer.Id}");
+
+        await fixture.Cluster.StoreAsync("whole");
+        await Tab.NavigateAsync("Pins");
+        await Expect(Tab.PinNames).ToHaveCountAsync(2);
+        await Tab.ChooseAsync("Status", "Too few copies");
+        await Expect(Tab.PinNames).ToHaveTextAsync(["odd"]);
     }
 
     [BrowserTheory]
@@ -79,7 +86,7 @@ public sealed partial class TaskTests
         {
             await BeginAsync(device, "");
 
-            await Tab.SeeAsync("its IPFS daemon may use 1 kB (Datastore.StorageMax). It takes no new pins.");
+            await Tab.SeeAsync("of 1 kB) and accepts no new pins.");
             await Expect(Tab.Row("peer").First).ToContainTextAsync("peer3Full");
             await Expect(Tab.Page.Locator("canvas")).ToHaveCountAsync(4);
             await Tab.PressAsync("peer3");
@@ -101,13 +108,13 @@ public sealed partial class TaskTests
         await fixture.Cluster.SamePinsetAsync(BrowserFixture.Timeout);
         await Peer.WaitAsync("JobService/GetDrain", new { peer = Members[1].Id }, plan => (string?)plan["queued"] == "1");
         await BeginAsync(device);
-        var row = Tab.Row("May I stop it?").Filter(new() { HasText = "peer2" });
-        await Tab.PressAsync("May I stop it?", row);
+        var row = Tab.Row("Safe to stop?").Filter(new() { HasText = "peer2" });
+        await Tab.PressAsync("Safe to stop?", row);
         await Tab.SeeAsync("No. 1 pin has no good copy on another peer.");
         await Tab.ConfirmAsync("Close");
 
         await Tab.PressAsync("Drain", row);
-        await Tab.SeeAsync("Its 1 pin is copied to other peers first.");
+        await Tab.SeeAsync("This moves 1 pin (");
         await Tab.ConfirmAsync("Drain");
 
         await Peer.WaitAsync("JobService/GetDrain", new { peer = Members[1].Id }, drain =>
@@ -115,7 +122,7 @@ public sealed partial class TaskTests
         await Expect(row).ToContainTextAsync("Drained");
         Assert.True(await Members[0].Ipfs.HasPinAsync(cid) || await Members[2].Ipfs.HasPinAsync(cid));
         await AuditOnceAsync();
-        await Tab.PressAsync("May I stop it?", row);
+        await Tab.PressAsync("Safe to stop?", row);
         await Tab.SeeAsync("Yes.");
         await Tab.ConfirmAsync("Close");
         await Tab.PressAsync("Stop draining", row);
@@ -136,7 +143,7 @@ public sealed partial class TaskTests
         await AuditOnceAsync();
         await Tab.PressAsync("Restore", row);
 
-        await Expect(row).ToContainTextAsync("pinned again");
+        await Expect(row).ToContainTextAsync("Pinned again");
         Assert.Equal([name], await Peer.ListAsync());
     }
 }

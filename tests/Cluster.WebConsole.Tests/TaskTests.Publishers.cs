@@ -33,19 +33,19 @@ public sealed partial class TaskTests
         var cid = await Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(), "&pin=false");
         await BeginAsync(device, "/add");
 
-        await Tab.TypeAsync("Or pin what is on IPFS already", $" /ipfs/{cid}\n");
+        await Tab.TypeAsync("Or pin content that is already on IPFS", $" /ipfs/{cid}\n");
         await Tab.TypeAsync("Name", "draft");
-        await Tab.ChooseAsync("Copies", "Choose…");
+        await Tab.ChooseAsync("Copies", "Custom…");
         await Tab.TypeAsync("At least", "4");
         await Tab.TypeAsync("At most", "4");
-        await Tab.SeeAsync("This pin needs 4 peers, but only 3 can take it.");
+        await Tab.SeeAsync("This pin needs 4 peers, but only 3 can store it.");
         await Tab.TypeAsync("At least", "1");
         await Tab.ChooseAsync("Expires", "In 30 days");
         await Tab.TypeAsync("Key 1", "team");
         await Tab.TypeAsync("Value 1", "a&b=c");
         await Tab.PressAsync("Pin");
         await Expect(Tab.Page.Locator("h1")).ToHaveTextAsync("draft");
-        await Tab.PressAsync("Change");
+        await Tab.PressAsync("Edit");
         await Tab.TypeAsync("Name", "final");
         await Tab.ConfirmAsync("Save");
 
@@ -56,7 +56,7 @@ public sealed partial class TaskTests
 
     [BrowserTheory]
     [MemberData(nameof(Devices))]
-    public async Task Pins_are_found_by_name_and_metadata_and_only_those_are_unpinned(InputDevice device)
+    public async Task Pins_are_found_by_name_and_metadata_and_their_unpin_is_undone(InputDevice device)
     {
         await fixture.Cluster.StoreAsync("Old invoices", "finance");
         await fixture.Cluster.StoreAsync("budget", "finance");
@@ -68,15 +68,19 @@ public sealed partial class TaskTests
         await Tab.SearchAsync("team=finance");
         await Expect(Tab.Row("budget")).ToContainTextAsync("2 of 2");
         await Tab.PressAsync(Tab.Field("Select budget"), "Space");
-        await Tab.PressAsync("Select all that match");
+        await Tab.PressAsync("Select all matches");
         await Tab.SeeAsync("2 selected");
         await AuditOnceAsync();
         await Tab.PressAsync("Unpin");
         await Tab.ConfirmAsync("Unpin");
 
         await Tab.SeeAsync("No pin matches \"team=finance\".");
-        await Tab.PressAsync("Clear the search");
+        await Tab.PressAsync("Clear search");
         await Expect(Tab.PinNames).ToHaveTextAsync(["logo"]);
+
+        await Tab.PressAsync("Undo");
+        await Tab.SeeAsync("Restored 2 pins.");
+        Assert.Equal(["budget", "logo", "Old invoices"], await Peer.ListAsync());
     }
 
     [BrowserTheory]
@@ -95,7 +99,9 @@ public sealed partial class TaskTests
             var link = await Tab.Page.EvaluateAsync<string>("navigator.clipboard.readText()");
             return link == $"https://ipfs.example.org/ipfs/{cid}" ? null : $"the clipboard has {link}";
         });
-        await Expect(Tab.Dialog.Locator("a")).ToContainTextAsync([$"dweb.link/ipfs/{cid}", $"ipfs://{cid}", $"/console/pins/{cid}"]);
+        await Tab.SeeAsync("No public gateway is offered");
+        await Expect(Tab.Dialog.Locator("a")).ToHaveTextAsync(
+            [$"https://ipfs.example.org/ipfs/{cid}", $"ipfs://{cid}", $"{Peer.Rest}console/pins/{cid}"]);
         await (device == InputDevice.Mouse ? Tab.ConfirmAsync("Close") : Tab.Page.Keyboard.PressAsync("Escape"));
         await Expect(Tab.Control("Share")).ToBeFocusedAsync();
     }
@@ -114,7 +120,7 @@ public sealed partial class TaskTests
         });
         await BeginAsync(InputDevice.Mouse, "/add");
 
-        await Tab.TypeAsync("Or pin what is on IPFS already", string.Join('\n', tables));
+        await Tab.TypeAsync("Or pin content that is already on IPFS", string.Join('\n', tables));
         await Tab.PressAsync("Pin");
 
         await Expect(Tab.Page.Locator("h1")).ToHaveTextAsync("Pins");
@@ -124,13 +130,13 @@ public sealed partial class TaskTests
     [BrowserFact]
     public async Task A_pasted_list_keeps_its_names_and_a_doubtful_one_pins_nothing()
     {
-        const string field = "Or pin what is on IPFS already";
+        const string field = "Or pin content that is already on IPFS";
         var cids = await Task.WhenAll(
             Enumerable.Range(0, 5).Select(_ => Members[0].Ipfs.AddFileAsync(IpfsContent.CreateFile(), "&pin=false")));
         await BeginAsync(InputDevice.Mouse, "/add");
         await Tab.TypeAsync(field, $"{cids[0]}\n{cids[1]},12,MB");
         await Tab.PressAsync("Pin");
-        await Tab.SeeAsync("Line 2 is unclear, so nothing was pinned.");
+        await Tab.SeeAsync("Line 2 could not be read, so nothing was pinned.");
         Assert.Empty(await Peer.ListAsync());
 
         await Tab.TypeAsync(field, $""""
@@ -166,7 +172,7 @@ public sealed partial class TaskTests
         await Expect(Tab.Fact("Metadata")).ToHaveTextAsync($"team={shown}");
         await Tab.PressAsync("Unpin");
         await Tab.SeeAsync($"Unpin {shown}?");
-        await Tab.ConfirmAsync("Keep");
+        await Tab.ConfirmAsync("Cancel");
         Assert.Equal([name], await Peer.ListAsync());
     }
 }

@@ -18,7 +18,7 @@ public sealed partial class TaskTests(ClusterFixture fixture) : IClassFixture<Cl
     {
         // A page that asks for no pin, because the next test removes them.
         await Tab.ShowAsync("/nowhere");
-        await Tab.SeeAsync("No such page");
+        await Tab.SeeAsync("Page not found");
         Tab.AssertCleanLog();
     }
 

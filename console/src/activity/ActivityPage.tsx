@@ -1,20 +1,18 @@
-import { Undo2, X } from 'lucide';
+import { X } from 'lucide';
 import { shortId } from '../format';
-import { mayManage, seesCluster } from '../state/cluster';
+import { seesCluster } from '../state/cluster';
 import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
 import { Button } from '../ui/Button';
-import { openDialog } from '../ui/Dialog';
 import { Select } from '../ui/fields';
 import { Page } from '../ui/layout';
 import { UserText } from '../ui/UserText';
 import { EventList } from './EventList';
-import { RestoreDialog } from './RestoreDialog';
 
 const TYPES = new Map([
   ['pinned', ['pin.added', 'request.added']],
   ['unpinned', ['pin.removed', 'request.removed']],
-  ['faults', ['pin.failed', 'pin.degraded', 'request.failed']],
+  ['faults', ['pin.failed', 'pin.degraded', 'pin.healed', 'request.failed']],
   ['peers', ['peer', 'job']],
 ]);
 
@@ -24,16 +22,7 @@ export function ActivityPage() {
   const filter = { cid, author, types: TYPES.get(show) ?? (cid ? [] : [...TYPES.values()].flat()), group: !show && !cid };
   const kinds = { ...text.activity.kinds, ...(seesCluster.value && { peers: text.activity.peersAndJobs }) };
   return (
-    <Page
-      title={text.activity.title}
-      actions={
-        mayManage.value && (
-          <Button icon={Undo2} onClick={() => openDialog(<RestoreDialog />)}>
-            {text.restore.open}
-          </Button>
-        )
-      }
-    >
+    <Page title={text.activity.title}>
       <div class="card">
         <div class="toolbar row">
           <Select hidesLabel label={text.activity.show} options={kinds} value={show} onChange={(kind) => setQuery({ show: kind })} />

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { RequestOf } from '../api/client';
 import type { Event } from '../api/schema';
 import { links } from '../links';
+import { RestoreButton } from '../removed/RestoreButton';
 import { changes } from '../state/changes';
 import { mayManage } from '../state/cluster';
 import { useCall } from '../state/useCall';
@@ -15,7 +16,6 @@ import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { Absent, Time } from '../ui/values';
 import { EventSentence } from './EventSentence';
-import { RestoreButton } from './RestoreButton';
 
 function EventTable({ events }: { events: Event[] }) {
   const cids = events.filter(({ type }) => type === 'pin.removed').map(({ cid }) => cid);

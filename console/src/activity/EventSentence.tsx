@@ -28,6 +28,8 @@ function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
     case 'pin.failed':
     case 'request.failed':
       return ['bad', words.failed(pin, peer)];
+    case 'pin.healed':
+      return ['good', words.healed(pin, peer)];
     case 'peer.away':
       return ['bad', words.away(peer)];
     case 'peer.back':

@@ -4,6 +4,8 @@ import type { BatchPinsResponse } from './schema';
 
 const BATCH_SIZE = 500;
 
+type BatchMethod = 'PinService/BatchDeletePins' | 'PinService/BatchRetryPins';
+
 export interface BatchControl {
   signal?: AbortSignal;
   onProgress?: (done: number) => void;
@@ -24,13 +26,20 @@ export async function sendBatches(items: string[], send: (part: string[]) => Pro
   return { done, failed };
 }
 
-/** Unpins or retries pins, and returns their number. Pins that have gone meanwhile need neither. */
-export async function changePins(method: 'BatchDeletePins' | 'BatchRetryPins', all: string[], control?: BatchControl) {
-  const send = async (cids: string[]) => {
-    const { results } = await call(`PinService/${method}`, { cids });
-    return { results: results.map((result) => (result.error?.status === 'NOT_FOUND' ? { cid: result.cid } : result)) };
-  };
-  const { done, failed } = await sendBatches(all, send, control);
-  if (failed[0]) throw new Error(text.partlyFailed(failed.length, all.length, failed[0].item, failed[0].reason));
-  return done.length;
+/** Throws the first error of a batch, if there is one. */
+export function throwIfFailed({ done, failed }: Awaited<ReturnType<typeof sendBatches>>) {
+  if (failed[0]) throw new Error(text.partlyFailed(failed.length, done.length + failed.length, failed[0].item, failed[0].reason));
+}
+
+/** Unpins or retries pins, and returns the CIDs that it changed. A pin that is not found needs no change any more. */
+export async function changePins(method: BatchMethod, all: string[], control?: BatchControl) {
+  const gone = new Set<string>();
+  async function send(cids: string[]) {
+    const { results } = await call(method, { cids });
+    for (const { cid, error } of results) if (error?.status === 'NOT_FOUND') gone.add(cid);
+    return { results: results.map((result) => (gone.has(result.cid) ? { cid: result.cid } : result)) };
+  }
+  const outcome = await sendBatches(all, send, control);
+  throwIfFailed(outcome);
+  return outcome.done.filter((cid) => !gone.has(cid));
 }

@@ -60,6 +60,12 @@ export function summarize({ times, lines, format }: ChartModel) {
   if (times.length < 2) return text.charts.collecting;
   if (sums.length === 0) return text.charts.nothing;
   const [low, high] = [format(Math.min(...sums)), format(Math.max(...sums))];
-  const summary = low === high ? text.charts.steady(low) : text.charts.range(low, high, format(sums.at(-1) ?? 0));
+  const [first = 0, last = 0] = [sums[0], sums.at(-1)];
+  const summary =
+    low === high
+      ? text.charts.steady(low)
+      : format(first) === format(last)
+        ? text.charts.varied(format(last), low, high)
+        : text.charts.trend(format(last), last > first, format(first));
   return lines.length > 1 ? text.charts.inAll(summary) : summary;
 }

@@ -23,7 +23,11 @@ export function Figures({ cluster }: { cluster: Overview }) {
         note={waitingTimeLeft ? words.doneIn(waitingTimeLeft) : reporting}
       />
       <Figure title={text.columns.failed} value={counts && number(counts.failed)} note={reporting} />
-      <Figure title={text.charts.free} value={bytes(cluster.freeBytes)} note={words.ofCapacity(cluster.capacityBytes)} />
+      <Figure
+        title={words.usable}
+        value={bytes(cluster.usableBytes)}
+        note={words.usableMeaning(cluster.maxCopies, peers.length, cluster.freeBytes)}
+      />
       <Figure
         title={words.oldestScrub}
         value={counts?.oldestScrubTime && text.ago(secondsSince(counts.oldestScrubTime))}

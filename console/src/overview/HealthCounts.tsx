@@ -1,5 +1,6 @@
 import type { Overview } from '../api/schema';
 import { number } from '../format';
+import { isCountOutdated } from '../state/cluster';
 import { text } from '../text';
 import { Status } from '../ui/Status';
 
@@ -12,7 +13,7 @@ export function HealthCounts({ cluster: { pins } }: { cluster: Overview }) {
     { tone: 'busy', words: text.health.pending, count: Number(pins.pending) },
   ] as const;
   return (
-    <div class="health">
+    <div class={isCountOutdated.value ? 'health outdated' : 'health'}>
       <div class="shares">{parts.map(({ tone, count }) => count > 0 && <span key={tone} class={tone} style={{ flexGrow: count }} />)}</div>
       <dl>
         {parts.map(({ tone, words, count }) => (

@@ -1,41 +1,60 @@
 import { Shield, ShieldAlert, ShieldCheck } from 'lucide';
 import type { Overview } from '../api/schema';
-import { connectionError } from '../state/cluster';
+import { links } from '../links';
+import { AddMachineButton } from '../peers/AddMachineButton';
+import { MAX_ROWS } from '../pins/PinWindow';
+import { connectionError, isCountOutdated, secondsSince } from '../state/cluster';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
-import type { Tone } from '../ui/Status';
-import { Time } from '../ui/values';
+import { Status, type Tone } from '../ui/Status';
 
-/** Claims no more than was counted. The count of a large pinset can be older than the problems. */
-function judge({ pins, pinCount, follower, verdict }: Overview): [Tone, string] {
-  const words = text.overview.verdicts;
-  if (connectionError.value) return ['neutral', words.stale];
-  if (!pins) return ['neutral', follower ? words.notCounted : words.counting];
-  if (pins.unavailable !== '0') return ['bad', words.unavailable(pins.unavailable)];
-  if (pins.degraded !== '0') return ['warning', words.degraded(pins.degraded)];
-  if (verdict !== 'VERDICT_HEALTHY') return ['warning', words.attention];
-  if (pins.pending !== '0') return ['busy', words.pending(pins.pending)];
-  if (pins.healthy === '0' && pinCount !== '0') return ['neutral', words.counting];
-  return ['good', pinCount === '0' ? words.ready : words.safe];
+const words = text.overview;
+
+/** Returns whether there are so few copies in total that some pins must have just one. */
+const hasSingleCopies = ({ pins, counts, peers }: Overview) =>
+  peers.every((peer) => peer.counts) && Number(counts?.copies) < 2 * (Number(pins?.healthy) + Number(pins?.misplaced));
+
+/** Returns the tone, the headline and perhaps advice. It claims no more than was counted. */
+function judge(cluster: Overview): [Tone, string, string?] {
+  const { pins, pinCount, follower, verdict, peers } = cluster;
+  const headlines = words.verdicts;
+  if (connectionError.value) return ['neutral', headlines.stale];
+  if (!pins) return ['neutral', follower ? headlines.notCounted : headlines.counting];
+  const needsAttention = verdict === 'VERDICT_WARNING' || verdict === 'VERDICT_CRITICAL';
+  if (isCountOutdated.value)
+    return needsAttention ? ['warning', headlines.attention, words.recounting] : ['neutral', headlines.counting, words.recounting];
+  if (pins.unavailable !== '0') return ['bad', headlines.unavailable(pins.unavailable)];
+  if (pins.degraded !== '0') return ['warning', headlines.degraded(pins.degraded)];
+  if (needsAttention) return ['warning', headlines.attention];
+  if (pinCount === '0') return ['good', headlines.ready];
+  if (pins.pending !== '0') return ['busy', headlines.pending(pins.pending)];
+  if (verdict !== 'VERDICT_HEALTHY' || (pins.healthy === '0' && pins.misplaced === '0')) return ['neutral', headlines.counting];
+  if (peers.length === 1) return ['warning', headlines.onlyPeer, words.onlyPeer];
+  return hasSingleCopies(cluster) ? ['warning', headlines.singleCopies, words.singleCopies] : ['good', headlines.replicated];
+}
+
+function CountAge({ time }: { time: string }) {
+  const age = secondsSince(time);
+  return isCountOutdated.value ? <Status tone="warning">{words.outdated(age)}</Status> : <small>{words.counted(age)}</small>;
 }
 
 export function Verdict({ cluster }: { cluster: Overview }) {
-  const [tone, headline] = judge(cluster);
-  const detail =
-    cluster.verdict === 'VERDICT_HEALTHY' ? text.overview.healthy(cluster.peers.length) : text.overview.problems(cluster.problems.length);
+  const [tone, headline, advice] = judge(cluster);
+  const summary = cluster.verdict === 'VERDICT_HEALTHY' ? words.healthy(cluster.peers.length) : words.problems(cluster.problems.length);
   return (
     <div class={`verdict ${tone}`}>
       <Icon shape={tone === 'good' ? ShieldCheck : tone === 'bad' || tone === 'warning' ? ShieldAlert : Shield} />
       <div>
         <h2>{headline}</h2>
-        {!connectionError.value && <p class="muted">{detail}</p>}
-        {cluster.peers.length === 1 && tone === 'good' && cluster.pinCount !== '0' && <small>{text.overview.onlyPeer}</small>}
+        {!connectionError.value && <p class="muted">{advice ?? summary}</p>}
       </div>
-      {cluster.countTime && (
-        <small>
-          {text.overview.counted} <Time value={cluster.countTime} />
-        </small>
+      {cluster.countTime && <CountAge time={cluster.countTime} />}
+      {advice === words.singleCopies && Number(cluster.pinCount) <= MAX_ROWS && (
+        <a class="button" href={links.pins({ order: 'copies' })}>
+          {text.problems.showPins}
+        </a>
       )}
+      {cluster.peers.length === 1 && <AddMachineButton />}
     </div>
   );
 }

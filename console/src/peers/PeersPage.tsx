@@ -6,6 +6,7 @@ import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { Loading } from '../ui/Loaded';
 import { Page } from '../ui/layout';
+import { AddMachineButton } from './AddMachineButton';
 import { PeerTable } from './PeerTable';
 import { RebalanceDialog } from './RebalanceDialog';
 
@@ -14,9 +15,12 @@ export const PeersPage = () => (
     title={text.peers.title}
     actions={
       !isFollower.value && (
-        <Button icon={Scale} onClick={() => openDialog(<RebalanceDialog />)}>
-          {text.rebalance.open}
-        </Button>
+        <>
+          <Button icon={Scale} onClick={() => openDialog(<RebalanceDialog />)}>
+            {text.rebalance.open}
+          </Button>
+          <AddMachineButton />
+        </>
       )
     }
   >

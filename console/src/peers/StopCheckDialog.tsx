@@ -1,6 +1,7 @@
 import { peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
+import { Button } from '../ui/Button';
 import { InfoDialog } from '../ui/Dialog';
 import { Loaded } from '../ui/Loaded';
 import { Notice } from '../ui/Status';
@@ -13,11 +14,17 @@ export function StopCheckDialog({ peer }: { peer: string }) {
   return (
     <InfoDialog title={text.stopCheck.title(peerName(peer))}>
       <Loaded query={check}>
-        {({ ok, lastCopies }) => (
-          <Notice tone={ok ? 'good' : 'bad'} role="alert">
-            {ok ? text.stopCheck.yes : text.stopCheck.no(lastCopies)}
-          </Notice>
-        )}
+        {({ ok, lastCopies, verifying }) =>
+          !ok && verifying === lastCopies ? (
+            <Notice tone="busy" role="alert" actions={<Button onClick={check.reload}>{text.stopCheck.again}</Button>}>
+              {text.stopCheck.verifying(verifying)}
+            </Notice>
+          ) : (
+            <Notice tone={ok ? 'good' : 'bad'} role="alert">
+              {ok ? text.stopCheck.yes : text.stopCheck.no(lastCopies)}
+            </Notice>
+          )
+        }
       </Loaded>
       {isUnsafe && (
         <Loaded query={examples}>

@@ -28,5 +28,5 @@ export function describePeer(peer: Peer): [Tone, string] {
   }
   if (peer.maintenanceEndTime) return ['busy', words.maintenance];
   if (fullness(peer) >= 0.9) return ['warning', fullness(peer) >= 1 ? words.full : words.nearlyFull];
-  return ['good', words.answers];
+  return ['good', words.online];
 }

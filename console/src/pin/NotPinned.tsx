@@ -1,7 +1,7 @@
 import { PinOff } from 'lucide';
-import { RestoreButton } from '../activity/RestoreButton';
 import { hasStatus } from '../api/ApiError';
 import { links } from '../links';
+import { RestoreButton } from '../removed/RestoreButton';
 import { mayPin, secondsSince, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';

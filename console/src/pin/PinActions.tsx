@@ -2,6 +2,7 @@ import { Pencil, PinOff, RotateCw, Share2 } from 'lucide';
 import { call } from '../api/client';
 import type { Pin } from '../api/schema';
 import { shortId } from '../format';
+import { UndoButton } from '../removed/UndoButton';
 import { mayPin, seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
@@ -9,22 +10,26 @@ import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { FormDialog } from '../ui/FormDialog';
 import { Notice } from '../ui/Status';
-import { ChangeDialog } from './ChangeDialog';
+import { notify } from '../ui/Toast';
+import { EditDialog } from './EditDialog';
 import { ShareDialog } from './ShareDialog';
 
-const UnpinDialog = ({ pin: { cid, name, status, owners } }: { pin: Pin }) => (
-  <FormDialog
-    isDangerous
-    title={text.pin.unpinTitle(name.trim() ? name : shortId(cid))}
-    attempt={text.attempts.unpin}
-    confirm={text.pin.unpin}
-    cancel={text.keep}
-    action={() => call('PinService/DeletePin', { cid })}
-  >
-    <p>{text.pin.unpinMeaning(status?.copies.length || status?.neededCopies || 0)}</p>
-    {seesCluster.value && owners.length > 0 && <Notice tone="warning">{text.pin.ownersLose(owners)}</Notice>}
-  </FormDialog>
-);
+function UnpinDialog({ pin }: { pin: Pin }) {
+  const { cid, status, owners } = pin;
+  const name = pin.name.trim() ? pin.name : shortId(cid);
+
+  async function unpin() {
+    await call('PinService/DeletePin', { cid });
+    notify(text.pin.unpinned(name.slice(0, 200)), <UndoButton cids={[cid]} known={new Map([[cid, pin]])} />);
+  }
+
+  return (
+    <FormDialog isDangerous title={text.pin.unpinTitle(name)} attempt={text.attempts.unpin} confirm={text.pin.unpin} action={unpin}>
+      <p>{text.pin.unpinMeaning(status?.copies.length || status?.neededCopies || 0)}</p>
+      {seesCluster.value && owners.length > 0 && <Notice tone="warning">{text.pin.ownersLose(owners)}</Notice>}
+    </FormDialog>
+  );
+}
 
 export function PinActions({ pin }: { pin: Pin }) {
   const { cid, type, status } = pin;
@@ -49,8 +54,8 @@ export function PinActions({ pin }: { pin: Pin }) {
         </ActionButton>
       )}
       {type === 'PIN_TYPE_DATA' && (
-        <Button icon={Pencil} onClick={() => openDialog(<ChangeDialog pin={pin} />)}>
-          {text.change}
+        <Button icon={Pencil} onClick={() => openDialog(<EditDialog pin={pin} />)}>
+          {text.edit}
         </Button>
       )}
       {(type === 'PIN_TYPE_DATA' || type === 'PIN_TYPE_META') && (

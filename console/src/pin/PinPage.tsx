@@ -1,10 +1,12 @@
 import { useRoute } from 'preact-iso';
 import { hasStatus } from '../api/ApiError';
+import { ContentCard } from '../content/ContentCard';
+import { hasContent } from '../content/contentLinks';
 import { shortId } from '../format';
 import { useCall } from '../state/useCall';
 import { Loaded } from '../ui/Loaded';
 import { Page } from '../ui/layout';
-import { Copies } from './Copies';
+import { Copies, CopySummary } from './Copies';
 import { NotPinned } from './NotPinned';
 import { PinActions } from './PinActions';
 import { PinFacts } from './PinFacts';
@@ -22,6 +24,8 @@ export function PinPage() {
         <Loaded query={query}>
           {(found) => (
             <>
+              {found.status && <CopySummary status={found.status} />}
+              {hasContent(found) && Number(found.status?.goodCopies) > 0 && <ContentCard pin={found} />}
               {found.status && <Copies status={found.status} />}
               <PinFacts pin={found} />
             </>

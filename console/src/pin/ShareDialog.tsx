@@ -1,23 +1,23 @@
+import { getGatewayLinks } from '../content/contentLinks';
 import { isLoopback, links } from '../links';
-import { settings } from '../state/cluster';
+import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { CopyButton } from '../ui/CopyButton';
 import { InfoDialog } from '../ui/Dialog';
+import { Loaded } from '../ui/Loaded';
 
-/** Offers links to a CID that the peer has returned. Content is never shown inside the console. */
+/** Offers the links under which other people can reach a pin, and says who can open each. */
 export function ShareDialog({ cid }: { cid: string }) {
   const words = text.share;
   const segment = encodeURIComponent(cid);
-  const gateways = (settings.value?.gateways ?? []).filter((gateway) => /^https?:\/\//i.test(gateway));
+  const network = useCall('OverviewService/GetIpfsNetwork', {});
   const choices = [
-    ...gateways.map((gateway) => ({
-      title: words.gateway,
-      href: `${gateway.replace(/\/+$/, '')}/ipfs/${segment}`,
-      audience: isLoopback(gateway) ? words.localOnly : words.anyone,
-    })),
-    { title: words.publicGateway, href: `https://dweb.link/ipfs/${segment}`, audience: words.publicOnly },
+    ...getGatewayLinks(cid).map((href) => ({ title: words.gateway, href, audience: isLoopback(href) ? words.localOnly : words.anyone })),
     { title: words.address, href: `ipfs://${segment}`, audience: words.ipfsUsers },
     { title: words.page, href: location.origin + links.pin(cid), audience: words.consoleUsers },
+    ...(network.data?.isPublic
+      ? [{ title: words.publicGateway, href: `https://dweb.link/ipfs/${segment}`, audience: words.publicOnly }]
+      : []),
   ];
   return (
     <InfoDialog title={words.title}>
@@ -33,6 +33,7 @@ export function ShareDialog({ cid }: { cid: string }) {
           <small>{audience}</small>
         </div>
       ))}
+      <Loaded query={network}>{({ isPublic }) => !isPublic && <p class="muted">{words.privateNetwork}</p>}</Loaded>
     </InfoDialog>
   );
 }

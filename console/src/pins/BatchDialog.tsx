@@ -1,11 +1,21 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { changePins } from '../api/batches';
+import { UndoButton } from '../removed/UndoButton';
 import { text } from '../text';
 import { Bar } from '../ui/Bar';
 import { FormDialog } from '../ui/FormDialog';
 import { notify } from '../ui/Toast';
+import type { Selection } from './Selection';
 
-export function BatchDialog({ kind, cids, onDone }: { kind: 'retry' | 'unpin'; cids: string[]; onDone: () => void }) {
+interface Props {
+  kind: 'retry' | 'unpin';
+  selection: Selection;
+  /** Runs after the change, and again if the change is undone. */
+  onDone: () => void;
+}
+
+export function BatchDialog({ kind, selection, onDone }: Props) {
+  const [cids] = useState(() => [...selection.cids.value]);
   const [done, setDone] = useState(0);
   const running = useRef<AbortController>(null);
   const stop = () => running.current?.abort();
@@ -15,7 +25,8 @@ export function BatchDialog({ kind, cids, onDone }: { kind: 'retry' | 'unpin'; c
   async function run() {
     running.current = new AbortController();
     const control = { signal: running.current.signal, onProgress: setDone };
-    notify(words.done(await changePins(kind === 'unpin' ? 'BatchDeletePins' : 'BatchRetryPins', cids, control)));
+    const changed = await changePins(kind === 'unpin' ? 'PinService/BatchDeletePins' : 'PinService/BatchRetryPins', cids, control);
+    notify(words.done(changed.length), kind === 'unpin' && <UndoButton cids={changed} known={selection.known} onDone={onDone} />);
     onDone();
   }
 
@@ -24,7 +35,6 @@ export function BatchDialog({ kind, cids, onDone }: { kind: 'retry' | 'unpin'; c
       title={words.title(cids.length)}
       attempt={text.attempts[kind]}
       confirm={text.pin[kind]}
-      cancel={words.cancel}
       isDangerous={kind === 'unpin'}
       action={run}
       onStop={stop}

@@ -11,6 +11,7 @@ export function PinFilters() {
   const [query, setQuery] = useUrlQuery();
   const ids = [...peers.value.map(({ id }) => id), ...(query.peer ? [query.peer] : [])];
   const names = { '': text.pins.anyPeer, ...Object.fromEntries(ids.map((id) => [id, visible(peerName(id))])) };
+  const omitted = text.pins.omitted[getOrder(query).replace('-desc', '')];
   return (
     <div class="row">
       <Select
@@ -30,6 +31,7 @@ export function PinFilters() {
         value={getOrder(query)}
         onChange={(order) => setQuery({ order })}
       />
+      {omitted && <small>{omitted}</small>}
       {query.query && (
         <Button icon={X} onClick={() => setQuery({ query: '' })}>
           <span>{text.pins.matching(query.query)}</span>

@@ -1,7 +1,10 @@
 import type { Pin, PinStatus } from '../api/schema';
+import { OpenPinButton } from '../content/ContentButtons';
+import { hasContent } from '../content/contentLinks';
 import { bytes, shortId, visible } from '../format';
 import { judgeCopies } from '../pin/copyState';
 import { text } from '../text';
+import { CopyButton } from '../ui/CopyButton';
 import { Checkbox } from '../ui/fields';
 import { Status } from '../ui/Status';
 import { Absent, PinLink, Tags, Time } from '../ui/values';
@@ -23,10 +26,12 @@ function Copies({ status }: { status: PinStatus }) {
   );
 }
 
+const labelOf = (pin: Pin) => visible(pin.name.slice(0, 200)) || pin.cid;
+
 export const PinRow = ({ pin, position, status, isSelected, onSelect }: Props) => (
   <tr aria-rowindex={position} class={isSelected ? 'selected' : undefined}>
     <td class="choice">
-      <Checkbox hidesLabel label={text.pins.select(visible(pin.name.slice(0, 200)) || pin.cid)} value={isSelected} onChange={onSelect} />
+      <Checkbox hidesLabel label={text.pins.select(labelOf(pin))} value={isSelected} onChange={onSelect} />
     </td>
     <td class="pin-name">
       <PinLink cid={pin.cid} name={pin.name} />
@@ -48,6 +53,10 @@ export const PinRow = ({ pin, position, status, isSelected, onSelect }: Props) =
           .slice(0, 3)
           .map(([key, value]) => [key.slice(0, 100), value.slice(0, 100)])}
       />
+    </td>
+    <td class="pin-actions">
+      <CopyButton label={text.pins.copyCid(labelOf(pin))} value={() => pin.cid} />
+      {hasContent(pin) && <OpenPinButton cid={pin.cid} label={text.pins.open(labelOf(pin))} />}
     </td>
   </tr>
 );

@@ -3,8 +3,9 @@ import { connectionError } from '../state/cluster';
 import { text } from '../text';
 import { Failure } from '../ui/Failure';
 import { Checkbox } from '../ui/fields';
+import { ColumnHeader } from './ColumnHeader';
 import { PinRow } from './PinRow';
-import type { PinWindow } from './PinWindow';
+import { MAX_ROWS, type PinWindow } from './PinWindow';
 import type { Selection } from './Selection';
 import { useStatuses } from './useStatuses';
 import { useVisibleRows } from './useVisibleRows';
@@ -13,7 +14,7 @@ const COLUMNS = ['name', 'cid', 'copies', 'size', 'added', 'expires', 'metadata'
 const LOOKAHEAD = 20;
 
 export function PinTable({ list, selection }: { list: PinWindow; selection: Selection }) {
-  const { rows, offset, next, phase } = list.state.value;
+  const { rows, offset, next, total, phase } = list.state.value;
   const { body, start, end } = useVisibleRows(rows.length, offset);
   const shown = rows.slice(start, end);
   const statuses = useStatuses(shown.map((pin) => pin.cid));
@@ -22,6 +23,7 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
     if (start < LOOKAHEAD) void list.extend('previous');
   }, [start, end, rows, phase]);
 
+  const isShort = total <= MAX_ROWS || (next === undefined && offset === 0);
   const selected = selection.cids.value;
   // Positions count from 1, which is the header.
   const firstPosition = Math.max(offset, 0) + 2;
@@ -38,21 +40,15 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
                 hidesLabel
                 label={text.pins.selectLoaded}
                 value={rows.every((pin) => selected.has(pin.cid))}
-                onChange={(isOn) =>
-                  isOn
-                    ? selection.set(
-                        rows.map((pin) => pin.cid),
-                        true,
-                      )
-                    : selection.clear()
-                }
+                onChange={(isOn) => (isOn ? selection.set(rows, true) : selection.clear())}
               />
             </th>
             {COLUMNS.map((column) => (
-              <th key={column} scope="col" class={`pin-${column}`}>
-                {text.columns[column]}
-              </th>
+              <ColumnHeader key={column} column={column} isShort={isShort} />
             ))}
+            <th scope="col" class="pin-actions">
+              <span class="unseen">{text.columns.actions}</span>
+            </th>
           </tr>
         </thead>
         <tbody ref={body} style={{ '--above': String(start), '--below': String(rows.length - end) }}>
@@ -63,7 +59,7 @@ export function PinTable({ list, selection }: { list: PinWindow; selection: Sele
               position={firstPosition + start + i}
               status={statuses.byCid.get(pin.cid)}
               isSelected={selected.has(pin.cid)}
-              onSelect={(isOn) => selection.set([pin.cid], isOn)}
+              onSelect={(isOn) => selection.set([pin], isOn)}
             />
           ))}
         </tbody>

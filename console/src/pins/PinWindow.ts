@@ -3,10 +3,12 @@ import { toError } from '../api/ApiError';
 import { call } from '../api/client';
 import type { ListPinsResponse, Pin } from '../api/schema';
 import { changes } from '../state/changes';
-import type { PinFilter } from './filter';
+import { text } from '../text';
+import type { PinFilter, Rank } from './filter';
+import { MAX_CIDS } from './useStatuses';
 
 const PAGE_SIZE = 100;
-const MAX_ROWS = 2000;
+export const MAX_ROWS = 2000;
 
 type Direction = 'next' | 'previous';
 
@@ -31,7 +33,10 @@ export class PinWindow {
   private direction: Direction = 'next';
   private running = new AbortController();
 
-  constructor(readonly filter: PinFilter) {}
+  constructor(
+    readonly filter: PinFilter,
+    private readonly rank?: Rank,
+  ) {}
 
   /** Adds about a page of rows, which can take a search many steps. */
   async extend(direction: Direction) {
@@ -45,6 +50,7 @@ export class PinWindow {
     const { signal } = this.running;
     this.update({ phase: 'loading', error: undefined });
     try {
+      if (this.rank) await this.loadRanked(this.rank, signal);
       for (let found = 0; found < PAGE_SIZE && this.state.peek()[this.direction] !== undefined; ) {
         const page = await call(
           'PinService/ListPins',
@@ -61,6 +67,26 @@ export class PinWindow {
   };
 
   stop = () => this.running.abort();
+
+  /** Loads the whole list, which must fit into the window, and sorts it by the statuses of its pins. */
+  private async loadRanked(rank: Rank, signal: AbortSignal) {
+    const pins = new Map<string, Pin>();
+    let [pageToken, searched] = ['', 0];
+    do {
+      const page = await call('PinService/ListPins', { ...this.filter, pageSize: 1000, pageToken }, signal);
+      for (const pin of page.pins) pins.set(pin.cid, pin);
+      if (pins.size > MAX_ROWS) throw new Error(text.pins.tooManyToSort(MAX_ROWS));
+      searched += Number(page.searchedCount);
+      this.update({ searched, total: Number(page.totalCount) });
+      pageToken = page.nextPageToken;
+    } while (pageToken);
+    const [cids, ranks] = [[...pins.keys()], new Map<string, number>()];
+    for (let start = 0; start < cids.length; start += MAX_CIDS) {
+      const { statuses } = await call('PinService/BatchGetPinStatuses', { cids: cids.slice(start, start + MAX_CIDS) }, signal);
+      for (const status of statuses) ranks.set(status.cid, rank(status));
+    }
+    this.update({ rows: [...pins.values()].sort((a, b) => (ranks.get(a.cid) ?? 0) - (ranks.get(b.cid) ?? 0)), next: undefined });
+  }
 
   private add(response: ListPinsResponse) {
     let { rows, offset, next, previous, searched } = this.state.peek();

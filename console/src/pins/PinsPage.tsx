@@ -1,4 +1,4 @@
-import { RefreshCw, SearchX } from 'lucide';
+import { ArchiveRestore, RefreshCw, SearchX } from 'lucide';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
@@ -7,10 +7,11 @@ import { seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Failure } from '../ui/Failure';
+import { Icon } from '../ui/Icon';
 import { Loading } from '../ui/Loaded';
 import { Empty, Page } from '../ui/layout';
 import { OwnUsage } from '../users/Usage';
-import { toFilter } from './filter';
+import { getOrder, getRank, toFilter } from './filter';
 import { NoPins } from './NoPins';
 import { PinFilters } from './PinFilters';
 import { PinTable } from './PinTable';
@@ -33,7 +34,7 @@ export function PinsPage() {
   const { url, query } = useLocation();
   const [generation, setGeneration] = useState(0);
   const reload = () => setGeneration((last) => last + 1);
-  const list = useMemo(() => new PinWindow(toFilter(query)), [url, generation]);
+  const list = useMemo(() => new PinWindow(toFilter(query), getRank(getOrder(query))), [url, generation]);
   const selection = useMemo(() => new Selection(list.filter), [list]);
   useEffect(() => {
     void list.extend('next');
@@ -65,11 +66,19 @@ export function PinsPage() {
     <Page
       title={text.pins.title}
       actions={
-        added > 0 && (
-          <Button icon={RefreshCw} onClick={reload}>
-            {text.pins.showNew(added)}
-          </Button>
-        )
+        <>
+          {added > 0 && (
+            <Button icon={RefreshCw} onClick={reload}>
+              {text.pins.showNew(added)}
+            </Button>
+          )}
+          {seesCluster.value && (
+            <a class="button" href={links.removedPins}>
+              <Icon shape={ArchiveRestore} />
+              {text.restore.title}
+            </a>
+          )}
+        </>
       }
     >
       {!seesCluster.value && <OwnUsage />}

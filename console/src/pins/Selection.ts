@@ -1,23 +1,28 @@
 import { signal } from '@preact/signals';
 import { toError } from '../api/ApiError';
 import { call } from '../api/client';
+import type { Pin } from '../api/schema';
 import type { PinFilter } from './filter';
 
 export const MAX_SELECTED = 100_000;
+const MAX_KNOWN = 2000;
 
 /** The chosen CIDs. All are collected before an action, so that it affects exactly the number that was confirmed. */
 export class Selection {
   readonly cids = signal<ReadonlySet<string>>(new Set());
+  /** The first of the chosen pins with their options, which undoing an unpin can need. */
+  readonly known = new Map<string, Pin>();
   readonly collecting = signal<AbortController | undefined>(undefined);
   readonly error = signal<Error | undefined>(undefined);
 
   constructor(private readonly filter: PinFilter) {}
 
-  set(cids: string[], isSelected: boolean) {
+  set(pins: Pin[], isSelected: boolean) {
     const next = new Set(this.cids.value);
-    for (const cid of cids) {
-      if (!isSelected) next.delete(cid);
-      else if (next.size < MAX_SELECTED) next.add(cid);
+    for (const pin of pins) {
+      if (!isSelected) next.delete(pin.cid);
+      else if (next.size < MAX_SELECTED) next.add(pin.cid);
+      if (isSelected && this.known.size < MAX_KNOWN) this.known.set(pin.cid, pin);
     }
     this.cids.value = next;
   }
@@ -36,10 +41,7 @@ export class Selection {
       let pageToken = '';
       do {
         const page = await call('PinService/ListPins', { ...this.filter, pageSize: 1000, pageToken }, signal);
-        this.set(
-          page.pins.map((pin) => pin.cid),
-          true,
-        );
+        this.set(page.pins, true);
         pageToken = page.nextPageToken;
       } while (pageToken && this.cids.value.size < MAX_SELECTED);
     } catch (error) {

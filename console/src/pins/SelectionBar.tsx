@@ -21,11 +21,14 @@ export function SelectionBar({ selection, onUnpinned }: { selection: Selection; 
         <>
           <Button
             isBlocked={isCollecting}
-            onClick={() => openDialog(<BatchDialog kind="retry" cids={[...cids]} onDone={selection.clear} />)}
+            onClick={() => openDialog(<BatchDialog kind="retry" selection={selection} onDone={selection.clear} />)}
           >
             {text.pin.retry}
           </Button>
-          <Button isBlocked={isCollecting} onClick={() => openDialog(<BatchDialog kind="unpin" cids={[...cids]} onDone={onUnpinned} />)}>
+          <Button
+            isBlocked={isCollecting}
+            onClick={() => openDialog(<BatchDialog kind="unpin" selection={selection} onDone={onUnpinned} />)}
+          >
             {text.pin.unpin}
           </Button>
         </>

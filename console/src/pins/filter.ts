@@ -1,5 +1,5 @@
 import type { RequestOf } from '../api/client';
-import type { PinCopyState, PinOrder } from '../api/schema';
+import type { PinCopyState, PinStatus } from '../api/schema';
 
 export type PinFilter = RequestOf<'PinService/ListPins'>;
 
@@ -11,18 +11,41 @@ const STATES = new Map<string, PinCopyState[]>([
   ['away', ['PIN_COPY_STATE_UNREACHABLE']],
 ]);
 
-const ORDERS = new Map<string, PinOrder>([
-  ['newest', 'PIN_ORDER_NEWEST'],
-  ['oldest', 'PIN_ORDER_OLDEST'],
-  ['name', 'PIN_ORDER_NAME'],
-  ['expiry', 'PIN_ORDER_EXPIRY'],
+const ORDERS = new Map<string, PinFilter>([
+  ['newest', { order: 'PIN_ORDER_NEWEST' }],
+  ['oldest', { order: 'PIN_ORDER_OLDEST' }],
+  ['name', { order: 'PIN_ORDER_NAME' }],
+  ['name-desc', { order: 'PIN_ORDER_NAME', reverse: true }],
+  ['expiry', { order: 'PIN_ORDER_EXPIRY' }],
+  ['expiry-desc', { order: 'PIN_ORDER_EXPIRY', reverse: true }],
+  ['cid', { order: 'PIN_ORDER_CID' }],
+  ['cid-desc', { order: 'PIN_ORDER_CID', reverse: true }],
+]);
+
+export type Rank = (status: PinStatus) => number;
+
+// Sizes and copies are not part of the pinset, so the peer has no index for them and the page sorts by itself.
+const RANKS = new Map<string, Rank>([
+  ['size', (status) => Number(status.sizeBytes)],
+  ['size-desc', (status) => -Number(status.sizeBytes)],
+  ['copies', (status) => status.goodCopies],
+  ['copies-desc', (status) => -status.goodCopies],
 ]);
 
 /** Returns the order that the URL selects. A search is several times faster unsorted. */
 export const getOrder = ({ order, query, status }: Record<string, string>) => order ?? (query || status ? 'any' : 'newest');
 
+/** Returns the sort key for an order that the page has to make by itself. */
+export const getRank = (order: string) => RANKS.get(order);
+
 export function toFilter(parameters: Record<string, string>): PinFilter {
   const { query = '', status = '', peer, owner } = parameters;
-  const search = query.endsWith('*') ? { namePrefix: query.slice(0, -1) } : { query };
-  return { ...search, peer, owner, states: STATES.get(status), order: ORDERS.get(getOrder(parameters)) };
+  return {
+    ...(query.endsWith('*') ? { namePrefix: query.slice(0, -1) } : { query }),
+    ...ORDERS.get(getOrder(parameters)),
+    peer,
+    owner,
+    states: STATES.get(status),
+    health: status === 'degraded' ? ['PIN_HEALTH_DEGRADED', 'PIN_HEALTH_UNAVAILABLE'] : undefined,
+  };
 }

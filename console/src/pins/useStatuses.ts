@@ -2,7 +2,7 @@ import { useRef } from 'preact/hooks';
 import type { PinStatus } from '../api/schema';
 import { useCall } from '../state/useCall';
 
-const MAX_CIDS = 200;
+export const MAX_CIDS = 200;
 
 /** Keeps the statuses of the given pins fresh. Those already known stay while the list scrolls. */
 export function useStatuses(cids: string[]) {

@@ -20,7 +20,7 @@ const keyOf = ({ peer, status, cause }: FailureGroup) =>
 async function retry(only?: FailureGroup) {
   const { groups } = await call('OverviewService/ListFailures', { maxCids: 10_000 });
   const cids = groups.filter((group) => !only || keyOf(group) === keyOf(only)).flatMap((group) => group.cids);
-  await changePins('BatchRetryPins', [...new Set(cids)]);
+  await changePins('PinService/BatchRetryPins', [...new Set(cids)]);
 }
 
 const RetryButton = ({ group }: { group?: FailureGroup }) =>

@@ -1,4 +1,5 @@
 import type { CountedPin, PinHealth } from '../api/schema';
+import { links } from '../links';
 import { RepairDialog } from '../peers/RepairDialog';
 import { mayManage, overview, peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
@@ -29,8 +30,16 @@ export function PinsAtRisk({ health, title }: { health: PinHealth; title: string
   const interval = Number(overview.value?.pinCount) > 10_000 ? 60_000 : 5000;
   const list = useCall('CopyService/ListCopies', { health, pageSize: 10, pageToken: pages.token }, interval);
   const mayRepair = mayManage.value && health === 'PIN_HEALTH_DEGRADED';
+  const actions = (
+    <>
+      <a class="button" href={links.pins({ status: 'degraded' })}>
+        {text.problems.showPins}
+      </a>
+      {mayRepair && <Button onClick={() => openDialog(<RepairDialog />)}>{text.repair.open}</Button>}
+    </>
+  );
   return (
-    <Card title={title} actions={mayRepair && <Button onClick={() => openDialog(<RepairDialog />)}>{text.repair.open}</Button>}>
+    <Card title={title} actions={actions}>
       <Loaded query={list}>
         {({ pins }) => (
           <Table

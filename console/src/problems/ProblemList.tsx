@@ -4,6 +4,9 @@ import { findPeer, peerName, secondsSince } from '../state/cluster';
 import { text } from '../text';
 import { Notice } from '../ui/Status';
 import { UserText } from '../ui/UserText';
+import { RepairState } from './RepairState';
+
+const isOutage = ({ type }: Problem) => type === 'PROBLEM_TYPE_PEER_AWAY' || type === 'PROBLEM_TYPE_IPFS_DOWN';
 
 function describe({ type, count, message, peer: subject }: Problem) {
   const peer = findPeer(subject?.id);
@@ -13,6 +16,10 @@ function describe({ type, count, message, peer: subject }: Problem) {
   if (type === 'PROBLEM_TYPE_COPIES_FAILED') return text.problems.copiesFail(name, count);
   if (type === 'PROBLEM_TYPE_PEER_FULL' && peer?.space && Number(count) >= 100)
     return text.problems.full(name, peer.space.usedBytes, peer.space.capacityBytes);
+  if (type === 'PROBLEM_TYPE_PEER_FULL') return text.problems.nearlyFull(name, count);
+  if (type === 'PROBLEM_TYPE_PINS_UNAVAILABLE') return `${text.overview.verdicts.unavailable(count)}.`;
+  if (type === 'PROBLEM_TYPE_PINS_DEGRADED') return `${text.overview.verdicts.degraded(count)}.`;
+  if (type === 'PROBLEM_TYPE_TOO_FEW_PEERS') return text.problems.tooFewPeers(count);
   return <UserText>{message}</UserText>;
 }
 
@@ -30,7 +37,7 @@ function linkTo({ type, peer }: Problem) {
   return (
     location.pathname !== href && (
       <a class="button" href={href}>
-        <span>{peer ? text.problems.showPeer(peerName(peer.id, peer.name)) : text.problems.showPeers}</span>
+        {peer ? text.problems.showPeer : text.problems.showPeers}
       </a>
     )
   );
@@ -43,7 +50,8 @@ export function ProblemList({ problems }: { problems: Problem[] }) {
       {problems.map((problem) => (
         <li key={problem.type + problem.peer?.id}>
           <Notice tone={problem.severity === 'VERDICT_CRITICAL' ? 'bad' : 'warning'} actions={linkTo(problem)}>
-            {describe(problem)}
+            <p>{describe(problem)}</p>
+            {isOutage(problem) && <RepairState problem={problem} />}
           </Notice>
         </li>
       ))}

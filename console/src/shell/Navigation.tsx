@@ -3,7 +3,7 @@ import { Activity, LayoutDashboard, Pin, Server, TriangleAlert, Users } from 'lu
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
 import logo from '../logo.svg';
-import { mayManage, overview, peers, seesCluster } from '../state/cluster';
+import { mayManage, overview, peers, seesCluster, settings } from '../state/cluster';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 
@@ -22,6 +22,7 @@ export function Navigation() {
   const { path } = useLocation();
   const current = path === links.overview ? sections.value[0]?.href : path.split('/', 3).join('/');
   const problems = overview.value?.problems.length ?? 0;
+  const release = settings.value?.release;
   const local = peers.value.find((peer) => peer.local);
   return (
     <nav class="navigation">
@@ -38,7 +39,10 @@ export function Navigation() {
           )}
         </a>
       ))}
-      <small>{text.connection.through(local?.name || location.host)}</small>
+      <small>
+        <p>{text.connection.through(local?.name || location.host)}</p>
+        <p title={release}>{release?.split(' (')[0]}</p>
+      </small>
     </nav>
   );
 }

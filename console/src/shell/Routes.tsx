@@ -9,6 +9,7 @@ import { PeersPage } from '../peers/PeersPage';
 import { PinPage } from '../pin/PinPage';
 import { PinsPage } from '../pins/PinsPage';
 import { ProblemsPage } from '../problems/ProblemsPage';
+import { RemovedPinsPage } from '../removed/RemovedPinsPage';
 import { mayManage, mayPin, seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { Empty, Page } from '../ui/layout';
@@ -35,6 +36,7 @@ export const Routes = () => (
   <Router>
     <Route path={links.overview} component={seesCluster.value ? OverviewPage : PinsPage} />
     <Route path={links.pins()} component={PinsPage} />
+    <Route path={links.removedPins} component={seesCluster.value ? RemovedPinsPage : NoPage} />
     <Route path={`${links.pins()}/:cid`} component={PinPage} />
     <Route path={links.problems} component={seesCluster.value ? ProblemsPage : NoPage} />
     <Route path={links.peers} component={seesCluster.value ? PeersPage : NoPage} />

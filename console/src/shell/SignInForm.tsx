@@ -5,9 +5,11 @@ import { signIn } from '../api/session';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Failure } from '../ui/Failure';
-import { PasswordField, Segments, TextField } from '../ui/fields';
+import { PasswordField, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
 import { useAction } from '../ui/useAction';
+
+const KEY_PREFIX = 'cmk_';
 
 const sendWith = (Authorization: string, method: string, path: string) =>
   send(path, { method, headers: { Authorization }, signal: AbortSignal.timeout(60_000) });
@@ -24,27 +26,33 @@ async function checkKey(key: string) {
   return key;
 }
 
-export function SignInForm() {
-  const [way, setWay] = useState('password');
-  return (
-    <div class="stack">
-      <Segments label={text.signIn.way} options={text.signIn.ways} value={way} onChange={setWay} />
-      <Credentials key={way} isKey={way === 'key'} />
-    </div>
-  );
+/** Returns the token for a password or a key. A password may look like a key, so with a user name it is tried as both. */
+async function authenticate(user: string, secret: string) {
+  if (user && !secret.trim().startsWith(KEY_PREFIX)) return requestToken(user, secret);
+  try {
+    return await checkKey(secret.trim());
+  } catch (error) {
+    if (user && hasStatus(error, 401)) return requestToken(user, secret);
+    throw error;
+  }
 }
 
-function Credentials({ isKey }: { isKey: boolean }) {
+export function SignInForm() {
   const [user, setUser] = useState('');
   const [secret, setSecret] = useState('');
-  const { run, isBusy, error } = useAction(async () => signIn(await (isKey ? checkKey(secret.trim()) : requestToken(user, secret))));
+  const [rejection, setRejection] = useState('');
+  const { run, isBusy, error } = useAction(async () => {
+    const words = text.signIn;
+    setRejection(secret.trim().startsWith(KEY_PREFIX) ? words.wrongKey : user ? words.wrongPassword : words.missingUser);
+    signIn(await authenticate(user, secret));
+  });
   return (
     <form class="stack" onSubmit={run}>
-      {!isKey && <TextField label={text.signIn.user} autocomplete="username" required value={user} onChange={setUser} />}
-      <PasswordField label={isKey ? text.signIn.key : text.signIn.password} value={secret} onChange={setSecret} />
+      <TextField label={text.signIn.user} hint={text.signIn.userHint} autocomplete="username" value={user} onChange={setUser} />
+      <PasswordField label={text.signIn.secret} value={secret} onChange={setSecret} />
       {hasStatus(error, 401) ? (
         <Notice tone="bad" role="alert">
-          {isKey ? text.signIn.wrongKey : text.signIn.wrongPassword}
+          {rejection}
         </Notice>
       ) : (
         error && <Failure attempt={text.attempts.signIn} error={error} onRetry={run} />

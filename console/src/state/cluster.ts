@@ -20,6 +20,9 @@ export const mayPin = computed(() => !isFollower.value && (role.value === 'admin
 export const mayManage = computed(() => !isFollower.value && role.value === 'admin');
 export const peers = computed(() => overview.value?.peers ?? []);
 
+/** Whether the counts of healthy and degraded pins may no longer be true. */
+export const isCountOutdated = computed(() => connectionError.value !== undefined || overview.value?.countOutdated === true);
+
 export const findPeer = (id = '') => peers.value.find((peer) => peer.id === id);
 export const peerName = (id = '', known = '') => known || findPeer(id)?.name || shortId(id);
 export const peerColor = (id: string) =>

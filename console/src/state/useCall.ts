@@ -10,19 +10,22 @@ export interface Query<T> {
   reload: () => void;
 }
 
-/** Calls a method unless the request is false; with an interval, keeps the result fresh. The last result outlasts an error. */
-export function useCall<M extends Method>(method: M, request: RequestOf<M> | false, interval = 0): Query<ResponseOf<M>> {
-  const key = JSON.stringify(request);
-  const [state, setState] = useState<{ key?: string; data?: ResponseOf<M>; error?: Error }>({});
+/** Runs a task whenever its key changes; with an interval, keeps the result fresh. The last result outlasts an error. */
+export function useTask<T>(key: string, task: ((signal: AbortSignal) => Promise<T>) | false, interval = 0): Query<T> {
+  const [state, setState] = useState<{ key?: string; data?: T; error?: Error }>({});
   const [attempt, setAttempt] = useState(0);
   const isPaused = interval > 0 && !isActive.value;
   useEffect(() => {
-    if (request === false || isPaused) return;
+    if (task === false || isPaused) return;
     return poll(
-      async (signal) => setState({ key, data: await call(method, request, signal) }),
+      async (signal) => setState({ key, data: await task(signal) }),
       (error) => setState((last) => ({ key, data: last.key === key ? last.data : undefined, error: toError(error) })),
       interval,
     );
   }, [key, attempt, isPaused, token.value, interval > 0 && revision.value]);
   return { ...(state.key === key ? state : {}), reload: () => setAttempt(attempt + 1) };
 }
+
+/** Calls a method as such a task, unless the request is false. */
+export const useCall = <M extends Method>(method: M, request: RequestOf<M> | false, interval = 0): Query<ResponseOf<M>> =>
+  useTask(JSON.stringify(request), request !== false && ((signal) => call(method, request, signal)), interval);

@@ -7,7 +7,7 @@ import { closeDialog, InfoDialog, openDialog } from './Dialog';
 import { Failure } from './Failure';
 import { notify } from './Toast';
 
-type Props = ButtonProps & { attempt: string; action: () => Promise<unknown>; done: ComponentChildren };
+type Props = ButtonProps & { attempt: string; action: () => Promise<unknown>; done?: ComponentChildren };
 
 /** A button for a change that needs no question. */
 export function ActionButton({ attempt, action, done, ...button }: Props) {
@@ -17,7 +17,7 @@ export function ActionButton({ attempt, action, done, ...button }: Props) {
     setBusy(true);
     try {
       await action();
-      notify(done);
+      if (done) notify(done);
     } catch (error) {
       openDialog(
         <InfoDialog title={attempt}>
@@ -28,5 +28,5 @@ export function ActionButton({ attempt, action, done, ...button }: Props) {
     setBusy(false);
     refresh();
   }
-  return <Button {...button} isBlocked={isBusy} onClick={run} />;
+  return <Button {...button} isBlocked={isBusy || button.isBlocked} onClick={run} />;
 }

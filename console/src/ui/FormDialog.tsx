@@ -10,7 +10,6 @@ interface Props {
   children: ComponentChildren;
   attempt: string;
   confirm: string;
-  cancel?: string;
   isDangerous?: boolean;
   isBlocked?: boolean;
   action: () => Promise<unknown>;
@@ -19,7 +18,7 @@ interface Props {
 }
 
 /** Asks before a change, and stays open until it has succeeded or failed. */
-export function FormDialog({ title, children, attempt, confirm, cancel = text.cancel, isDangerous, isBlocked, action, onStop }: Props) {
+export function FormDialog({ title, children, attempt, confirm, isDangerous, isBlocked, action, onStop }: Props) {
   const { run, isBusy, error } = useAction(async () => {
     const own = currentDialog.value;
     await action();
@@ -35,7 +34,7 @@ export function FormDialog({ title, children, attempt, confirm, cancel = text.ca
             <Button onClick={onStop}>{text.stop}</Button>
           ) : (
             <Button isBlocked={isBusy} onClick={closeDialog}>
-              {cancel}
+              {text.cancel}
             </Button>
           )}
           <Button kind={isDangerous ? 'danger' : 'primary'} isBlocked={isBusy || isBlocked}>

@@ -5,21 +5,29 @@ import { text } from '../text';
 import { Button } from './Button';
 import { Notice } from './Status';
 
-const message = signal<ComponentChildren>(null);
+const message = signal<{ content: ComponentChildren; action: ComponentChildren } | null>(null);
 let timer: number | undefined;
 
-/** Confirms an action for some seconds. */
-export function notify(content: ComponentChildren) {
-  message.value = content;
+/** Confirms an action for some seconds. A message with a button stays long enough to reach that by keyboard. */
+export function notify(content: ComponentChildren, action?: ComponentChildren) {
+  message.value = content ? { content, action } : null;
   clearTimeout(timer);
-  if (content) timer = window.setTimeout(() => notify(null), 8000);
+  if (content) timer = window.setTimeout(() => notify(null), action ? 30_000 : 8000);
 }
 
 export const Toast = () => (
   <div class="toast" role="status">
     {message.value && (
-      <Notice tone="good" actions={<Button icon={X} kind="quiet" label={text.dismiss} onClick={() => notify(null)} />}>
-        {message.value}
+      <Notice
+        tone="good"
+        actions={
+          <>
+            {message.value.action}
+            <Button icon={X} kind="quiet" label={text.dismiss} onClick={() => notify(null)} />
+          </>
+        }
+      >
+        {message.value.content}
       </Notice>
     )}
   </div>

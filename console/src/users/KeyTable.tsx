@@ -18,7 +18,7 @@ const RevokeDialog = ({ id, label, user }: Key) => (
     title={text.keys.revokeTitle(label || id, user)}
     attempt={text.attempts.revoke}
     confirm={text.keys.revoke}
-    cancel={text.keep}
+   
     action={() => call('UserService/RevokeKey', { id })}
   >
     <p>{text.keys.revokeMeaning}</p>

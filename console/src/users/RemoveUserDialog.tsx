@@ -13,7 +13,6 @@ export function RemoveUserDialog({ user: { name, usedPins } }: { user: User }) {
       title={text.users.removeTitle(name)}
       attempt={text.attempts.remove}
       confirm={text.users.remove}
-      cancel={text.keep}
       action={() => call('UserService/DeleteUser', { name, unpin, keepPins: !unpin })}
     >
       <p>{text.users.removeMeaning}</p>

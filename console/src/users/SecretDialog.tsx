@@ -18,8 +18,8 @@ export function SecretDialog({ created: { key, secret, unprotectedPeers } }: { c
     <InfoDialog title={text.keys.createTitle(key?.user ?? '')}>
       <Notice tone="warning">{text.keys.once}</Notice>
       <div class="field">
-        <h3>{text.signIn.key}</h3>
-        <Copyable name={text.signIn.key} value={secret} />
+        <h3>{text.keys.key}</h3>
+        <Copyable name={text.keys.key} value={secret} />
       </div>
       <div class="field">
         <h3>{text.keys.forKubo}</h3>

@@ -32,7 +32,7 @@ export function UserDialog({ user }: { user?: User }) {
 
   return (
     <FormDialog
-      title={user ? text.users.changeTitle(user.name) : text.users.create}
+      title={user ? text.users.editTitle(user.name) : text.users.create}
       attempt={text.attempts.save}
       confirm={text.save}
       action={save}

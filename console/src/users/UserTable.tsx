@@ -17,7 +17,7 @@ export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: bo
   const actions = (user: User) => (
     <>
       <Button onClick={() => openDialog(<KeyDialog user={user.name} isFirst={isFirstKey} />)}>{text.keys.create}</Button>
-      <Button onClick={() => openDialog(<UserDialog user={user} />)}>{text.change}</Button>
+      <Button onClick={() => openDialog(<UserDialog user={user} />)}>{text.edit}</Button>
       <Button onClick={() => openDialog(<RemoveUserDialog user={user} />)}>{text.users.remove}</Button>
     </>
   );

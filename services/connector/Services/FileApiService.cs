@@ -9,6 +9,9 @@ namespace Cluster.Connector.Services;
 /// <summary>The contract <c>FileService</c>.</summary>
 public sealed class FileApiService(KuboClient kubo, IHostApplicationLifetime application) : FileService.FileServiceBase
 {
+    // The texts for a name that a directory lacks, a path into a file, and a key or an index that other data lacks.
+    private static readonly string[] PathErrors = ["no link named", "wrong kind", "key not found", "invalid segment"];
+
     /// <inheritdoc/>
     public override Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<ReadFileResponse> responseStream, ServerCallContext context) =>
@@ -50,10 +53,10 @@ public sealed class FileApiService(KuboClient kubo, IHostApplicationLifetime app
         return response;
     }
 
-    // Kubo tells its errors apart by their texts only. The second text is that of a path that leads into a file.
+    // Kubo tells its errors apart by their texts only.
     private static Status? ToStatus(string message, string path) => message switch
     {
-        _ when message.Contains("no link named", StringComparison.Ordinal) || message.Contains("wrong kind", StringComparison.Ordinal) =>
+        _ when Array.Exists(PathErrors, text => message.Contains(text, StringComparison.Ordinal)) =>
             new(StatusCode.NotFound, $"the pin has no file or directory \"{path}\""),
         "this dag node is a directory" =>
             new(StatusCode.FailedPrecondition, "this is a directory: list it, name a file in it, or read it as an archive"),

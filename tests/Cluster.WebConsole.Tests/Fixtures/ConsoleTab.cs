@@ -86,15 +86,14 @@ public sealed class ConsoleTab : IAsyncDisposable
 
     public async Task SearchAsync(string text)
     {
-        await TypeAsync("Find a CID, a name or key=value", text);
+        await TypeAsync("Search by CID, name or key=value", text);
         await Page.Keyboard.PressAsync("Enter");
     }
 
     public async Task SignInAsync(string key)
     {
         ExpectedErrors.Add("status of 401");
-        await PressAsync("With a key");
-        await TypeAsync("Key", key);
+        await TypeAsync("Password or key", key);
         await PressAsync("Sign in");
         await Page.Locator("nav").WaitForAsync();
     }

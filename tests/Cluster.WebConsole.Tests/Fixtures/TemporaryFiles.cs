@@ -15,6 +15,19 @@ internal sealed class TemporaryFiles : IDisposable
         return file.FullName;
     }
 
+    /// <summary>Adds a small web site whose page and image would change their title if they could run, and returns its CID.</summary>
+    public async Task<string> AddSiteAsync(ClusterFixture fixture)
+    {
+        const string script = "<script>document.title = 'ran'</script>";
+        Create("site/video.bin", 700_000);
+        await File.WriteAllTextAsync(Create("site/index.html"), $"<title>Home</title>\r\n<h1>Grüße</h1>\r\n{script}");
+        await File.WriteAllTextAsync(Create("site/img/50% ü#?.txt"), "odd name", System.Text.Encoding.Unicode);
+        await File.WriteAllTextAsync(
+            Create("site/img/logo.svg"),
+            $"<svg xmlns='http://www.w3.org/2000/svg' width='80' height='80'><circle cx='40' cy='40' r='40' fill='teal'/>{script}</svg>");
+        return await AddWithCtlAsync(fixture, "site");
+    }
+
     /// <summary>Adds a directory with the command line, and returns its CID.</summary>
     public async Task<string> AddWithCtlAsync(ClusterFixture fixture, string directory)
     {

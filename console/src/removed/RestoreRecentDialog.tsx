@@ -11,7 +11,7 @@ import { PinLink } from '../ui/values';
 
 const MAX_EXAMPLES = 5;
 
-export function RestoreDialog() {
+export function RestoreRecentDialog() {
   const [maxAge, setMaxAge] = useState('900s');
   const [progress, setProgress] = useState('');
   const preview = useCall('RemovedPinService/ListRemovedPins', { maxAge, pageSize: 1000 });
@@ -31,7 +31,7 @@ export function RestoreDialog() {
 
   return (
     <FormDialog
-      title={text.restore.open}
+      title={text.restore.recent}
       attempt={text.attempts.restore}
       confirm={text.restore.start}
       isBlocked={!preview.data?.removedPins.length}

@@ -1,0 +1,34 @@
+import { call } from '../api/client';
+import type { Pin } from '../api/schema';
+import { isLoopback } from '../links';
+import { settings } from '../state/cluster';
+
+/** Returns whether a pin holds all of its content. A direct pin holds only the root, and a shard only some blocks. */
+export const hasContent = ({ type, maxDepth }: Pin) => type === 'PIN_TYPE_META' || (type === 'PIN_TYPE_DATA' && maxDepth !== 0);
+
+/** Returns the links to some content on the configured IPFS gateways. */
+export const getGatewayLinks = (cid: string, path = '') =>
+  (settings.value?.gateways ?? [])
+    .filter((gateway) => /^https?:\/\//i.test(gateway))
+    .map((gateway) => `${gateway.replace(/\/+$/, '')}/ipfs/${[cid, ...splitPath(path)].map(encodeURIComponent).join('/')}`);
+
+/** Returns a gateway link that this browser can open. A gateway has an origin of its own, so a web site works there. */
+export const findSiteLink = (cid: string, path = '') =>
+  getGatewayLinks(cid, path).find((link) => !isLoopback(link) || isLoopback(location.href));
+
+export const splitPath = (path: string) => path.split('/').filter(Boolean);
+
+/** Asks the peer for a link that works without the session's token. Links expire, so each click gets a new one. */
+export const createLink = (cid: string, path = '') => call('ContentService/CreateContentLink', { cid, path });
+
+/** Lets the browser save the content. It streams to the disk, so its size does not matter. */
+export function save(url: string) {
+  Object.assign(document.createElement('a'), { href: `${url}&download=true`, download: '' }).click();
+}
+
+export function openTab(url: string) {
+  // With "noopener" the result would not tell whether a pop-up blocker has stepped in.
+  const tab = open(url, '_blank');
+  if (tab) tab.opener = null;
+  else location.assign(url);
+}

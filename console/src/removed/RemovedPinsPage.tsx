@@ -1,0 +1,124 @@
+import { ArchiveRestore, Undo2 } from 'lucide';
+import { useState } from 'preact/hooks';
+import type { Pin, RemovedPin } from '../api/schema';
+import { shortId, visible } from '../format';
+import { mayManage } from '../state/cluster';
+import { useCall } from '../state/useCall';
+import { useUrlQuery } from '../state/useUrlQuery';
+import { text } from '../text';
+import { ActionButton } from '../ui/ActionButton';
+import { Button } from '../ui/Button';
+import { openDialog } from '../ui/Dialog';
+import { Checkbox, TextField } from '../ui/fields';
+import { Loaded } from '../ui/Loaded';
+import { Empty, Page } from '../ui/layout';
+import { Pager, usePages } from '../ui/Pager';
+import { Table } from '../ui/Table';
+import { UserText } from '../ui/UserText';
+import { PinLink, Time } from '../ui/values';
+import { RestoreRecentDialog } from './RestoreRecentDialog';
+import { restorePins } from './restorePins';
+
+type Row = RemovedPin & { pin: Pin };
+
+// Sharded content is restored through its root, which brings the parts back with it.
+const isRestorable = (removed: RemovedPin): removed is Row =>
+  removed.pin?.type === 'PIN_TYPE_DATA' || removed.pin?.type === 'PIN_TYPE_META';
+
+interface TableProps {
+  rows: Row[];
+  chosen: ReadonlySet<string>;
+  onChoose: (rows: Row[], isChosen: boolean) => void;
+}
+
+const RemovedTable = ({ rows, chosen, onChoose }: TableProps) => (
+  <Table
+    rows={rows}
+    rowKey={({ pin }) => pin.cid}
+    columns={[
+      {
+        title: text.columns.name,
+        cell: (row) => (
+          <div class="choosable">
+            {mayManage.value && (
+              <Checkbox
+                hidesLabel
+                label={text.pins.select(visible(row.pin.name.slice(0, 200)) || row.pin.cid)}
+                value={chosen.has(row.pin.cid)}
+                onChange={(isOn) => onChoose([row], isOn)}
+              />
+            )}
+            <PinLink cid={row.pin.cid} name={row.pin.name} />
+          </div>
+        ),
+      },
+      { title: text.columns.cid, cell: ({ pin }) => <code title={pin.cid}>{shortId(pin.cid)}</code> },
+      rows.some(({ remover }) => remover) && { title: text.restore.remover, cell: ({ remover }) => <UserText>{remover}</UserText> },
+      { title: text.restore.removed, cell: ({ removeTime }) => <Time isInList value={removeTime} /> },
+    ]}
+  />
+);
+
+export function RemovedPinsPage() {
+  const [{ filter = '' }, setQuery] = useUrlQuery();
+  const pages = usePages();
+  const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  // A filter can cost the peer a pass over all removals.
+  const request = { query: filter, newestFirst: true, pageSize: 100, pageToken: pages.token };
+  const list = useCall('RemovedPinService/ListRemovedPins', request, filter ? 120_000 : 15_000);
+  const rows = list.data?.removedPins.filter(isRestorable) ?? [];
+
+  function choose(changed: Row[], isChosen: boolean) {
+    const next = new Set(chosen);
+    for (const { pin } of changed) next[isChosen ? 'add' : 'delete'](pin.cid);
+    setChosen(next);
+  }
+
+  function search(typed: string) {
+    pages.setTokens([]);
+    setQuery({ filter: typed }, true);
+  }
+
+  return (
+    <Page
+      title={text.restore.title}
+      actions={mayManage.value && <Button onClick={() => openDialog(<RestoreRecentDialog />)}>{text.restore.open}</Button>}
+    >
+      <p class="muted">{text.restore.meaning}</p>
+      <div class="card">
+        <div class="toolbar row apart">
+          <TextField hidesLabel label={text.restore.filter} placeholder={text.restore.filter} value={filter} onChange={search} />
+          {mayManage.value && (
+            <div class="row">
+              <Checkbox
+                label={text.restore.selectPage}
+                value={rows.length > 0 && rows.every(({ pin }) => chosen.has(pin.cid))}
+                onChange={(isOn) => choose(rows, isOn)}
+              />
+              <ActionButton
+                kind="primary"
+                icon={Undo2}
+                isBlocked={chosen.size === 0}
+                attempt={text.attempts.restore}
+                action={() => restorePins([...chosen]).finally(() => setChosen(new Set()))}
+                done={text.restore.done(chosen.size, 0)}
+              >
+                {text.restore.restoreSelected(chosen.size)}
+              </ActionButton>
+            </div>
+          )}
+        </div>
+        <Loaded query={list}>
+          {({ nextPageToken }) =>
+            rows.length > 0 || nextPageToken ? (
+              <RemovedTable rows={rows} chosen={chosen} onChoose={choose} />
+            ) : (
+              <Empty icon={ArchiveRestore}>{filter ? text.restore.noMatch : text.restore.none}</Empty>
+            )
+          }
+        </Loaded>
+        <Pager pages={pages} next={list.data?.nextPageToken} />
+      </div>
+    </Page>
+  );
+}

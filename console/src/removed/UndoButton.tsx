@@ -1,0 +1,34 @@
+import { Undo2 } from 'lucide';
+import { sendBatches, throwIfFailed } from '../api/batches';
+import { call } from '../api/client';
+import type { Pin } from '../api/schema';
+import { mayManage } from '../state/cluster';
+import { text } from '../text';
+import { ActionButton } from '../ui/ActionButton';
+import { restorePins } from './restorePins';
+
+interface Props {
+  cids: string[];
+  /** The pins as they were. Only administrators may restore, so other users pin their content again with these options. */
+  known: ReadonlyMap<string, Pin>;
+  onDone?: () => void;
+}
+
+async function pinAgain(cids: string[], known: Props['known']) {
+  const toRequest = (cid: string) => {
+    const { name, metadata, minCopies, maxCopies, expireTime, origins, maxDepth } = known.get(cid) ?? {};
+    return { cid, options: { name, metadata, minCopies, maxCopies, expireTime, origins, direct: maxDepth === 0 } };
+  };
+  throwIfFailed(await sendBatches(cids, (part) => call('PinService/BatchCreatePins', { requests: part.map(toRequest) })));
+}
+
+/** Takes back an unpin that was just made. */
+export function UndoButton({ cids, known, onDone }: Props) {
+  if (cids.length === 0 || !(mayManage.value || cids.every((cid) => known.has(cid)))) return null;
+  const undo = () => (mayManage.value ? restorePins(cids) : pinAgain(cids, known)).finally(onDone);
+  return (
+    <ActionButton icon={Undo2} attempt={text.attempts.restore} action={undo} done={text.restore.done(cids.length, 0)}>
+      {text.restore.undo}
+    </ActionButton>
+  );
+}
