@@ -70,6 +70,8 @@ public sealed partial class TaskTests
         {
             await holder.Ipfs.RestartAsync();
             await fixture.Cluster.ConnectDaemonsAsync();
+            await Peer.WaitAsync("PeerService/ListPeers", null, list =>
+                list["peers"]!.AsArray().All(peer => (string?)peer!["state"] == "PEER_STATE_PRESENT"));
         }
     }
 
@@ -121,6 +123,7 @@ public sealed partial class TaskTests
         var cid = await holder.Ipfs.AddFileAsync(file, "&pin=false");
         var options = new { name, minCopies = 1, preferredPeers = new[] { holder.Id } };
         await Peer.CallAsync("PinService/CreatePin", new { cid, options, wait = new { } });
+        await Peer.WaitAsync("PinService/GetPin", new { cid }, pin => (string?)pin["status"]!["sizeBytes"] != "0");
         return cid;
     }
 }

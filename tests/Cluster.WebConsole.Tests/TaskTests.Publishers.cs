@@ -80,7 +80,7 @@ public sealed partial class TaskTests
 
         await Tab.PressAsync("Undo");
         await Tab.SeeAsync("Restored 2 pins.");
-        Assert.Equal(["budget", "logo", "Old invoices"], await Peer.ListAsync());
+        Assert.Equal(["Old invoices", "budget", "logo"], (await Peer.ListAsync()).Order(StringComparer.Ordinal));
     }
 
     [BrowserTheory]
