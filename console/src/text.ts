@@ -294,7 +294,9 @@ export const text = {
   addMachine: {
     title: 'Add a machine',
     invite: 'Run this on a machine that is already in the cluster:',
-    join: 'It prints a command. Install Cluster.Micro on the new machine and run that command there. Keep the command secret: anyone who has it can join the cluster.',
+    join:
+      'It prints a command. Install Cluster.Micro on the new machine and run that command there. ' +
+      'Keep the command secret: anyone who has it can join the cluster.',
     copies: 'Pins that are stored on all peers are then copied to the new machine. For other pins, raise the number of copies with Edit.',
   },
 
@@ -304,7 +306,8 @@ export const text = {
     title: (peer: string) => rich`Drain peer ${peer}?`,
     plan: (count: number, size: Count, free: number) =>
       count > 0
-        ? `This moves ${pins(count)} (${bytes(size)}) to the other peers, which have ${bytes(free)} free. No copy is removed before its replacement is complete.`
+        ? `This moves ${pins(count)} (${bytes(size)}) to the other peers, which have ${bytes(free)} free. ` +
+          'No copy is removed before its replacement is complete.'
         : 'There is nothing to move. While it drains, the peer accepts only pins that are stored on all peers.',
   },
 
@@ -443,7 +446,8 @@ export const text = {
     retained: 'Kept until the new copies on other peers are verified.',
     unpinTitle: (name: string) => rich`Unpin ${name}?`,
     unpinMeaning: (count: number) =>
-      `The cluster will stop keeping ${count === 1 ? 'its only copy' : `its ${copies(count)}`}, and may delete the content at the next garbage collection.`,
+      `The cluster will stop keeping ${count === 1 ? 'its only copy' : `its ${copies(count)}`}, ` +
+      'and may delete the content at the next garbage collection.',
     unpinned: (name: string) => named`Unpinned ${name}.`,
     ownersLose: (owners: string[]) => named`This also removes the pins of ${list(owners)}.`,
   },
@@ -496,7 +500,8 @@ export const text = {
     clear: 'Clear',
     cids: 'Or pin content that is already on IPFS',
     cidsHint:
-      'Enter one CID, path or link per line, optionally followed by a name, or paste a table with a "cid" column. Pinning a CID again replaces its name and options.',
+      'Enter one CID, path or link per line, optionally followed by a name, or paste a table with a "cid" column. ' +
+      'Pinning a CID again replaces its name and options.',
     emptyList: 'The list contains no CIDs.',
     longLine: (line: number, max: number) => `Line ${line} has more than ${number(max)} characters. Enter one CID per line.`,
     unclearLine: (line: number) =>
@@ -582,7 +587,8 @@ export const text = {
     recent: 'Restore all recently removed pins',
     undo: 'Undo',
     meaning:
-      'Restoring brings back the name and options of a pin. If the peers have already deleted its content, they must find it on the IPFS network again.',
+      'Restoring brings back the name and options of a pin. ' +
+      'If the peers have already deleted its content, they must find it on the IPFS network again.',
     filter: 'Filter by name or CID',
     none: 'No pins were removed recently.',
     noMatch: 'No removed pin matches this filter.',

@@ -18,7 +18,6 @@ const RevokeDialog = ({ id, label, user }: Key) => (
     title={text.keys.revokeTitle(label || id, user)}
     attempt={text.attempts.revoke}
     confirm={text.keys.revoke}
-   
     action={() => call('UserService/RevokeKey', { id })}
   >
     <p>{text.keys.revokeMeaning}</p>
