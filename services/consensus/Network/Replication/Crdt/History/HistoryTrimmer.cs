@@ -3,68 +3,113 @@ using Crdt;
 
 namespace Cluster.Consensus.CrdtReplication;
 
-/// <summary>Keeps the blocks within <see cref="CrdtOptions.MaxHistoryBytes"/>, unless a trusted peer needs them all.</summary>
-internal sealed class HistoryTrimmer(HistoryDependencies dependencies, IStateExchange protocol)
+/// <summary>
+/// Deletes the oldest nodes of the CRDT's history at intervals, so that the rest fits into <see cref="CrdtOptions.MaxHistoryBytes"/>. The
+/// pinset does not change by that. A peer that still needs deleted nodes merges this peer's whole state instead.
+/// </summary>
+internal sealed class HistoryTrimmer(HistoryDependencies dependencies, IStateExchange stateExchange)
 {
-    /// <summary>Intervals after the start in which the members become known.</summary>
+    /// <summary>The number of intervals before the first round. The members must be known by then, because some may forbid it.</summary>
     private const int StartIntervals = 4;
 
+    /// <summary>The deleted bytes that justify a compaction once nothing more is being deleted.</summary>
     private const long MinIdleCompactionBytes = 256 << 10;
+
+    /// <summary>The same while every round deletes more, so that a compaction would soon have to be repeated.</summary>
     private const long MinBusyCompactionBytes = 64 << 20;
 
     private readonly long _maxBytes = dependencies.Options.MaxHistoryBytes;
-    private string _blockers = "";
-    private ulong _lastHeight;
-    private long _uncompactedBytes;
+    private string _loggedBlockers = "";
+    private ulong _heightAtLastRound;
+    private long _deletedSinceCompaction;
 
+    /// <summary>Runs until it is cancelled, or returns at once if the history has no limit.</summary>
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
-        for (var intervals = StartIntervals; _maxBytes > 0; intervals = 1)
+        if (_maxBytes <= 0)
+            return;
+        var interval = dependencies.Options.HistoryInterval;
+        var delay = interval * StartIntervals;
+        while (true)
         {
             try
             {
-                await Task.Delay(dependencies.Options.HistoryInterval * intervals, dependencies.TimeProvider, cancellationToken);
-                if (await MayTrimAsync(cancellationToken))
-                    await TrimAsync(cancellationToken);
+                await Task.Delay(delay, dependencies.TimeProvider, cancellationToken);
+                if (await MayDeleteAsync(cancellationToken))
+                {
+                    var deletedBytes = await DeleteOldestNodesAsync(cancellationToken);
+                    CompactIfWorthwhile(deletedBytes, cancellationToken);
+                }
             }
-            catch (Exception e)
+            catch (Exception error)
             {
                 if (cancellationToken.IsCancellationRequested)
                     return;
-                HistoryLog.NotTrimmed(dependencies.Logger, e.Message);
+                HistoryLog.NotTrimmed(dependencies.Logger, error.Message);
             }
+
+            delay = interval;
         }
     }
 
-    private async Task<bool> MayTrimAsync(CancellationToken cancellationToken)
+    /// <summary>Returns whether no trusted peer depends on the old nodes at the moment.</summary>
+    private async Task<bool> MayDeleteAsync(CancellationToken cancellationToken)
     {
+        // Peers of older versions cannot merge a state, so they can catch up only from the complete history.
         var blockers = string.Join(", ", await dependencies.LegacyPeers.FindBlockersAsync(cancellationToken));
-        if (blockers.Length > 0 && blockers != _blockers)
+        var hasBlockers = blockers.Length > 0;
+        if (hasBlockers && blockers != _loggedBlockers)
             HistoryLog.LimitRests(dependencies.Logger, blockers);
-        _blockers = blockers;
-        if (!protocol.IsServingTrustedPeer)
-            return blockers.Length == 0;
-        HistoryLog.TrimDelayed(dependencies.Logger);
-        return false;
+        _loggedBlockers = blockers;
+
+        // A peer that is receiving the state will then need the nodes that were written during the transfer.
+        if (stateExchange.IsServingTrustedPeer)
+        {
+            HistoryLog.TrimDelayed(dependencies.Logger);
+            return false;
+        }
+
+        return !hasBlockers;
     }
 
-    private async Task TrimAsync(CancellationToken cancellationToken)
+    /// <summary>Deletes nodes until the history fits its limit or only recent ones are left, and returns their bytes.</summary>
+    private async Task<long> DeleteOldestNodesAsync(CancellationToken cancellationToken)
     {
-        var (store, before) = (dependencies.Store, _uncompactedBytes);
-        var set = new CrdtStoreReader(store);
+        // Nodes that were written since the last round stay even beyond the limit. Other peers may still be fetching them, and would have
+        // to merge the whole state after every burst of writes.
+        var firstKeptHeight = _heightAtLastRound;
+        _heightAtLastRound = dependencies.Writer.Height;
 
-        // The nodes of the last interval stay, so that a burst does not make the other peers merge the state.
-        (var below, _lastHeight) = (_lastHeight, dependencies.Writer.Height);
-        for (var deleted = 1L; deleted > 0 && BlockHistory.Read(set).Bytes > _maxBytes; _uncompactedBytes += deleted)
-            await dependencies.Writer.RunAsync((core, keys, _) => deleted = core.Trim(keys, _maxBytes, below), cancellationToken);
-        var isIdle = _uncompactedBytes == before;
-        if (!isIdle)
-            HistoryLog.Trimmed(dependencies.Logger, _uncompactedBytes - before, below);
+        var store = new CrdtStoreReader(dependencies.Store);
+        long deletedBytes = 0;
+        while (BlockHistory.Read(store).Bytes > _maxBytes)
+        {
+            // Each transaction deletes a bounded batch, so that pins are committed in between.
+            long batchBytes = 0;
+            await dependencies.Writer.RunAsync(
+                (crdt, transaction, _) => batchBytes = crdt.Trim(transaction, _maxBytes, firstKeptHeight), cancellationToken);
+            if (batchBytes == 0)
+                break;
+            deletedBytes += batchBytes;
+            _deletedSinceCompaction += batchBytes;
+        }
 
-        // A compaction rewrites the blocks that stay, so it waits until it frees a fair share.
-        if (_uncompactedBytes < Math.Max(_maxBytes / 2, isIdle ? MinIdleCompactionBytes : MinBusyCompactionBytes))
+        if (deletedBytes > 0)
+            HistoryLog.Trimmed(dependencies.Logger, deletedBytes, firstKeptHeight);
+        return deletedBytes;
+    }
+
+    /// <summary>
+    /// Returns the space of deleted nodes to the file system. RocksDB does that only by rewriting the nodes that stay, so this waits until
+    /// at least half as much has been deleted as the history may hold.
+    /// </summary>
+    private void CompactIfWorthwhile(long deletedInThisRound, CancellationToken cancellationToken)
+    {
+        var minBytes = deletedInThisRound == 0 ? MinIdleCompactionBytes : MinBusyCompactionBytes;
+        if (_deletedSinceCompaction < Math.Max(_maxBytes / 2, minBytes))
             return;
-        _uncompactedBytes = 0;
+        _deletedSinceCompaction = 0;
+        var store = dependencies.Store;
         foreach (var prefix in MerkleCrdt.GetHistoryPrefixes())
         {
             cancellationToken.ThrowIfCancellationRequested();
