@@ -199,6 +199,19 @@ public sealed class SupervisionTests
         Assert.Equal(0, await run.ExitAsync());
     }
 
+    [Theory]
+    [InlineData("true", 1)]
+    [InlineData("false", 0)]
+    public async Task A_stop_ends_with_1_only_if_a_departure_has_failed(string leaves, int exitCode)
+    {
+        var folder = await ServiceProcessFixture.InitialisedAsync();
+        await using var run = ServiceProcessFixture.Start(
+            folder, ["daemon"], new() { ["STUB_CONSENSUS"] = "fail", ["CLUSTER_LEAVEONSHUTDOWN"] = leaves });
+        await run.ReadyAsync();
+        run.Signal(ServiceProcessFixture.SigTerm);
+        Assert.Equal(exitCode, await run.ExitAsync());
+    }
+
     [Fact]
     public async Task The_second_signal_warns_and_the_third_kills_all_services()
     {
