@@ -15,7 +15,7 @@ public static class IdempotentMethods
     [
         "grpc.health.v1.Health",
         .. Qualify(Internal, "AccessService", "CensusService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
-        .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "GraceService", "HealingService", "JournalService", "Monitor"),
+        .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
         .. Qualify(Internal, "SetupService", "SigningService", "SizeService", "State", "Tracker"),
         .. Qualify(Public, "EventService"),
@@ -31,6 +31,7 @@ public static class IdempotentMethods
         // The gateway chooses the ID of a new request, so a repetition writes the same one.
         .. Qualify(Internal + "PinningService/", "Add", "Get", "Replace", "Remove", "List"),
         .. Qualify(Internal + "PlacementService/", "StartOrder", "CancelOrder", "ListOrders", "MovePin", "SurveyMoves"),
+        .. Qualify(Internal + "GraceService/", "EndGrace"),
         .. Qualify(Internal + "UndoService/", "ListRemoved"),
         .. Qualify(Public + "UserService/", "GetCaller", "ListUsers", "UpdateUser", "ListKeys"),
         .. Qualify(Public + "WebhookService/", "ListWebhooks"),

@@ -19,8 +19,8 @@ internal sealed class GarbageCollector(KuboClient client, FetchGate fetches, Tim
     {
         using var pause = await fetches.PauseAsync(cancellationToken);
 
-        // A raw block is whole or absent. This also removes the link of a collection that a crash has cut off.
-        Cid[] roots = [.. pause.Interrupted.Where(static cid => cid.Codec != Multicodec.Raw)];
+        // Without any root, this still removes the link of a collection that a crash has cut off.
+        Cid[] roots = [.. pause.Interrupted];
         await KeepAsync(roots, cancellationToken);
         try
         {

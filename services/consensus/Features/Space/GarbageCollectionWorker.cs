@@ -9,7 +9,8 @@ public sealed class GarbageCollectionWorker(
     ClusterOptions options,
     CollectionTurn turn,
     V1.Connector.ConnectorClient connector,
-    V1.GraceService.GraceServiceClient tracker,
+    V1.Tracker.TrackerClient tracker,
+    V1.GraceService.GraceServiceClient grace,
     TimeProvider timeProvider,
     Random random,
     ILogger logger) : IWorker
@@ -33,7 +34,9 @@ public sealed class GarbageCollectionWorker(
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         var space = await ReadSpaceAsync(cancellationToken);
-        var isDue = _planner.IsCollectionDue(space, Now);
+
+        // The blocks of a queued pin may be stored here without a pin yet. Only a lack of space is worth the risk of deleting them.
+        var isDue = _planner.IsCollectionDue(space, Now) && (space.IsShort || !await HasQueuedPinsAsync(cancellationToken));
 
         // The random pause separates peers that have claimed the turn at the same moment.
         if (isDue && !await turn.TryRunAsync(async () => space = await CollectAsync(space, cancellationToken), cancellationToken))
@@ -49,6 +52,13 @@ public sealed class GarbageCollectionWorker(
         using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
         var stat = await connector.RepoStatAsync(new V1.Empty(), cancellationToken: deadline.Token);
         return new RepoSpace(ToLong(stat.RepoSize), ToLong(stat.StorageMax), ToLong(stat.WantedBytes), ToLong(stat.Unpins));
+    }
+
+    private async Task<bool> HasQueuedPinsAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
+        var queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: deadline.Token);
+        return queue.PinQueued + queue.UnexpectedlyUnpinned > 0;
     }
 
     /// <returns>The space after the collection.</returns>
@@ -98,7 +108,7 @@ public sealed class GarbageCollectionWorker(
     {
         using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
         var request = new V1.EndOldestGraceRequest { Bytes = (ulong)bytes, RepoSize = (ulong)space.Size };
-        var response = await tracker.EndOldestGraceAsync(request, cancellationToken: deadline.Token);
+        var response = await grace.EndOldestGraceAsync(request, cancellationToken: deadline.Token);
         _planner.OnGraceEnded(space, ToLong(response.Ended), ToLong(response.Bytes), Now);
         if (response.Ended > 0)
             SpaceLog.GraceEnded(logger, space.Room, response.Ended);

@@ -15,6 +15,7 @@ internal static class SpaceRegistration
             return;
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.Connector.ConnectorClient(channel));
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.GraceService.GraceServiceClient(channel));
+        services.AddServiceClient(ServiceName.Tracker, static channel => new V1.Tracker.TrackerClient(channel));
         services.AddSingleton<CollectionTurn>();
         services.AddPeerHandler(CollectionTurn.Method, static provider => provider.GetRequiredService<CollectionTurn>().HandleAsync);
         services.AddWorker<GarbageCollectionWorker>();
