@@ -162,7 +162,8 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
         var (wanted, got) = (Lines(text), Lines(response.Body));
 
         // A file without a name is reported under its CID, as by Kubo. The directory that wraps it keeps the empty name.
-        if (exchange.RequestBytes.AsSpan().IndexOf("filename=\"\""u8) >= 0
+        var request = Encoding.Latin1.GetString(exchange.RequestBytes);
+        if ((request.Contains("filename=\"\"", StringComparison.Ordinal) || !request.Contains("filename", StringComparison.Ordinal))
             && wanted.OfType<JsonObject>().FirstOrDefault(line => line["Hash"] is not null) is { } file && (string?)file["Name"] == "")
         {
             file["Name"] = (string?)file["Hash"];

@@ -14,10 +14,15 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     private readonly TestPeer _peer = new();
     private readonly UserAdministration _users;
     private V1.Caller? _caller;
+    private readonly PeerRpc.FakePeersetConsensus _peerset;
     private bool _checksKeys = true;
 
-    public UserAdministrationTests() =>
-        _users = new(_peer.Consensus, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
+    public UserAdministrationTests()
+    {
+        _peerset = new(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
+        var known = new KnownMembers(_peerset, _peer.Clock);
+        _users = new(_peer.Consensus, known, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
+    }
 
     private AccessList Access => _peer.State.Access.Current;
 
@@ -80,6 +85,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
         ];
 
         Consensus.CatchUp = () => Task.FromResult(PeerContact.None);
+        await _users.CreateUserAsync(caller, new() { Name = "alone" }, default);
+        _peerset.Members.Add(TestPeer.Id(1));
         foreach (var change in changes.Append(RevokeAsync))
             await AssertFailsAsync(ClusterErrorKind.Unavailable, "has not caught up", change());
         await _users.CreateUserAsync(new V1.Caller { User = "operator" }, new() { Name = "bob" }, default);

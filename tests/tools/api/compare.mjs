@@ -60,7 +60,7 @@ async function call(id, fields = {}, { fails = false, endless = false } = {}) {
   uncalled.delete(id);
   const { content } = operation.responses[response.status] ?? components.responses[operation.responses.default.$ref.split('/').pop()];
   if (!content) return assert.deepEqual(lines, [], id);
-  const type = response.headers.get('content-type').split(';')[0];
+  const type = '*/*' in content ? '*/*' : response.headers.get('content-type').split(';')[0];
   assert.ok(content[type] && lines.length > 0, `${id}: ${lines.length} lines of ${type}`);
   const documents = lines.map((line) => (type.endsWith('json') ? JSON.parse(line) : line));
   documents.forEach((document) => check(content[type].schema, document, id));

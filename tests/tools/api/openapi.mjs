@@ -99,7 +99,7 @@ function parameters(fields, method, types, prefix = '') {
 function response(method) {
   const schema = schemaOf(method.output);
   if (method.rule.responseBody) {
-    return { description: 'The bytes.', content: { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } } };
+    return { description: 'The bytes, with the media type of the file.', content: { '*/*': { schema: BINARY } } };
   }
   if (!method.serverStreaming) return { description: 'Success.', content: { 'application/json': { schema } } };
   const line = { type: 'object', properties: { result: schema, error: schemaOf('ApiError') } };

@@ -11,8 +11,13 @@ namespace Cluster.Consensus.Users;
 
 /// <summary>Changes users and keys, one change at a time, and never so that no administrator can sign in. Thread-safe.</summary>
 public sealed class UserAdministration(
-    IConsensus consensus, PinOperations pins, PinPlanner planner, Func<PeerId, bool> checksKeys, TimeProvider timeProvider, ILogger logger)
-    : IDisposable
+    IConsensus consensus,
+    KnownMembers known,
+    PinOperations pins,
+    PinPlanner planner,
+    Func<PeerId, bool> checksKeys,
+    TimeProvider timeProvider,
+    ILogger logger) : IDisposable
 {
     // All keys travel in one message, and are kept in memory.
     private const int MaxRecords = 10_000;
@@ -103,7 +108,7 @@ public sealed class UserAdministration(
         var wasClosed = Access.IsClosed;
 
         // Another peer may have revoked the caller's key. A password is this peer's own, so it needs no other peer.
-        if (await CatchUpAsync(cancellationToken) < needed && !HasPassword(caller))
+        if (await CatchUpAsync(cancellationToken) < needed && !HasPassword(caller) && await HasOtherMembersAsync(cancellationToken))
         {
             throw new ClusterException(
                 ClusterErrorKind.Unavailable,
@@ -136,6 +141,10 @@ public sealed class UserAdministration(
             return PeerContact.None;
         }
     }
+
+    /// <summary>The peerstore alone does not tell: it also has peers that never ran, and those of other clusters on the LAN.</summary>
+    private async Task<bool> HasOtherMembersAsync(CancellationToken cancellationToken) =>
+        (await known.GetQuorumAsync(cancellationToken)).Members.Count > 1;
 
     /// <summary>Checks the caller again, because the gateway has admitted it by the keys from before the peer caught up.</summary>
     private void ThrowIfAccessEnded(Caller? caller, bool wasClosed)
