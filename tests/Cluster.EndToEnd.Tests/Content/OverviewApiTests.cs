@@ -40,6 +40,12 @@ public sealed class OverviewApiTests
         await Second.Peer.KillDaemonAsync();
         await ExpectAsync(overview => overview is { Verdict: Verdict.Critical, Pins.Degraded: 1 }
             && overview.Peers[1] is { State: PeerState.Unreachable, Counts: null, Space.CapacityBytes: > 0, LastSeenTime: not null });
+
+        // A peer changes users and keys only while it reaches another one.
+        await Second.Ipfs.RestartAsync();
+        await Second.Peer.StartDaemonAsync();
+        await cluster.WaitUntilCompleteAsync();
+        await ExpectAsync(overview => overview is { Verdict: Verdict.Healthy, Pins.Healthy: 1, CountOutdated: false });
         await CheckRolePinAsync();
     }
 

@@ -34,7 +34,7 @@ public sealed class ScrubTests
         Assert.Equal((second.Id, "1", "0"), ((string?)report["peer"], (string?)report["copies"], (string?)report["damaged"]));
         Assert.Equal("1", (string?)report["healed"]);
         await Eventually.HoldsAsync(TimeSpan.FromMinutes(1), async () =>
-            (await first.Peer.JsonAsync("api/v1/events?types=pin.healed"))!.ToJsonString().Contains(second.Id) ? null : "no event");
+            (await first.Peer.JsonAsync("api/v1/changes?types=pin.healed"))!.ToJsonString().Contains(second.Id) ? null : "no event");
         Assert.InRange((int)JsonNode.Parse((string)report["sizeBytes"]!)!, file.Length, file.Length + 1000);
         Assert.True(await second.Ipfs.HasFileAsync(cid, file));
 
