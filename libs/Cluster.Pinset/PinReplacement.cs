@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Cluster.Model;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
@@ -47,7 +48,7 @@ public sealed partial class PinReplacement : IDisposable
             _before = store.Totals;
             _after = StateMetadata.CreateEmpty((byte)(_before.Generation ^ 1), _before.Sequence + SequenceGap);
             _sequence = _after.Sequence;
-            _systemRecords = Array.ConvertAll(SystemRecordKinds.All, kind => kind.CreateLoader(store.Database, _batch, _after.Generation, WriteIfFull));
+            _systemRecords = Array.ConvertAll(SystemRecordKinds.All, kind => kind.CreateLoader(store.Database, _batch, _after.Generation));
             Clear(_after.Generation);
         }
         catch
@@ -105,6 +106,7 @@ public sealed partial class PinReplacement : IDisposable
             _finished = true;
             _store.Restart(totals);
             _store.Journal.Publish(journaled);
+            ClaimMigration.Run(_store);
         }
 
         Clear(_before.Generation);

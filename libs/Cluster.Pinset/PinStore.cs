@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.History;
 using Cluster.Pinset.Journal;
@@ -115,6 +116,7 @@ public sealed class PinStore
         var store = new PinStore(database, options ?? new PinStoreOptions(), totals);
         CrdtMigration.Run(database, store.DagKeyPrefix);
         store.OpenSystemRecords();
+        ClaimMigration.Run(store);
         return store;
     }
 

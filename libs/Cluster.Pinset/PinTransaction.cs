@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Cluster.Model;
 using Cluster.Pinset.Changes;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
@@ -43,6 +44,7 @@ public sealed class PinTransaction : IDisposable
         Batch = new WriteBatch();
         _indexes = new IndexWriter(Batch);
         _systemRecords = Array.ConvertAll(SystemRecordKinds.All, kind => kind.CreateWriter(store, this));
+        Requests = _systemRecords.OfType<RequestWriter>().First();
     }
 
     /// <summary>The batch, for what must become durable together with the state (a log position, CRDT heads).</summary>
@@ -55,7 +57,13 @@ public sealed class PinTransaction : IDisposable
     public ulong Sequence => _sequence;
 
     /// <summary>The requests of the Pinning Service API as this transaction leaves them.</summary>
-    public RequestWriter Requests => _systemRecords.OfType<RequestWriter>().First();
+    public RequestWriter Requests { get; }
+
+    /// <summary>
+    /// Whether pins follow from their claims by <see cref="ClaimRule"/>. It is false in a Raft cluster until all members know that rule,
+    /// and a pin is then what was last written.
+    /// </summary>
+    public bool ComputesPins { get; set; } = true;
 
     /// <summary>The entries that the commit appends to the journal.</summary>
     internal List<JournalEntry> Events { get; } = [];
@@ -73,31 +81,21 @@ public sealed class PinTransaction : IDisposable
         return pin;
     }
 
-    /// <summary>Adds a pin, or replaces the one of the same CID. Gives its number.</summary>
-    public ulong Put(Pin pin)
-    {
-        if (!pin.Cid.IsDefined)
-            throw new ArgumentException("a pin without a CID", nameof(pin));
-        foreach (var records in _systemRecords)
-        {
-            if (records.TryPut(pin))
-                return _sequence;
-        }
+    /// <summary>Writes a system record, or a plain pin, which replaces the administrator's claim for its CID. Gives its number.</summary>
+    public ulong Put(Pin pin) => TryPutSystemRecord(pin) ? _sequence : Write(pin, ClaimRule.ReadOwn(pin), isPlain: true);
 
-        var record = PinRecord.ToBytes(pin);
-        var wasData = RemoveOld(pin.Cid, staysUpdate: pin.Options.PinUpdate.IsDefined, out var old) && new PinRecordView(old).Type == PinType.Data;
-        var number = ++_sequence;
-        var generation = _before.Generation;
-        var value = Value(number, record);
-        Batch.Put(_key.Begin(generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
-        Batch.Put(_key.Begin(generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
-        _indexes.Add(generation, new PinRecordView(record));
-        _counts[pin.Type.ToStoredIndex()]++;
-        _staged[pin.Cid] = new StagedChange(number, record);
-        _changes.Add(new StateChange(number, ChangeKind.Put, record));
-        Events.Add(new JournalEntry(PutClassifier.GetKind(old, record), record) { Sequence = number });
-        NotifyPinChanged(pin.Cid, wasData, pin);
-        return number;
+    /// <summary>Writes a hold or an automatic write. Neither is a claim, so the administrator's claim is given beside it.</summary>
+    public ulong Put(Pin stored, Pin? own) => TryPutSystemRecord(stored) ? _sequence : Write(stored, own, isPlain: false);
+
+    /// <summary>Writes as <see cref="Put(Pin, Pin?)"/> does, unless nothing would change. Returns whether it has written.</summary>
+    public bool PutIfChanged(Pin stored, Pin? own)
+    {
+        var isUnchanged = Find(stored.Cid) is { } present
+            ? PinRecord.ToBytes(present).AsSpan().SequenceEqual(PinRecord.ToBytes(ClaimRule.Compute(stored, own, Requests.GetTally(stored.Cid))))
+            : Requests.Contains(stored);
+        if (!isUnchanged)
+            Put(stored, own);
+        return !isUnchanged;
     }
 
     /// <summary>Removes a pin; returns false if the CID is not in the pinset.</summary>
@@ -116,7 +114,7 @@ public sealed class PinTransaction : IDisposable
         _staged[cid] = new StagedChange(number, null);
         _changes.Add(new StateChange(number, ChangeKind.Removed, record));
         Events.Add(new JournalEntry(JournalKind.Removed, record) { Sequence = number });
-        NotifyPinChanged(cid, new PinRecordView(record).Type == PinType.Data, null);
+        NotifyPinChanged(cid, CanBeRequested(record), null);
         return true;
     }
 
@@ -153,13 +151,39 @@ public sealed class PinTransaction : IDisposable
         _store.WriteLock.Exit();
     }
 
-    /// <summary>Whether a CID has a data pin, as this transaction leaves it.</summary>
-    internal bool IsData(Cid content)
+    private static bool CanBeRequested(ReadOnlySpan<byte> record) => ClaimRule.CanBeRequested(new PinRecordView(record).Type);
+
+    private bool TryPutSystemRecord(Pin pin)
     {
-        if (_staged.TryGetValue(content, out var staged))
-            return staged.Record is not null && new PinRecordView(staged.Record).Type == PinType.Data;
-        using var value = _store.Database.Get(_key.Begin(_before.Generation, StateKeys.Pins).Add(content.Bytes).Span);
-        return value.Found && new PinRecordView(value.Span[8..]).Type == PinType.Data;
+        if (!pin.Cid.IsDefined)
+            throw new ArgumentException("a pin without a CID", nameof(pin));
+        foreach (var records in _systemRecords)
+        {
+            if (records.TryPut(pin))
+                return true;
+        }
+
+        return false;
+    }
+
+    private ulong Write(Pin stored, Pin? own, bool isPlain)
+    {
+        var wasData = RemoveOld(stored.Cid, staysUpdate: (own ?? stored).Options.PinUpdate.IsDefined, out var old) && CanBeRequested(old);
+        var pin = ComputesPins ? ClaimRule.Compute(stored, own, Requests.GetTally(stored.Cid, wasData)) : stored with { Basis = null };
+        var record = PinRecord.ToBytes(pin);
+        var number = ++_sequence;
+        var generation = _before.Generation;
+        var value = Value(number, record);
+        Batch.Put(_key.Begin(generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span, value);
+        Batch.Put(_key.Begin(generation, StateKeys.Puts).AddNumber(number).Span, pin.Cid.Bytes);
+        _indexes.Add(generation, new PinRecordView(record));
+        _counts[pin.Type.ToStoredIndex()]++;
+        _staged[pin.Cid] = new StagedChange(number, record);
+        _changes.Add(new StateChange(number, ChangeKind.Put, record));
+        if (PutClassifier.GetKind(old, record, isPlain) is { } kind)
+            Events.Add(new JournalEntry(kind, record) { Sequence = number });
+        NotifyPinChanged(pin.Cid, wasData, pin);
+        return number;
     }
 
     private bool RemoveSystemRecord(Cid cid, string? remover) =>

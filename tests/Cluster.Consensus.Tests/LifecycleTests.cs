@@ -48,12 +48,11 @@ public sealed class LifecycleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_state_sync_runs_by_itself_once_the_peer_is_ready()
+    public async Task The_state_sync_runs_by_itself()
     {
         await _peer.PinAsync(TestPeer.Request(1, new PinOptions { ExpireAt = GoTime.Now(_peer.Clock).Add(GoDuration.FromSeconds(60)) }));
         var sync = Sync(_peer);
         await sync.StartAsync(CancellationToken.None);
-        _peer.Readiness.SetReady();
         await _peer.Clock.SleeperAsync();
         _peer.Clock.Advance(TimeSpan.FromMinutes(6));
         await _peer.State.WaitForChangeAsync(1, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
@@ -71,7 +70,6 @@ public sealed class LifecycleTests : IAsyncLifetime
         _peer.Daemon.BeforeLinks = () => throw new OperationCanceledException("the connector went away");
         var sync = Sync(_peer);
         await sync.StartAsync(CancellationToken.None);
-        _peer.Readiness.SetReady();
         var unpinned = _peer.State.WaitForChangeAsync(2, CancellationToken.None);
         await _peer.Clock.SleeperAsync();
         _peer.Clock.Advance(TimeSpan.FromMinutes(6));
@@ -114,7 +112,6 @@ public sealed class LifecycleTests : IAsyncLifetime
         await peer.PinAsync(TestPeer.Request(1, new PinOptions { ExpireAt = GoTime.Now(peer.Clock).Add(GoDuration.FromSeconds(60)) }));
         var sync = Sync(peer);
         await sync.StartAsync(CancellationToken.None);
-        peer.Readiness.SetReady();
         var unpinned = peer.State.WaitForChangeAsync(1, CancellationToken.None);
         for (var day = 0; day < 120; day += 30)
         {
@@ -191,8 +188,8 @@ public sealed class LifecycleTests : IAsyncLifetime
         Assert.Equal("last", Assert.Single(_peer.Alerts.NewestFirst()).Metric.Name);
     }
 
-    private static StateSyncWorker Sync(TestPeer peer) =>
-        new(peer.Jobs, peer.Readiness, peer.Settings, peer.Clock, NullLogger.Instance);
+    private static Hosting.Workers.WorkerRunner Sync(TestPeer peer) =>
+        new([new StateSyncWorker(peer.Jobs, peer.Settings)], Task.CompletedTask, static _ => true, peer.Clock, NullLogger.Instance);
 
     private async Task<long> ExpireAsync() => (await _peer.Jobs.RunAsync(new JobKey(JobKind.Expiry), CancellationToken.None)).Changed;
 

@@ -50,6 +50,9 @@ public sealed class SinglePeerConsensus : IConsensus
     }
 
     /// <inheritdoc/>
+    public ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) => new(true);
+
+    /// <inheritdoc/>
     public async Task<ulong> ImportAsync(Stream input, StateImportOptions options, CancellationToken cancellationToken)
     {
         try

@@ -51,7 +51,7 @@ internal sealed class TestPeer : IAsyncDisposable
         Faults = new FaultClock(Settings, Clock);
         Guard = new DepartureGuard(Placement, new MoveSurvey(Placement));
         Repinner = new PeerRepinner(Placement);
-        ExpiryClock = new MajorityClock(self, Consensus, new KnownMembers(Consensus, Clock), Metrics, () => ClockLead, Clock);
+        ExpiryClock = new LaggingMajority(this);
         var expirer = new PinExpirer(Consensus, Unpins, Responsibility, Settings, Clock, ExpiryClock, logger);
         Jobs = new JobRunner(new JobStore(Database), [Repinner, expirer], Clock, logger);
         Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Guard, Clock, logger);
@@ -155,5 +155,11 @@ internal sealed class TestPeer : IAsyncDisposable
         await Consensus.DisposeAsync();
         Database.Dispose();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private sealed class LaggingMajority(TestPeer peer) : IExpiryClock
+    {
+        public Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken) =>
+            Task.FromResult<GoTime?>(GoTime.FromDateTimeOffset(peer.Clock.GetUtcNow() - peer.ClockLead));
     }
 }

@@ -55,6 +55,7 @@ internal static class PinCommands
             options = options with { Replication = await PinOptionArguments.CompleteFactorsAsync(options.Replication, session, cancel) };
             var pin = await session.Client.PinPathAsync(path, options, cancel);
             await PinOptionArguments.NoteUnusedPeersAsync(invocation, options, pin.Allocations);
+            await PinOptionArguments.NoteRequestsAsync(invocation, options, pin.Options);
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Pinned, cancel);
         }),
     };

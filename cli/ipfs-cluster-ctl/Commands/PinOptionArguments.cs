@@ -53,6 +53,24 @@ internal static class PinOptionArguments
         return peer is null ? given : given.CompleteWith(new(peer.MinCopies, peer.MaxCopies));
     }
 
+    /// <summary>Tells the user if the pin is stronger than was asked for, which happens while users have requested its content.</summary>
+    public static async Task NoteRequestsAsync(Invocation invocation, PinOptions asked, PinOptions pinned)
+    {
+        const string Reason = "because users have requested this content. Your options apply when their requests end.";
+        var (minimum, maximum) = pinned.Replication;
+        if (IsRaised(asked.Replication.Minimum, minimum) || IsRaised(asked.Replication.Maximum, maximum))
+        {
+            var copies = pinned.Replication.IsAllPeers ? "a copy on every peer" : $"{minimum} to {maximum} copies";
+            await invocation.NoteAsync($"the pin keeps {copies}, more than you asked for, {Reason}");
+        }
+        else if (asked.HasExpiry && !pinned.HasExpiry && pinned.Metadata?.ContainsKey(Model.PinningService.RequestedContent.Key) == true)
+        {
+            await invocation.NoteAsync($"the pin does not expire for now, {Reason}");
+        }
+
+        static bool IsRaised(int asked, int pinned) => asked > 0 && (pinned < 0 || pinned > asked);
+    }
+
     /// <summary>Tells the user if the pin is not on the peers of <c>--allocations</c>, which are only a preference.</summary>
     public static async Task NoteUnusedPeersAsync(Invocation invocation, PinOptions options, IReadOnlyList<PeerId>? allocations)
     {

@@ -20,6 +20,7 @@ public sealed record PinningRequest
     private const string RetainedSizeKey = "retained";
     private const string FailureKey = "failure";
     private const string FailedContentKey = "failed-cid";
+    private const string ParentKey = "parent";
 
     /// <summary>ID of the request, which contains its creation time.</summary>
     public required PinningRequestId Id { get; init; }
@@ -36,10 +37,10 @@ public sealed record PinningRequest
     /// <summary>Addresses of peers that may have the content. A peer ID is not required.</summary>
     public IReadOnlyList<Multiaddr> Origins { get; init; } = [];
 
-    /// <summary>The user with the role <c>pin</c> who made the request; empty for any other. Only such a request stores the next five.</summary>
+    /// <summary>The user with the role <c>pin</c> who made the request; empty for any other. Only such a request stores an expiry, sizes and a failure.</summary>
     public string Owner { get; init; } = string.Empty;
 
-    /// <summary>The copies that the owner requires.</summary>
+    /// <summary>The copies that the request needs. They are 0 in a request without an owner that an older version has written.</summary>
     public ReplicationFactors Replication { get; init; }
 
     /// <summary>Time at which the request is removed, to a second; zero for never.</summary>
@@ -48,11 +49,20 @@ public sealed record PinningRequest
     /// <summary>Bytes of the content as far as they were known when the request was made.</summary>
     public long Size { get; init; }
 
-    /// <summary>Bytes of the version that this one replaces. The peers keep that until they have this one, so it counts as long.</summary>
+    /// <summary>Bytes of the version that this one replaces, as older versions recorded them. They count until this one has a copy.</summary>
     public long RetainedSize { get; init; }
 
     /// <summary>The reason why the cluster no longer fetches the content; empty if the request has not failed.</summary>
     public string Failure { get; init; } = string.Empty;
+
+    /// <summary>
+    /// Of a hidden request, what it keeps its content for: the entry of the request that has replaced it, or the root of a sharded file.
+    /// Undefined for a request that its sender can see.
+    /// </summary>
+    public Cid Parent { get; init; }
+
+    /// <summary>Whether the APIs leave the request out. It keeps its content and counts against a quota of bytes like any other.</summary>
+    public bool IsHidden => Parent.IsDefined;
 
     /// <summary>
     /// The CID that the request keeps pinned. A failed one names its own entry, which is never pinned, so that older versions release the content too.
@@ -81,13 +91,14 @@ public sealed record PinningRequest
                 .Where(static entry => entry.Key.StartsWith(UserPrefix, StringComparison.Ordinal))
                 .Select(static entry => KeyValuePair.Create(entry.Key[UserPrefix.Length..], entry.Value))),
             Origins = pin.Options.Origins ?? [],
+            Replication = new((int)ReadNumber(metadata, MinimumKey), (int)ReadNumber(metadata, MaximumKey)),
+            Parent = metadata.TryGetValue(ParentKey, out var text) && Cid.TryParse(text, out var parent, out _) ? parent : default,
         };
         if (metadata.TryGetValue(OwnerKey, out var owner))
         {
             request = request with
             {
                 Owner = owner,
-                Replication = new((int)ReadNumber(metadata, MinimumKey), (int)ReadNumber(metadata, MaximumKey)),
                 ExpireAt = ReadNumber(metadata, ExpiryKey) is > 0 and var seconds ? GoTime.FromUnix(seconds) : GoTime.Zero,
                 Size = Math.Max(0, ReadNumber(metadata, SizeKey)),
                 RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
@@ -117,7 +128,7 @@ public sealed record PinningRequest
             Metadata = Metadata.From(
             [
                 KeyValuePair.Create(ContentKey, HeldCid.ToString()),
-                .. GetOwnerEntries(),
+                .. GetOptionalEntries(),
                 .. Meta.Select(static entry => KeyValuePair.Create(UserPrefix + entry.Key, entry.Value)),
             ]),
         },
@@ -138,19 +149,26 @@ public sealed record PinningRequest
     private static long ReadNumber(Metadata metadata, string key) =>
         long.TryParse(metadata.GetValueOrDefault(key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    private IEnumerable<KeyValuePair<string, string>> GetOwnerEntries()
+    private IEnumerable<KeyValuePair<string, string>> GetOptionalEntries()
     {
+        // The usual entries come in the order of their keys, which saves sorting them.
+        if (Owner.Length > 0 || Replication != default)
+        {
+            yield return new(MaximumKey, Replication.Maximum.ToString(CultureInfo.InvariantCulture));
+            yield return new(MinimumKey, Replication.Minimum.ToString(CultureInfo.InvariantCulture));
+        }
+
+        if (IsHidden)
+            yield return new(ParentKey, Parent.ToString());
         if (Owner.Length == 0)
             yield break;
-        yield return new(MaximumKey, Replication.Maximum.ToString(CultureInfo.InvariantCulture));
-        yield return new(MinimumKey, Replication.Minimum.ToString(CultureInfo.InvariantCulture));
         yield return new(OwnerKey, Owner);
-        if (!ExpireAt.IsZero)
-            yield return new(ExpiryKey, ExpireAt.UnixSeconds.ToString(CultureInfo.InvariantCulture));
-        if (Size > 0)
-            yield return new(SizeKey, Size.ToString(CultureInfo.InvariantCulture));
         if (RetainedSize > 0)
             yield return new(RetainedSizeKey, RetainedSize.ToString(CultureInfo.InvariantCulture));
+        if (Size > 0)
+            yield return new(SizeKey, Size.ToString(CultureInfo.InvariantCulture));
+        if (!ExpireAt.IsZero)
+            yield return new(ExpiryKey, ExpireAt.UnixSeconds.ToString(CultureInfo.InvariantCulture));
         if (Failure.Length == 0)
             yield break;
         yield return new(FailureKey, Failure);

@@ -70,7 +70,7 @@ public static class RequestedContent
     private static bool TryRead(Pin pin, out long expiry)
     {
         expiry = 0;
-        if (pin.Type != PinType.Data || pin.Options.Metadata is not { } metadata || !metadata.TryGetValue(Key, out var value))
+        if (pin.Type is not (PinType.Data or PinType.Shard) || pin.Options.Metadata is not { } metadata || !metadata.TryGetValue(Key, out var value))
             return false;
         var space = value.IndexOf(' ', StringComparison.Ordinal);
         var text = space < 0 ? value : value[..space];

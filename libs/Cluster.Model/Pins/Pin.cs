@@ -29,6 +29,12 @@ public sealed record Pin
     /// <summary>Of a removed pin, the user who removed it through the local peer; otherwise empty. Not part of the JSON form.</summary>
     public string RemovedBy { get; init; } = string.Empty;
 
+    /// <summary>
+    /// What the pinset has computed the pin from; null if that can be read from the pin itself, as for every pin without requests. It is
+    /// neither replicated nor part of the JSON form.
+    /// </summary>
+    public PinBasis? Basis { get; init; }
+
     /// <summary>Number of levels of the DAG to pin, or a constant of <see cref="PinDepth"/>.</summary>
     public int MaxDepth { get; init; }
 

@@ -1,5 +1,6 @@
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 
 namespace Cluster.Pinset;
@@ -36,6 +37,8 @@ public sealed partial class PinReplacement
             }
         }
 
+        RecordRemovedRequests(old, now);
+
         // A copy: lookups notice a replacement by the identity of this array.
         Finish(_before.Epoch.ToArray(), removals);
 
@@ -45,6 +48,18 @@ public sealed partial class PinReplacement
             removals++;
             if (_batch.SizeInBytes > _store.Options.ReplacementBatchBytes)
                 Write(Durability.Buffered);
+        }
+    }
+
+    private void RecordRemovedRequests(StateSnapshot old, DateTimeOffset now)
+    {
+        using var requests = old.Requests.List();
+        while (requests.MoveNext())
+        {
+            if (_store.Database.Contains(_key.Begin(_after.Generation, RequestKeys.Requests).AddId(requests.Id).Span))
+                continue;
+            _store.History.Requests.Add(_batch, old.Requests.FindRequest(requests.Id)!, now);
+            WriteIfFull();
         }
     }
 }

@@ -1,5 +1,7 @@
 using System.Text;
 using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
 using Crdt;
@@ -12,7 +14,7 @@ namespace Cluster.Pinset.CrdtStore;
 /// A hold is the best addition only if <see cref="HoldRule"/> lets it replace those below. For one transaction. Not thread-safe.
 /// </summary>
 /// <param name="set">The set.</param>
-/// <param name="pins">The pinset before the changes that are resolved. It only saves reads.</param>
+/// <param name="pins">The pinset before the changes that are resolved. Without it, the stored values count as the pins.</param>
 public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins = null)
 {
     /// <summary>First byte of the rows that name conflicts; the key follows. A row may outlast its conflict.</summary>
@@ -20,6 +22,8 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
 
     /// <summary>Earlier additions that one write removes at most, so that it fits into a node.</summary>
     private const int MaxReplaced = 256;
+
+    private static readonly byte[] MarkKey = Encoding.UTF8.GetBytes(RequestedContent.Key);
 
     private readonly AdditionReader _additions = new(set);
 
@@ -52,6 +56,18 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         return visible;
     }
 
+    /// <summary>Returns the administrator's claim for a key: the highest plain addition that was not written for requests alone.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="visible">The result of <see cref="GetVisible"/>.</param>
+    public Pin? FindOwn(string key, ReadOnlySpan<byte> visible)
+    {
+        // Nodes arrive out of order. Until its base is merged, an automatic write is all that is known of that base.
+        if (BasedOnCodec.Read(visible) is { } basedOn && _additions.IsAwaited(key, basedOn))
+            return ReadOwn(key, visible);
+        return _additions.Read(key).Where(each => IsByUser(each) && !HoldCodec.IsHold(each.Value)).OrderDescending(Addition.Rank)
+            .Select(each => ReadOwn(key, each.Value)).FirstOrDefault(own => own is not null);
+    }
+
     /// <summary>Turns changes of the set, from an index on, into changes of the visible values.</summary>
     public void Resolve(CrdtOutput output, int start = 0)
     {
@@ -64,7 +80,8 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
 
         foreach (var key in output.Outranked.Distinct())
         {
-            if (MayBeHidden(MerkleCrdt.Get(set, key)))
+            // Below a winner that is no claim itself, the new addition may be the administrator's claim.
+            if (MerkleCrdt.Get(set, key) is { } winner && (MayBeHidden(winner) || MayBeMarked(winner)))
                 output.Changes.Add(CreateChange(key));
         }
 
@@ -79,7 +96,7 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
                 return true;
             counts ??= output.Changes.Skip(start).CountBy(each => each.Key).ToDictionary();
             return counts[change.Key] == 1 && CrdtPinEntry.TryRead(change.Key, value, out var cid, out var hold, out _)
-                && pins?.Find(cid) is { } visible && HoldRule.MayReplace(hold!, visible);
+                && pins?.Find(cid) is { } visible && HoldRule.MayReplace(hold!, ClaimRule.GetStored(visible));
         }
     }
 
@@ -109,16 +126,34 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         nodes.Replace(key, value, earlier.Take(MaxReplaced).Select(each => new NodeRef(each.Node, each.Stamp)));
     }
 
-    /// <summary>Writes new allocations if the visible pin is the expected one. Earlier writes of the key must be flushed.</summary>
+    /// <summary>
+    /// Writes a pin that is there for requests alone in place of the administrator's claim. Every earlier plain addition is removed, also
+    /// beside v1.1.6, because the highest of them would otherwise be that claim.
+    /// </summary>
+    public void Withdraw(string key, ReadOnlyMemory<byte> value, DagNodeWriter nodes)
+    {
+        var claims = _additions.Read(key).Where(each => IsByUser(each) && !HoldCodec.IsHold(each.Value));
+        nodes.Replace(key, value, claims.Select(each => new NodeRef(each.Node, each.Stamp)));
+    }
+
+    /// <summary>Writes new allocations if the present pin is the expected one. Earlier writes of the key must be in the pinset.</summary>
     public bool TryReallocate(AllocationChange change, DagNodeWriter nodes)
     {
         var key = CrdtPinEntry.FromCid(change.Cid);
-        if (Select(key) is not { } visible || !CrdtPinEntry.TryRead(key, visible.Value, out _, out var present, out _)
-            || change.ApplyTo(present) is not { } pin)
-        {
-            return false;
-        }
+        var present = pins?.Find(change.Cid);
+        if (pins is null && GetVisible(key) is { } value)
+            CrdtPinEntry.TryRead(key, value, out _, out present, out _);
+        return change.ApplyTo(present) is { } pin && TryRewrite(pin, nodes);
+    }
 
+    /// <summary>
+    /// Writes a pin or a system record as an automatic write, which ends with its base. Returns false if its key is gone.
+    /// </summary>
+    public bool TryRewrite(Pin pin, DagNodeWriter nodes)
+    {
+        var key = CrdtPinEntry.FromCid(pin.Cid);
+        if (Select(key) is not { } visible)
+            return false;
         Put(key, BasedOnCodec.Write(PinProtobuf.ToBytes(pin), visible.Base), nodes);
         return true;
     }
@@ -148,7 +183,13 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
             nodes.Remove(DeltaTombstone.Create(key, node) with { Note = remover });
     }
 
-    private static bool MayBeHidden(ReadOnlySpan<byte> winner) => HoldCodec.IsHold(winner) || BasedOnCodec.Read(winner) is not null;
+    /// <summary>Returns whether a value is a hold or an automatic write.</summary>
+    internal static bool MayBeHidden(ReadOnlySpan<byte> winner) => HoldCodec.IsHold(winner) || BasedOnCodec.Read(winner) is not null;
+
+    private static bool MayBeMarked(ReadOnlySpan<byte> value) => value.IndexOf(MarkKey) >= 0;
+
+    private static Pin? ReadOwn(string key, ReadOnlySpan<byte> value) =>
+        CrdtPinEntry.TryRead(key, value, out _, out var pin, out _) ? ClaimRule.ReadOwn(pin!) : null;
 
     private static Addition? SelectBest(IEnumerable<Addition> additions)
     {

@@ -1,6 +1,8 @@
 using System.Runtime.InteropServices;
 using Cluster.Model;
-using Cluster.Pinset.Records;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
 using Crdt;
 using Ipld;
 
@@ -25,17 +27,22 @@ public sealed class PinProjection
         for (var i = start; i < changes.Count; i++)
         {
             var change = changes[i];
-            ref var outcome = ref CollectionsMarshal.GetValueRefOrAddDefault(_outcomes, change.Key, out _);
+            ref var outcome = ref CollectionsMarshal.GetValueRefOrAddDefault(_outcomes, change.Key, out var isRepeated);
             // A removal that uncovered an older addition is not reported, unless another change came before it.
-            outcome = new Outcome(change.Value, outcome.IsNews || (change.Value is not null && !change.Restored), change.Note is { Length: > 0 } ? change.Note : outcome.Remover);
+            outcome = new Outcome(change.Value, outcome.IsNews || (change.Value is not null && !change.Restored), change.Note is { Length: > 0 } ? change.Note : outcome.Remover)
+            {
+                IsSoleAddition = !isRepeated && !change.Restored,
+                Existed = change.Existed,
+            };
         }
     }
 
     /// <summary>Applies the collected changes to a transaction and clears them.</summary>
     /// <param name="transaction">The pinset's transaction, the one in which the set was changed.</param>
     /// <param name="unreadable">Called for entries that are not valid pins.</param>
+    /// <param name="writes">The set, in which the administrators' claims are looked up; null to read them from the visible values.</param>
     /// <param name="applied">Receives the applied changes in order: a CID and whether it is pinned now; or null.</param>
-    public void ApplyTo(PinTransaction transaction, UnreadableEntryHandler unreadable, ICollection<(Cid Cid, bool Pinned)>? applied = null)
+    public void ApplyTo(PinTransaction transaction, UnreadableEntryHandler unreadable, AutomaticWrites? writes = null, ICollection<(Cid Cid, bool Pinned)>? applied = null)
     {
         List<(Cid, string?)>? removed = null;
         foreach (var (key, outcome) in _outcomes)
@@ -45,11 +52,8 @@ public sealed class PinProjection
             {
                 if (CrdtPinEntry.TryRead(key, value.Span, out cid, out var pin, out var error))
                 {
-                    // What survived a removal may be what was there anyway.
-                    if (!outcome.IsNews && transaction.Find(cid) is { } present && PinRecord.ToBytes(present).AsSpan().SequenceEqual(PinRecord.ToBytes(pin!)))
-                        continue;
-                    transaction.Put(pin!);
-                    applied?.Add((cid, true));
+                    if (Put(transaction, key, outcome, pin!, writes))
+                        applied?.Add((cid, true));
                     continue;
                 }
 
@@ -94,5 +98,36 @@ public sealed class PinProjection
     /// <summary>Clears the collected changes after a failed transaction.</summary>
     public void Clear() => _outcomes.Clear();
 
-    private readonly record struct Outcome(ReadOnlyMemory<byte>? Value, bool IsNews, string? Remover);
+    /// <summary>Writes the visible value of a key with the administrator's claim. Returns false if it was there already.</summary>
+    private static bool Put(PinTransaction transaction, string key, in Outcome outcome, Pin pin, AutomaticWrites? writes)
+    {
+        var value = outcome.Value!.Value.Span;
+        var isClaim = !AutomaticWrites.MayBeHidden(value) && !RequestedContent.IsOwned(pin);
+        if (isClaim && outcome.IsNews)
+        {
+            transaction.Put(pin);
+            return true;
+        }
+
+        // Popular content has an addition for each request. One more hold leaves the claim as it is, so they need not be read.
+        var own = isClaim || writes is null || SystemRecordKinds.IsRecord(pin.Cid.Bytes) ? ClaimRule.ReadOwn(pin)
+            : !(outcome.IsSoleAddition && HoldCodec.IsHold(value)) ? writes.FindOwn(key, value)
+            : outcome.Existed && transaction.Find(pin.Cid) is { } shown ? ClaimRule.GetOwn(shown)
+            : null;
+
+        // What survived a removal may be what was there anyway.
+        if (!outcome.IsNews)
+            return transaction.PutIfChanged(pin, own);
+        transaction.Put(pin, own);
+        return true;
+    }
+
+    private readonly record struct Outcome(ReadOnlyMemory<byte>? Value, bool IsNews, string? Remover)
+    {
+        /// <summary>Whether the only change of the key is a new highest addition.</summary>
+        public bool IsSoleAddition { get; init; }
+
+        /// <summary>Whether the key had a value before its last change.</summary>
+        public bool Existed { get; init; }
+    }
 }

@@ -19,7 +19,10 @@ public sealed class UnpinHistory
 
     private readonly PinStore _store;
 
-    internal UnpinHistory(PinStore store) => _store = store;
+    internal UnpinHistory(PinStore store) => (_store, Requests) = (store, new RequestHistory(store));
+
+    /// <summary>The removed requests. They are forgotten and trimmed together with the pins.</summary>
+    public RequestHistory Requests { get; }
 
     private long NowTicks => _store.Options.TimeProvider.GetUtcNow().UtcTicks;
 
@@ -54,13 +57,18 @@ public sealed class UnpinHistory
     {
         using var batch = new WriteBatch();
         foreach (var cid in cids)
+        {
             batch.Delete(GetKey(cid.Bytes));
+            Requests.Forget(batch, cid);
+        }
+
         _store.Database.Write(batch, Durability.Synced);
     }
 
     /// <summary>Deletes the removals that are too old.</summary>
     public void Trim(CancellationToken cancellationToken)
     {
+        Requests.Trim(cancellationToken);
         var end = GetTimeKey(OldestTicks, []);
         for (var start = GetTimeKey(0, []); start is not null && !cancellationToken.IsCancellationRequested;)
         {

@@ -30,8 +30,14 @@ public enum JournalKind : byte
     /// <summary>The request of the owner was removed.</summary>
     RequestRemoved = 9,
 
-    /// <summary>The request of the owner was given up.</summary>
+    /// <summary>The request of the owner was given up, or an administrator has unpinned its content.</summary>
     RequestFailed = 10,
+
+    /// <summary>The options of a pin have changed because its requests have. No user has written them.</summary>
+    Recomputed = 11,
+
+    /// <summary>The owner has requested a content again, perhaps with other options.</summary>
+    RequestUpdated = 12,
 }
 
 /// <summary>One entry of the <see cref="EventJournal"/>.</summary>

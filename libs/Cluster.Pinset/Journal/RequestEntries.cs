@@ -1,32 +1,42 @@
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
+using Ipld;
 
 namespace Cluster.Pinset.Journal;
 
-/// <summary>Makes the entries for the requests of users with the role <c>pin</c>.</summary>
+/// <summary>Makes the entries for the requests of users with the role <c>pin</c>. A hidden request counts as one that is gone.</summary>
 internal static class RequestEntries
 {
-    /// <summary>Returns the entries of one transaction. A request that another one for the same content replaces is not removed.</summary>
+    /// <summary>Returns the entries of one transaction. A request that replaces another for the same content only changes it.</summary>
     internal static IEnumerable<JournalEntry> Create(IReadOnlyCollection<RequestChange> changes)
     {
-        var remaining = changes.Where(change => change.After is not null).Select(change => (change.After!.Owner, change.After.Cid));
-        HashSet<(string, Ipld.Cid)>? kept = null;
+        var before = GetContents(changes.Select(change => change.Before).Where(request => request is { Failure.Length: 0 }));
+        HashSet<(string, Cid)>? after = null;
         foreach (var change in changes)
         {
-            var (before, after) = change;
-            if ((after ?? before) is not { Owner.Length: > 0 } request)
-                continue;
-            var record = PinRecord.ToBytes(request.ToOwnedPin(null));
-            if (after is { Failure: var failure })
+            if (change.After is { Owner.Length: > 0, IsHidden: false } request)
             {
-                yield return new(failure.Length > 0 ? JournalKind.RequestFailed : JournalKind.RequestAdded, record, request.Owner, failure);
+                var kind = before.Contains((request.Owner, request.Cid)) ? JournalKind.RequestUpdated : JournalKind.RequestAdded;
+                var pin = request.ToOwnedPin(null) with { Author = change.Author ?? request.Owner };
+                yield return request.Failure.Length > 0
+                    ? CreateFailure(request, request.Failure)
+                    : new JournalEntry(kind, PinRecord.ToBytes(pin), request.Owner);
             }
-            else if (!(kept ??= [.. remaining]).Contains((request.Owner, request.Cid)))
+            else if (change.Before is { Owner.Length: > 0, IsHidden: false } gone
+                && !(after ??= GetContents(changes.Select(each => each.After))).Contains((gone.Owner, gone.Cid)))
             {
-                if (change.Remover is { } remover)
+                var record = PinRecord.ToBytes(gone.ToOwnedPin(null));
+                if (change.Author is { } remover)
                     record = PinRecord.WithRemover(record, remover);
-                yield return new(JournalKind.RequestRemoved, record, request.Owner);
+                yield return new(JournalKind.RequestRemoved, record, gone.Owner);
             }
         }
     }
+
+    internal static JournalEntry CreateFailure(PinningRequest request, string reason) =>
+        new(JournalKind.RequestFailed, PinRecord.ToBytes(request.ToOwnedPin(null)), request.Owner, reason);
+
+    private static HashSet<(string, Cid)> GetContents(IEnumerable<PinningRequest?> requests) =>
+        [.. requests.Where(request => request is { IsHidden: false }).Select(request => (request!.Owner, request.Cid))];
 }

@@ -65,6 +65,12 @@ internal static class StateKeys
     /// <summary>Prefix of: ticks of a removal, cid → nothing.</summary>
     internal static ReadOnlySpan<byte> HistoryByTime => [0x0F, (byte)'H'];
 
+    /// <summary>Prefix of: length of a CID (2 bytes), CID, id of a request for it → ticks of its removal (8 bytes, big-endian), record.</summary>
+    internal static ReadOnlySpan<byte> RequestHistory => [0x0F, (byte)'q'];
+
+    /// <summary>Prefix of: ticks of the removal of a request, its key in <see cref="RequestHistory"/> → nothing.</summary>
+    internal static ReadOnlySpan<byte> RequestHistoryByTime => [0x0F, (byte)'Q'];
+
     /// <summary>Fingerprint of the data of v1.1.6 that was taken over.</summary>
     internal static ReadOnlySpan<byte> TakenOver => [0x0F, (byte)'t'];
 }

@@ -20,7 +20,15 @@ public static class RaftIdentityRows
     /// <summary>The origin of the log entry that gives a cluster its ID.</summary>
     public static PeerId ClusterOrigin { get; } = PeerId.FromBytes([0, 7, .. "cluster"u8]);
 
-    /// <summary>Creates the write of that entry, for a pinset to which the whole log is applied.</summary>
+    /// <summary>
+    /// The origin whose last write says that the cluster computes pins from claims. It is kept and sent like the identity.
+    /// </summary>
+    public static PeerId ClaimsOrigin { get; } = PeerId.FromBytes([0, 6, .. "claims"u8]);
+
+    /// <summary>Returns whether the log has switched the pinset to <see cref="PinTransaction.ComputesPins"/>.</summary>
+    public static bool UsesClaims(PinStore store) => RaftStateRows.ReadLastWrite(store, ClaimsOrigin) != default;
+
+    /// <summary>Creates the write of the entry with the cluster's ID, for a pinset to which the whole log is applied.</summary>
     public static RaftWriteId CreateWrite(RaftIdentity present) =>
         new(ToNonZero(RandomNumberGenerator.GetBytes(8)), present.HasChanges ? Upgraded : Original);
 
@@ -37,6 +45,7 @@ public static class RaftIdentityRows
         var writes = lastWrites.ToDictionary();
         writes.Remove(ClusterOrigin, out var cluster);
         writes.Remove(ImportOrigin, out var import);
+        writes.Remove(ClaimsOrigin);
         return new RaftIdentity(cluster.Session, cluster.Number == Original, import.Session, writes.Count > 0);
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cluster.Model;
+using Cluster.Pinset.Claims;
 using Ipld;
 
 namespace Cluster.Pinset.Records;
@@ -18,9 +19,15 @@ public sealed class AllocationChange
 
     public Cid Cid => _placement.Cid;
 
+    /// <summary>The replication factors that the new allocations were chosen for.</summary>
+    public ReplicationFactors Replication => _placement.Options.Replication;
+
     /// <summary>Creates the change that gives a stored pin the allocations, leaving peers and user's mark of another.</summary>
-    public static AllocationChange Create(Pin stored, Pin result) =>
-        new(Hash(stored), WithPlacement(new Pin { Cid = stored.Cid, Type = stored.Type }, result));
+    public static AllocationChange Create(Pin stored, Pin result)
+    {
+        var bare = new Pin { Cid = stored.Cid, Type = stored.Type, Options = new() { Replication = result.Options.Replication } };
+        return new(Hash(stored), ClaimRule.WithPlacement(bare, result));
+    }
 
     /// <summary>Reads the result of <see cref="ToBytes"/>.</summary>
     /// <exception cref="FormatException">The bytes are damaged.</exception>
@@ -29,21 +36,14 @@ public sealed class AllocationChange
             ? new(bytes[..SHA256.HashSizeInBytes].ToArray(), placement)
             : throw new FormatException("a change of allocations has no CID");
 
-    /// <summary>Returns the expected hash, followed by a record without options.</summary>
+    /// <summary>Returns the expected hash, followed by a record whose only options are the factors.</summary>
     public byte[] ToBytes() => [.. _expectedHash, .. PinRecord.ToBytes(_placement)];
 
     /// <summary>Returns the changed pin; null if the present one is not the expected version, or is gone.</summary>
     public Pin? ApplyTo(Pin? present) =>
-        present is not null && Hash(present).AsSpan().SequenceEqual(_expectedHash) ? WithPlacement(present, _placement) : null;
-
-    private static Pin WithPlacement(Pin pin, Pin placement) => pin with
-    {
-        Allocations = placement.Allocations,
-        LeavingPeers = placement.LeavingPeers,
-        HasUserAllocations = placement.HasUserAllocations,
-    };
+        present is not null && Hash(present).AsSpan().SequenceEqual(_expectedHash) ? ClaimRule.WithPlacement(present, _placement) : null;
 
     // A Raft member drops these fields until it is upgraded. With them in the hash, members would later decide differently.
     private static byte[] Hash(Pin pin) =>
-        SHA256.HashData(PinRecord.ToBytes(pin with { LeavingPeers = [], HasUserAllocations = false, Author = string.Empty }));
+        SHA256.HashData(PinRecord.ToBytes(pin with { LeavingPeers = [], HasUserAllocations = false, Author = string.Empty, Basis = null }));
 }

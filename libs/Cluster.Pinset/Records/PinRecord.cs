@@ -19,8 +19,10 @@ public static class PinRecord
     {
         var options = pin.Options;
         var optionsSize = OptionsSize(pin);
+        var basis = pin.Basis is null ? null : PinBasisCodec.ToBytes(pin.Basis);
         var size = SizeOfBytes(pin.Cid.Bytes.Length) + 2 + SizeOfPeers(pin.Allocations) + 6 + SizeOfBytes(pin.Reference.Bytes.Length)
-            + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2 + SizeOfText(pin.Author);
+            + TimeSize(pin.Timestamp) + SizeOfBytes(optionsSize, evenEmpty: true) + SizeOfPeers(pin.LeavingPeers) + 2 + SizeOfText(pin.Author)
+            + (basis is null ? 0 : SizeOfBytes(basis.Length, evenEmpty: true));
         var bytes = new byte[size];
         var writer = new ProtobufWriter(bytes);
         writer.Bytes(1, pin.Cid.Bytes);
@@ -40,12 +42,17 @@ public static class PinRecord
             writer.BytesAlways(8, pin.LeavingPeers[i].Bytes);
         writer.Varint(9, pin.HasUserAllocations ? 1UL : 0);
         writer.Text(10, pin.Author);
+        if (basis is not null)
+            writer.BytesAlways(12, basis);
         return writer.Length == bytes.Length ? bytes : bytes[..writer.Length];
     }
 
     /// <summary>Reads a record.</summary>
     /// <exception cref="FormatException">The bytes are damaged.</exception>
-    public static Pin Read(ReadOnlySpan<byte> record)
+    public static Pin Read(ReadOnlySpan<byte> record) => Read(record, hasBasis: true);
+
+    /// <summary>Reads a record. One inside a basis has no basis of its own, which bounds the depth.</summary>
+    internal static Pin Read(ReadOnlySpan<byte> record, bool hasBasis)
     {
         Cid cid = default, reference = default;
         var type = PinType.Bad;
@@ -54,6 +61,7 @@ public static class PinRecord
         ReadOnlySpan<byte> options = default;
         List<PeerId>? allocations = null, leaving = null;
         var hasUserAllocations = false;
+        PinBasis? basis = null;
         string author = string.Empty, removedBy = string.Empty;
         var reader = new ProtobufReader(record, Name);
         while (reader.Next())
@@ -71,6 +79,7 @@ public static class PinRecord
                 case 9: hasUserAllocations = reader.Number != 0; break;
                 case 10: author = Encoding.UTF8.GetString(reader.Content); break;
                 case 11: removedBy = Encoding.UTF8.GetString(reader.Content); break;
+                case 12 when hasBasis: basis = PinBasisCodec.Read(reader.Content); break;
             }
         }
 
@@ -83,6 +92,7 @@ public static class PinRecord
             HasUserAllocations = hasUserAllocations,
             Author = author,
             RemovedBy = removedBy,
+            Basis = basis,
             MaxDepth = depth,
             Reference = reference,
             Timestamp = timestamp,

@@ -34,8 +34,7 @@ internal sealed class CachedRecordKind(byte rows, byte[] cidPrefix, Action<PinSt
 
     public ISystemRecordWriter CreateWriter(PinStore store, PinTransaction transaction) => new Writer(this, store, transaction);
 
-    public ISystemRecordLoader CreateLoader(Database database, WriteBatch batch, byte generation, Action writeIfFull) =>
-        new Loader(this, batch, generation);
+    public ISystemRecordLoader CreateLoader(Database database, WriteBatch batch, byte generation) => new Loader(this, batch, generation);
 
     private ReadOnlySpan<byte> GetKey(byte generation, Cid cid) => new KeyBuilder().Begin(generation, rows).Add(cid.Bytes).Span;
 

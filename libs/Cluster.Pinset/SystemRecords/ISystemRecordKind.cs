@@ -21,6 +21,5 @@ internal interface ISystemRecordKind
     /// <param name="database">The database.</param>
     /// <param name="batch">The batch of the replacement.</param>
     /// <param name="generation">The generation of the new state.</param>
-    /// <param name="writeIfFull">Writes and clears the batch if it has reached its size.</param>
-    ISystemRecordLoader CreateLoader(Database database, WriteBatch batch, byte generation, Action writeIfFull);
+    ISystemRecordLoader CreateLoader(Database database, WriteBatch batch, byte generation);
 }

@@ -14,7 +14,7 @@ internal interface ISystemRecordWriter
 
     /// <summary>Takes note of a changed pin. It is called for every pin, so it must be cheap while there are no records.</summary>
     /// <param name="content">The CID of the pin.</param>
-    /// <param name="wasData">Whether it had a data pin before.</param>
+    /// <param name="wasData">Whether it had a pin that requests can keep before.</param>
     /// <param name="pin">The new pin; null for a removal.</param>
     void OnPinChanged(Cid content, bool wasData, Pin? pin);
 

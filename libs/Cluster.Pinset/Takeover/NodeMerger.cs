@@ -27,10 +27,11 @@ internal static class NodeMerger
             var output = new CrdtOutput();
             core.HeadsReceived(set, [id], output);
             core.BlockArrived(set, id, block, output);
-            new AutomaticWrites(set).Resolve(output);
+            var writes = new AutomaticWrites(set);
+            writes.Resolve(output);
             var projection = new PinProjection();
             projection.Add(output.Changes);
-            projection.ApplyTo(transaction, unreadable);
+            projection.ApplyTo(transaction, unreadable, writes);
             if (transaction.Batch.Count > 0)
                 transaction.Commit(Durability.Buffered);
             foreach (var next in output.Fetches.Where(next => next != id))

@@ -55,7 +55,7 @@ internal sealed class ImportPage(long firstNumber, StateImportOptions options)
             if ("null"u8.SequenceEqual(json))
                 return new Pin();
             using var entry = GoJsonSyntax.Parse(json);
-            var pin = options.Apply(ApiJsonReader.ReadPin(entry.RootElement));
+            var pin = options.Apply(ExportLine.Read(entry.RootElement));
             return options.Defaults?.Complete(pin, entry.RootElement) ?? pin;
         }
         catch (FormatException error)

@@ -32,8 +32,7 @@ public sealed class StateExport : IDisposable
         while (output.WrittenCount < aboutBytes && _cursor.MoveNext())
         {
             any = true;
-            ApiJsonWriter.Write(output, _cursor.Current);
-            output.Write("\n"u8);
+            ExportLine.Write(output, _cursor.Current);
             Count++;
         }
 

@@ -47,8 +47,7 @@ public static class StateSalvage
             if (!written.Add(pin.Cid))
                 return;
             line.ResetWrittenCount();
-            ApiJsonWriter.Write(line, pin);
-            line.Write("\n"u8);
+            ExportLine.Write(line, pin);
             output.Write(line.WrittenSpan);
         }
     }

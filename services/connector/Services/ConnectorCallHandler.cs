@@ -43,6 +43,9 @@ internal sealed class ConnectorCallHandler(KuboClient client, PinKeeper pins, Ip
         {
             switch (call.CallCase)
             {
+                case ConnectorCall.CallOneofCase.Pin when call.Pin is { ReplacesRecursive: true, MaxDepth: 0 }:
+                    await pins.MakeDirectAsync(call.Pin.Cid.ToCid(), cancellationToken);
+                    return new ConnectorCallResult { Done = new Empty() };
                 case ConnectorCall.CallOneofCase.Pin:
                     await pins.PinAsync(ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim), cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };

@@ -91,6 +91,28 @@ public sealed class PinKeeper
             await UnpinAsync(cid, cancellationToken);
     }
 
+    /// <summary>Replaces the recursive pin of a CID by a direct one. A running upload and <c>unpin_disable</c> keep it recursive.</summary>
+    public async Task MakeDirectAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var direct = new KuboPinRequest { Cid = cid, MaxDepth = 0 };
+        if (cid.Codec == Multicodec.Raw || _client.IsUnpinDisabled)
+        {
+            await PinAsync(direct, null, cancellationToken);
+            return;
+        }
+
+        // Kubo cannot change the type of a pin, and a garbage collection may run between the two steps. A pin of the same block under its
+        // raw CID protects the root meanwhile.
+        var block = Cid.CreateV1(Multicodec.Raw, cid.Multihash);
+        var wasProtected = await _client.FindPinAsync(block, maxDepth: 0, cancellationToken) != KuboPinStatus.Unpinned;
+        if (!wasProtected)
+            await _client.PinAsync(direct with { Cid = block }, null, cancellationToken);
+        await UnpinAsync(cid, cancellationToken);
+        await PinAsync(direct, null, cancellationToken);
+        if (!wasProtected)
+            await _client.UnpinAsync(block, cancellationToken);
+    }
+
     /// <summary>Removes the pins of an upload, unless the pinset needs them.</summary>
     public Task AbortAsync(ByteString uploadId, CancellationToken cancellationToken)
     {

@@ -94,9 +94,6 @@ internal static partial class ClusterLog
     [LoggerMessage(1032, LogLevel.Warning, "could not flush the state: {Error}")]
     internal static partial void TidyFailed(ILogger logger, string error);
 
-    [LoggerMessage(1034, LogLevel.Error, "pins of the pinning service could not be settled, retrying: {Error}")]
-    internal static partial void SettlingFailed(ILogger logger, string error);
-
     [LoggerMessage(1033, LogLevel.Error, "unexpected error in a call")]
     internal static partial void UnexpectedFailure(ILogger logger, Exception exception);
 

@@ -27,8 +27,17 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
                 await SubstituteAsync(pin, cancellationToken);
         }
 
-        foreach (Pin[] chunk in pins.Chunk(MaxConcurrentPins))
-            await Task.WhenAll(chunk.Select(pin => PinAsync(pin, cancellationToken)));
+        // Only the uploads of the role pin have sizes, and only they have a quota.
+        if (pins.Count > 1 && sizes.Count > 0)
+        {
+            await PinAllOrNoneAsync(pins, cancellationToken);
+        }
+        else
+        {
+            foreach (Pin[] chunk in pins.Chunk(MaxConcurrentPins))
+                await Task.WhenAll(chunk.Select(pin => PinAsync(pin, cancellationToken)));
+        }
+
         if (step == AddStep.Acknowledge)
             return;
         var waiter = new CopyWaiter(peer, goal, pinned);
@@ -44,6 +53,29 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         await peer.CallAsync(new Call { Pin = request }, cancellationToken);
 
         // Even if other roots fail: a peer that lacks this record yet would unpin all.
+        upload.MarkCommitted();
+    }
+
+    private async Task PinAllOrNoneAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
+    {
+        var request = new PinRootsRequest { Options = pins[0].Options, Allocations = { pins[0].Allocations } };
+        request.Roots.Add(pins.Select(pin => new PinRootsRequest.Types.Root
+        {
+            Cid = pin.Cid,
+            Size = sizes.GetValueOrDefault(pin.Cid.ToCid()),
+            Allocations = { pin.Allocations.Equals(request.Allocations) ? [] : pin.Allocations },
+        }));
+        try
+        {
+            await peer.UnaryAsync("PinRoots", o => peer.Cluster.PinRootsAsync(request, o), ServiceClients.CallDeadline, cancellationToken);
+        }
+        catch (Exception error) when (error is not RpcException { StatusCode: StatusCode.PermissionDenied })
+        {
+            // Some roots may have been committed, and their blocks must stay.
+            upload.MarkCommitted();
+            throw;
+        }
+
         upload.MarkCommitted();
     }
 

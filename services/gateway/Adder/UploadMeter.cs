@@ -4,9 +4,9 @@ using Grpc.Core;
 
 namespace Cluster.Gateway.Adder;
 
-/// <summary>Counts an upload of a user with the role <c>pin</c>, and stops it at the quota. Not thread-safe.</summary>
+/// <summary>Counts an upload of a user with the role <c>pin</c>, and stops it when it cannot fit the quota. Not thread-safe.</summary>
 /// <param name="user">The user.</param>
-/// <param name="remainingBytes">The bytes that its quota left when the upload began.</param>
+/// <param name="remainingBytes">The most bytes that the upload may have. Consensus decides on the rest when it knows the CID.</param>
 /// <param name="running">The bytes of all uploads that are not committed yet, by user.</param>
 internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDictionary<string, long> running)
 {
@@ -23,7 +23,8 @@ internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDi
         _sizes[root] = GetSize(root) + bytes;
         if (Reserve(bytes) > remainingBytes)
         {
-            var text = $"{Denials.QuotaExceeded}the upload does not fit into the {remainingBytes} bytes that {user} has left";
+            var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: "
+                + "remove pins, or ask an administrator for more";
             throw new RpcException(new Status(StatusCode.PermissionDenied, text));
         }
     }

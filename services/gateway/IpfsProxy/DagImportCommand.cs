@@ -88,7 +88,7 @@ internal sealed class DagImportCommand(IpfsRpcClient daemon, StoredBlockAdder ad
     {
         try
         {
-            await adder.AddDagAsync(exchange, root, pins.GetKeptOptions(await pins.FindAsync(root, exchange.Aborted)));
+            await adder.AddDagAsync(exchange, root, pins.GetKeptOptions(await pins.FindClaimAsync(root, exchange.Aborted)));
             return null;
         }
         catch (Exception error) when (error is RpcException or AddException && !exchange.Aborted.IsCancellationRequested)

@@ -5,6 +5,7 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
 using Google.Protobuf;
+using Grpc.Core;
 using Ipld;
 
 namespace Cluster.Gateway.IpfsProxy;
@@ -31,7 +32,7 @@ internal sealed class PinCommands(ServiceClients peer)
         async Task<ByteString> PinOneAsync(ContentPath path)
         {
             Cid cid = await ResolveAsync(path, exchange.Aborted).ConfigureAwait(false);
-            Pin? existing = await FindAsync(cid, exchange.Aborted).ConfigureAwait(false);
+            Pin? existing = await FindClaimAsync(cid, exchange.Aborted).ConfigureAwait(false);
             // A recursive pin covers its node, and stays: clients of v1.1.6 send recursive=false for such pins and expect success.
             if (!recursive && existing?.Options.Mode == PinMode.Recursive) return existing.Cid;
             Model.PinOptions options = GetKeptOptions(existing);
@@ -93,6 +94,20 @@ internal sealed class PinCommands(ServiceClients peer)
 
     /// <summary>Returns the pin of a CID, or null if it is not in the pinset.</summary>
     public ValueTask<Pin?> FindAsync(Cid cid, CancellationToken cancellationToken) => peer.FindExactPinAsync(cid.ToByteString(), cancellationToken);
+
+    /// <summary>Returns the pin of a CID as the caller has asked for it, without what the requests of others add.</summary>
+    public async ValueTask<Pin?> FindClaimAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var call = new Call { Allocation = new() { Cid = cid.ToByteString(), OwnClaim = true } };
+            return (await peer.CallAsync(call, cancellationToken).ConfigureAwait(false)).Pin;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
 
     private static async ValueTask<List<ContentPath>> ReadPathsAsync(RequestContext exchange)
     {

@@ -82,14 +82,14 @@ internal sealed class ConnectorSession : IRequestSink
 
     private static ConnectorCall CreateCall(TrackerCommand action) => action switch
     {
-        StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin, pin.IsBatchOnly) },
+        StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin, pin.IsBatchOnly, pin.ReplacesRecursive) },
         StartUnpin unpin => new ConnectorCall { Unpin = new ConnectorUnpinRequest { Cid = unpin.Cid.ToByteString(), DirectOnly = unpin.DirectOnly } },
         // Depth 0 finds both kinds of pins.
         StartCheck check => new ConnectorCall { Status = new PinStatusRequest { Cid = check.Cid.ToByteString(), MaxDepth = 0 } },
         _ => throw new ArgumentException($"{action.GetType().Name} is not a request to the connector", nameof(action)),
     };
 
-    private static ConnectorPinRequest PinRequest(TrackedPin pin, bool isBatchOnly)
+    private static ConnectorPinRequest PinRequest(TrackedPin pin, bool isBatchOnly, bool replacesRecursive)
     {
         var request = new ConnectorPinRequest { Cid = pin.Cid.ToByteString(), MaxDepth = pin.MaxDepth, BatchOnly = isBatchOnly };
         var details = PinInfo.Parser.ParseFrom(pin.Details.Span);
@@ -98,6 +98,7 @@ internal sealed class ConnectorSession : IRequestSink
         if (pin.PinUpdate is { } source && !RequestedContent.IsMetered(details.Metadata))
             request.PinUpdate = source.ToByteString();
         request.Origins.Add(details.Origins);
+        request.ReplacesRecursive = replacesRecursive;
         request.Allocated = details.Allocations.Count > 0;
         return request;
     }

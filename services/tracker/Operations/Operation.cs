@@ -68,6 +68,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
     /// <summary>Whether the operation was <see cref="Waiting"/>: the request it waited for may have changed what an earlier listing showed.</summary>
     public bool WasBlocked { get; set; }
 
+    /// <summary>Whether a direct pin is to take the place of the recursive one in the IPFS daemon.</summary>
+    public bool ReplacesRecursive { get; set; }
+
     /// <summary>Number of times the request was interrupted.</summary>
     public int Returned { get; set; }
 
@@ -80,7 +83,8 @@ public abstract record TrackerCommand(ulong Id);
 
 /// <summary>Pins in the IPFS daemon.</summary>
 /// <param name="IsBatchOnly">Whether the pin runs beyond <c>concurrent_pins</c>, and so must not fetch.</param>
-public sealed record StartPin(ulong Id, TrackedPin Pin, bool IsBatchOnly = false) : TrackerCommand(Id);
+/// <param name="ReplacesRecursive">Whether the pin is direct, and ends the recursive pin that the IPFS daemon has.</param>
+public sealed record StartPin(ulong Id, TrackedPin Pin, bool IsBatchOnly = false, bool ReplacesRecursive = false) : TrackerCommand(Id);
 
 /// <summary>Unpins in the IPFS daemon.</summary>
 /// <param name="DirectOnly">Whether a recursive pin stays, because other peers have confirmed the root block only.</param>

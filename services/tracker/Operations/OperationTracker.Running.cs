@@ -272,7 +272,8 @@ public sealed partial class OperationTracker
         _running.Add(operation.Id, operation);
         _active.Add(operation);
         _runningOf[(int)operation.Kind]++;
-        _actions.Add(operation.Kind == OperationType.Pin ? new StartPin(operation.Id, pin, operation.IsBatchOnly)
+        _actions.Add(operation.Kind == OperationType.Pin
+            ? new StartPin(operation.Id, pin, operation.IsBatchOnly, operation.ReplacesRecursive && pin.MaxDepth == 0)
             : pin.State == TrackedPinState.Remote && settings.CopyBeforeRelease ? new StartCheck(operation.Id, operation.Cid)
             : new StartUnpin(operation.Id, operation.Cid, pin is { State: TrackedPinState.Retained, MaxDepth: 0 }));
     }

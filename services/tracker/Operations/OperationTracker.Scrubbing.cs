@@ -76,7 +76,7 @@ public sealed partial class OperationTracker
         NeededVersions = pin.IsDamaged ? pin.NeededVersions : [],
         Attempts = 0,
         Priority = false,
-        RetryAt = null,
+        RetryAt = pin is { State: TrackedPinState.Pinned, IsDamaged: false } ? pin.RetryAt : null,
         IpfsUnavailable = false,
         MayBeLost = false,
     };

@@ -210,6 +210,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         {
             if (pin.State == TrackedPinState.InGrace)
                 ReviewGrace(pin, now);
+            else if (pin is { State: TrackedPinState.Pinned, MaxDepth: 0 } && !_byCid.ContainsKey(pin.Cid))
+                EndNarrowing(pin, now);
             else if (_byCid.ContainsKey(pin.Cid) || !Requeue(pin, now))
                 index.Replace(pin, pin with { RetryAt = pin.MayBePinned ? now + settings.Backoff(pin.Attempts) : null });
         }
@@ -286,6 +288,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             return;
         }
 
+        if (operation is null && TryBeginNarrowing(before, row, now))
+            return;
         if (operation is null && before is not null && IsUnchanged(before, wanted)
             && (InSnapshot || before.IsDamaged || IsReallocation(before, wanted)))
         {

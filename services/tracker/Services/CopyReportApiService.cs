@@ -34,6 +34,8 @@ public sealed class CopyReportApiService(
         if (presence == PeerPresence.Present && cids.Length == 0)
             page.Header.MayRetainMore = !await finder.TryRefreshAsync(cancellationToken);
         var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : ListExceptions(request.After.ToOptionalCid());
+        if (request.Measure && presence == PeerPresence.Present)
+            Measure(cids);
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
         var running = tracker.GetRunningPins();
         foreach (var row in rows)
@@ -53,6 +55,13 @@ public sealed class CopyReportApiService(
     }
 
     private IEnumerable<TrackedPin> Find(Cid[] cids) => cids.Select(cid => tracker.View(cid).Pin).OfType<TrackedPin>();
+
+    /// <summary>A pin of blocks that were already there, as after an upload, reports no bytes. A check of the copy counts them.</summary>
+    private void Measure(Cid[] cids)
+    {
+        foreach (var row in Find(cids).Where(row => row is { HasCopy: true, Size: 0, Verification: null, IsCheckUrgent: false }))
+            tracker.RequestCheck(row.Cid);
+    }
 
     private IEnumerable<TrackedPin> ListExceptions(Cid after)
     {

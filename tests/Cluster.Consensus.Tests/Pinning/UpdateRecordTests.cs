@@ -11,7 +11,7 @@ public sealed class UpdateRecordTests : IAsyncLifetime
     private readonly TestPeer _peer = new(new ClusterOptions { AllocateBy = ["freespace"], DefaultReplication = new(1, 1) });
     private readonly PinningRequestIds _ids = new(TimeProvider.System);
 
-    private PinningRequestOperations Requests => new(_peer.Consensus, _peer.Operations, _peer.Planner, _peer.Clock);
+    private PinningRequestOperations Requests => new(_peer.Consensus, _peer.Operations, _peer.Planner);
 
     private Pin NewVersion => _peer.State.Find(Cid(2))!;
 
@@ -50,14 +50,17 @@ public sealed class UpdateRecordTests : IAsyncLifetime
 
         Assert.Equal((Cid(1), PinDepth.Recursive), (NewVersion.Options.PinUpdate, NewVersion.MaxDepth));
         Assert.Equal([Id(3)], NewVersion.Allocations!);
-        Assert.False(_peer.State.Contains(Cid(1)));
+
+        // A hidden request keeps the old version until the new one has its copies. It would fetch all that a direct pin links.
+        Assert.Equal(by == "CID of a direct pin" ? 0 : 1, _peer.State.Requests.GetTally(Cid(1)).Hidden);
+        Assert.Equal(by != "CID of a direct pin", _peer.State.Contains(Cid(1)));
     }
 
     [Theory]
-    [InlineData(true, 1, new[] { 1, 3 })]
-    [InlineData(false, 1, new[] { 1, 3 })]
-    [InlineData(false, 3, new[] { 3 })]
-    public async Task A_replace_by_a_pinned_CID_names_the_old_version_and_shares_a_holder(bool requested, int holder, int[] expected)
+    [InlineData(true, 1)]
+    [InlineData(false, 1)]
+    [InlineData(false, 3)]
+    public async Task A_replace_by_a_pinned_CID_keeps_the_holders_of_both_versions(bool requested, int holder)
     {
         await Requests.AddAsync(PinScope.All, CreateRequest(1), default);
         _peer.HaveFreeSpace(holder);
@@ -68,8 +71,8 @@ public sealed class UpdateRecordTests : IAsyncLifetime
 
         await Requests.ReplaceAsync(PinScope.All, Cid(1).ToString(), CreateRequest(2), default);
 
-        Assert.Equal(Cid(1), NewVersion.Options.PinUpdate);
-        Assert.Equal(expected.Select(Id), NewVersion.Allocations!);
+        Assert.Equal([Id(3)], _peer.State.Find(Cid(1))!.Allocations!);
+        Assert.Equal([Id(holder)], NewVersion.Allocations!);
         Assert.Equal(requested, RequestedContent.IsOwned(NewVersion));
     }
 
@@ -78,6 +81,7 @@ public sealed class UpdateRecordTests : IAsyncLifetime
     {
         await Requests.AddAsync(PinScope.All, CreateRequest(1), default);
         await Requests.ReplaceAsync(PinScope.All, Cid(1).ToString(), CreateRequest(2), default);
+        await _peer.UnpinAsync(1);
         _peer.HaveFreeSpace(1, 2, 3);
         Func<Task>[] writes =
         [

@@ -165,7 +165,14 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     }
 
     private static PinSettlingWorker SettlerOf(CrdtTestPeer peer) =>
-        new(peer.Consensus, new Readiness(), Settings, TimeProvider.System, NullLogger.Instance);
+        new(peer.Consensus, CreateSettlingPlanner(peer), Settings, new Random(1));
+
+    private static SettlingPlanner CreateSettlingPlanner(CrdtTestPeer peer)
+    {
+        var allocator = new MetricAllocator(peer.Metrics, peer.Consensus, Settings, TimeProvider.System, new Random(1), NullLogger.Instance);
+        var planner = new PinPlanner(peer.State, allocator, Settings, TimeProvider.System, NullLogger.Instance);
+        return new(planner, new LoweringPlanner(allocator, static _ => new FakePinTracker(), TimeProvider.System, NullLogger.Instance));
+    }
 
     private static PinningRequestOperations OperationsOf(CrdtTestPeer peer)
     {
@@ -174,7 +181,7 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         var planner = new PinPlanner(peer.State, allocator, Settings, TimeProvider.System, NullLogger.Instance);
         var unpins = new UnpinPlanner(peer.State, daemon, planner, NullLogger.Instance);
         var lowering = new LoweringPlanner(allocator, static _ => new FakePinTracker(), TimeProvider.System, NullLogger.Instance);
-        return new PinningRequestOperations(peer.Consensus, new PinOperations(peer.Consensus, planner, unpins, daemon, lowering), planner, TimeProvider.System);
+        return new PinningRequestOperations(peer.Consensus, new PinOperations(peer.Consensus, planner, unpins, daemon, lowering), planner);
     }
 
     private PinningRequest Request(string name) => new() { Id = _ids.Next(), Cid = TestPeer.Cid(7), Name = name };

@@ -12,7 +12,7 @@ public sealed class RequestListTests : IAsyncLifetime
 
     public RequestListTests() => _ids = new PinningRequestIds(_peer.Clock);
 
-    private PinningRequestOperations Operations => new(_peer.Consensus, _peer.Operations, _peer.Planner, _peer.Clock);
+    private PinningRequestOperations Operations => new(_peer.Consensus, _peer.Operations, _peer.Planner);
 
     private PinningRequestList List => new(
         _peer.Consensus, _peer.Status, new UnfinishedContents(_peer.Consensus, _peer.Tracker, _peer.Remote, _peer.SelfPeer, _peer.Clock));
@@ -111,7 +111,7 @@ public sealed class RequestListTests : IAsyncLifetime
         await Operations.ReplaceAsync(PinScope.All, request.Id.ToString(), next, CancellationToken.None);
 
         Assert.Equal(["two"], await NamesAsync(new PinningFilter()));
-        Assert.False(_peer.State.Contains(request.Cid));
+        Assert.Equal(1, _peer.State.Requests.GetTally(request.Cid).Hidden);
         var error = Assert.Throws<ClusterException>(() => Operations.Find(PinScope.All, request.Id.ToString()));
         Assert.Equal(ClusterErrorKind.NotFound, error.Kind);
     }
@@ -130,7 +130,7 @@ public sealed class RequestListTests : IAsyncLifetime
     {
         await PinAsync(1, "one");
         await Operations.ReplaceAsync(PinScope.All, TestPeer.Cid(1).ToString(), Request(2, "two"), CancellationToken.None);
-        Assert.False(_peer.State.Contains(TestPeer.Cid(1)));
+        Assert.True(RequestedContent.IsOwned(_peer.State.Find(TestPeer.Cid(1))!));
         Assert.Equal(TestPeer.Cid(1), _peer.State.Find(TestPeer.Cid(2))!.Options.PinUpdate);
         await PinAsync(3, "three");
         await Operations.RemoveAsync(PinScope.All, TestPeer.Cid(3).ToString(), CancellationToken.None);

@@ -101,7 +101,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public async Task The_content_of_a_removed_request_returns_as_an_ordinary_pin()
+    public async Task Content_whose_requests_are_not_recorded_returns_as_an_ordinary_pin()
     {
         await using var peer = new TestPeer();
         await PinAndUnpinAsync(peer, RequestedContent.Mark(Named(1, "requested")));

@@ -67,7 +67,7 @@ public sealed class ConcurrentHoldTests
     private static async Task ConvergeAsync(CrdtTestPeer first, CrdtTestPeer second)
     {
         await first.UntilAsync(() => first.Heads.SequenceEqual(second.Heads) && first.Missing + second.Missing == 0
-            && first.Export() == second.Export() && first.Export().Split('\n').ToHashSet().SetEquals(first.ExportOfTheSet().Split('\n')));
+            && first.Export() == second.Export() && first.ExportOfStoredWrites() == first.ExportOfTheSet());
         await second.UntilAsync(() => second.State.Access.Current.Users.Count == 2);
     }
 }

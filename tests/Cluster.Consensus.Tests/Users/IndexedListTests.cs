@@ -102,8 +102,8 @@ public sealed class IndexedListTests : IAsyncLifetime
             requests.Add(new(request!));
         var pins = Enumerable.Range(0, Contents).Select(TestPeer.Cid).Except(requests.Select(entry => entry.Request!.HeldCid));
         var owned = requests.Select(entry => entry.Request!).Where(request => request.Owner == "al").ToArray();
-        Assert.Equal(new(owned.Length, owned.Sum(snapshot.Owned.GetSize)), snapshot.Owned.GetUsage("al"));
         var cids = owned.Select(request => request.Cid).Distinct().Order().ToArray();
+        Assert.Equal(new(owned.Length, cids.Sum(cid => snapshot.Owned.GetCharge("al", cid).Bytes)), snapshot.Owned.GetUsage("al"));
         var byTime = Pinset.Search.PinIndex.ByCreation.ScanOwned(snapshot, Pinset.Search.IndexRange.All, "al");
         Assert.Equal(cids, byTime.Select(pin => pin.Cid).Order());
         return [.. requests, .. pins.Select(snapshot.Find).OfType<Pin>().Select(pin => new PinningEntry(pin))];

@@ -104,8 +104,8 @@ public sealed class OwnedPinTests : IAsyncLifetime
         var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1) };
         await _peer.GetRequests().ReplaceAsync(Alice.GetScope(), $"{old.Cid}", request, default).AsTask();
         Assert.Equal(old.Allocations, Content!.Allocations);
-        Assert.Equal(old.Cid, Content.Options.PinUpdate);
-        Assert.False(_peer.State.Contains(old.Cid));
+        Assert.Null(Alice.FindRequest(_peer, 2));
+        Assert.Equal(old.Allocations, _peer.State.Find(old.Cid)!.Allocations);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Users;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -18,7 +19,9 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
 
     private RequestAuditor Auditor => new(_peer.Consensus, _peer.Operations, this, NullLogger.Instance);
 
-    private OwnerUsage Usage => _peer.State.Owners.GetUsage("alice");
+    private RequestExpirer Expirer => new(_peer.Consensus, _peer.Operations, this, _peer.ExpiryClock, _peer.Settings, _peer.Clock);
+
+    private (long Pins, long Bytes) Usage => (_peer.State.Owners.GetUsage("alice").Pins, _peer.State.Owners.GetUsage("alice").Bytes);
 
     public async Task InitializeAsync()
     {
@@ -39,11 +42,12 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         Assert.StartsWith("quota exceeded", await ReportAsync(Waiting with { FetchedBytes = 1001 }));
         Assert.Equal(isShared, _peer.State.Contains(TestPeer.Cid(1)));
         Assert.Empty(Alice.FindRequest(_peer, 2)!.Failure);
-        Assert.Equal(new(2, 0), Usage);
+        Assert.Equal((2, 0), Usage);
 
+        // The size belongs to the content, and so is still known if another user has kept that.
         await Alice.PinAsync(_peer, 1);
-        Assert.Empty(await ReportAsync(Waiting));
-        Assert.Equal(new(2, 0), Usage);
+        Assert.Equal(isShared, (await ReportAsync(Waiting)).StartsWith("quota exceeded", StringComparison.Ordinal));
+        Assert.Equal((2, 0), Usage);
     }
 
     [Fact]
@@ -53,7 +57,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         Assert.Empty(await ReportAsync(Waiting, hours: 2));
         await AssertFailsAsync(ClusterErrorKind.Denied, "5000 of 1000 bytes", Alice.PinAsync(_peer, 2));
         await Alice.PinAsync(_peer, 1, new PinOptions { Name = "renamed" });
-        Assert.Equal(new(1, 5000), Usage);
+        Assert.Equal((1, 5000), Usage);
         await Alice.UnpinAsync(_peer, 1);
         Assert.Equal(default, Usage);
     }
@@ -90,9 +94,11 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         if (isUpdate)
             await Alice.UnpinAsync(_peer, 2);
         await Alice.PinAsync(_peer, 1, new PinOptions { Name = "renamed" });
-        Assert.Equal(new(1, 900), Usage);
+        await Expirer.StepAsync(default);
+        Assert.Equal((1, 910), Usage);
         Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Good, Size = 50 }));
-        Assert.Equal(new(1, 50), Usage);
+        await Expirer.StepAsync(default);
+        Assert.Equal((1, 50), Usage);
     }
 
     [Fact]
@@ -110,7 +116,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         await _peer.Consensus.ImportAsync(new MemoryStream(System.Text.Encoding.UTF8.GetBytes(export)), new(), default);
         Assert.Equal(1000, _peer.State.Access.Current.Users["alice"].MaxBytes);
         Assert.Empty(await ReportAsync(Waiting with { FetchedBytes = 5000 }, hours: 2));
-        Assert.Equal(new(1, 5000), Usage);
+        Assert.Equal((1, 5000), Usage);
     }
 
     [Fact]
@@ -118,9 +124,10 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     {
         var end = _peer.Clock.GetUtcNow().AddHours(1);
         await Bob.PinAsync(_peer, 1, new PinOptions { ExpireAt = GoTime.FromDateTimeOffset(end) });
-        Assert.True(await Auditor.ExpireAsync(end, _peer.ExpiryClock, default));
+        await Expirer.StepAsync(default);
+        Assert.NotNull(Bob.FindRequest(_peer, 1));
         _peer.Clock.Advance(TimeSpan.FromSeconds(3601));
-        Assert.False(await Auditor.ExpireAsync(end.AddSeconds(1), _peer.ExpiryClock, default));
+        await Expirer.StepAsync(default);
         Assert.Null(Bob.FindRequest(_peer, 1));
         Assert.True(_peer.State.Contains(TestPeer.Cid(1)));
     }
@@ -134,8 +141,14 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     }
 
     Task<CensusSummary> ICopyCensus.TakeAsync(
-        CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken) => _peer.Copies.TakeAsync(
-            query, counted => visit!(counted with { Copies = [_copies.GetValueOrDefault(counted.Pin.Cid, Waiting)] }), cancellationToken);
+        CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken) =>
+        _peer.Copies.TakeAsync(query, counted => visit!(WithReportedCopy(counted)), cancellationToken);
+
+    private PinCensus WithReportedCopy(PinCensus counted)
+    {
+        var copy = _copies.GetValueOrDefault(counted.Pin.Cid, Waiting);
+        return counted with { Copies = [copy], Count = counted.Count with { Good = copy.State == CopyState.Good ? 1 : 0, Needed = 1 } };
+    }
 
     private Task<Pin> ReplaceAsync(int old, int next) => _peer.GetRequests().ReplaceAsync(
         Alice.GetScope(),

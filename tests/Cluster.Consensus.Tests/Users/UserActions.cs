@@ -34,7 +34,7 @@ internal static class UserActions
     }
 
     public static PinningRequestOperations GetRequests(this TestPeer peer) =>
-        new(peer.Consensus, peer.Operations, peer.Planner, peer.Clock);
+        new(peer.Consensus, peer.Operations, peer.Planner);
 
     public static async Task AssertFailsAsync(ClusterErrorKind kind, string text, Task call)
     {

@@ -7,7 +7,8 @@ namespace Cluster.EndToEnd.Tests.Upgrades;
 
 /// <summary>Three peers of the last release are replaced one by one, while clients pin through all of them.</summary>
 [Trait("Category", "Long")]
-public sealed class RollingUpgradeTests(ReleasedProgramsFixture released) : IClassFixture<ReleasedProgramsFixture>, IAsyncLifetime
+public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released)
+    : IClassFixture<ReleasedProgramsFixture>, IAsyncLifetime
 {
     private const int Copies = 2;
 

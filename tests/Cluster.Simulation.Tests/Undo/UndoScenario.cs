@@ -72,7 +72,7 @@ internal sealed class UndoScenario(PinStore store, ContentWorld world, int seed,
     {
         var removed = store.History.Find(expected.Cid);
         Require(removed is not null, expected.Cid, "record");
-        var pin = RestoreRule.Apply(removed!.Pin, isRequested: false, GoTime.FromDateTimeOffset(world.Now));
+        var pin = RestoreRule.Plan(removed!.Pin, [], isRequested: false, isNamed: true, GoTime.FromDateTimeOffset(world.Now)).Pin;
         if (broken == BrokenUndoRule.RestoreAllocatesAnew)
             pin = pin with { Allocations = [world.Pick(_peers).Id] };
         Require(Describe(pin) == Describe(expected), pin.Cid, "options and allocations");

@@ -38,9 +38,9 @@ public sealed class ListIndex(PinStore store)
                     if (PinningRequest.TryFromPin(PinRecord.Read(rows.Value), out var request))
                         writer.Change(request!, snapshot.Find(request!.HeldCid) is { Type: PinType.Data }, 1);
                 }
-                else if (snapshot.Requests.CountFor(rows.Key[2..]) == 0)
+                else
                 {
-                    writer.Change(PinRecord.Read(rows.Value[sizeof(ulong)..]), 1);
+                    writer.Change(PinRecord.Read(rows.Value[sizeof(ulong)..]), snapshot.Requests.GetTally(rows.Key[2..]), 1);
                 }
             }
 

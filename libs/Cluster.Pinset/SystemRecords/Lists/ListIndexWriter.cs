@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Keys;
 using Cluster.Storage;
 using Ipld;
@@ -21,23 +22,21 @@ internal sealed class ListIndexWriter(PinStore store, WriteBatch batch, byte[] e
 
     /// <summary>Writes the difference that a transaction makes.</summary>
     /// <param name="requests">The changed requests.</param>
-    /// <param name="requestCounts">The new numbers of requests of their contents.</param>
-    public void Apply(Dictionary<PinningRequestId, RequestChange> requests, Dictionary<Cid, long> requestCounts)
+    /// <param name="tallies">The new tallies of their contents.</param>
+    public void Apply(Dictionary<PinningRequestId, RequestChange> requests, Dictionary<Cid, RequestTally> tallies)
     {
         using var stored = store.CreateSnapshot();
         var hasRequests = store.Requests.Totals.Requests > 0;
         var isData = new Dictionary<Cid, (bool Before, bool After)>();
-        foreach (var content in _pins.Keys.Union(requestCounts.Keys))
+        foreach (var content in _pins.Keys.Union(tallies.Keys))
         {
             var before = stored.Find(content);
             var after = _pins.GetValueOrDefault(content, before);
-            var count = hasRequests ? stored.Requests.CountFor(content.Bytes) : 0;
-            if (count == 0)
-                Change(before, -1);
-            if (requestCounts.GetValueOrDefault(content, count) == 0)
-                Change(after, 1);
+            var tally = hasRequests ? stored.Requests.GetTally(content.Bytes) : RequestTally.Empty;
+            Change(before, tally, -1);
+            Change(after, tallies.GetValueOrDefault(content, tally), 1);
             var (was, @is) = isData[content] = (before?.Type == PinType.Data, after?.Type == PinType.Data);
-            if (count == 0 || was == @is)
+            if (tally.Count == 0 || was == @is)
                 continue;
             using var ids = stored.Requests.ListFor(content);
             while (ids.MoveNext())
@@ -61,10 +60,10 @@ internal sealed class ListIndexWriter(PinStore store, WriteBatch batch, byte[] e
         WriteCounts();
     }
 
-    /// <summary>Adds (1) or removes (-1) a pin without a request.</summary>
-    public void Change(Pin? pin, int change)
+    /// <summary>Adds (1) or removes (-1) a pin, unless requests stand for it.</summary>
+    public void Change(Pin? pin, RequestTally requests, int change)
     {
-        if (pin is { Type: PinType.Data })
+        if (pin is { Type: PinType.Data } && requests.ListsPin(pin))
             Change(new PinningEntry(pin), _row.Begin(_generation, StateKeys.Pins).Add(pin.Cid.Bytes).Span[1..], true, change);
     }
 
@@ -101,7 +100,7 @@ internal sealed class ListIndexWriter(PinStore store, WriteBatch batch, byte[] e
 
     private void Change(PinningEntry entry, ReadOnlySpan<byte> row, bool isInPinset, int change)
     {
-        if (row.SequenceCompareTo(end) >= 0)
+        if (row.SequenceCompareTo(end) >= 0 || entry.Request is { IsHidden: true })
             return;
         var all = new ListScope(string.Empty, isInPinset);
         ListScope[] scopes = entry.Request?.Owner is { Length: > 0 } owner ? [all, all with { Owner = owner }] : [all];

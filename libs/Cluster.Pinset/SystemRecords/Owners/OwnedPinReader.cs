@@ -1,8 +1,6 @@
-using System.Buffers.Binary;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
-using Cluster.Storage;
 using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
@@ -14,12 +12,9 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
 
     public OwnerUsage GetUsage(string owner) => OwnerUsage.Read(snapshot.Database, Generation, owner, snapshot.Native);
 
-    /// <summary>Returns the bytes that a request counts for.</summary>
-    public long GetSize(PinningRequest request)
-    {
-        using var row = snapshot.Database.Get(new KeyBuilder().GetRow(Generation, request), snapshot.Native);
-        return row.Found ? BinaryPrimitives.ReadInt64LittleEndian(row.Span) : 0;
-    }
+    /// <summary>Returns what a user pays for a content; zeros if no request of the user keeps it.</summary>
+    public ContentCharge GetCharge(string owner, Cid content) =>
+        ContentCharge.Read(snapshot.Database, Generation, content, owner, snapshot.Native);
 
     /// <summary>Returns a user's pin of a CID, or null.</summary>
     public Pin? Find(string owner, Cid cid) => FindNewest(owner, cid)?.ToOwnedPin(snapshot.Find(cid));
@@ -43,7 +38,7 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
             yield return last.ToOwnedPin(snapshot.Find(last.Cid));
     }
 
-    /// <summary>Lists the requests of a user for a CID, the newest first; for an undefined CID, all its requests.</summary>
+    /// <summary>Lists the requests of a user for a CID, the newest first; for an undefined CID, all of them. None is hidden.</summary>
     public IEnumerable<PinningRequest> ListRequests(string owner, Cid cid = default) =>
         Read(new KeyBuilder().BeginOwner(Generation, owner).Add(cid.Bytes).Span.ToArray(), descending: true);
 
@@ -66,11 +61,6 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
     /// <summary>Lists the requests that have an expiry, the earliest first.</summary>
     public IEnumerable<PinningRequest> ListExpiring() => Read(new KeyBuilder().BeginExpiry(Generation).Span.ToArray());
 
-    private IEnumerable<PinningRequest> Read(byte[] prefix, byte[]? start = null, bool descending = false)
-    {
-        using var rows = snapshot.Database.CreateCursor(
-            CursorRange.FromRange(start ?? prefix, KeyRange.EndOfPrefix(prefix)), snapshot.Native);
-        while (descending ? rows.MovePrevious() : rows.MoveNext())
-            yield return snapshot.Requests.FindRequest(PinningRequestId.FromBytes(rows.Key[^PinningRequestId.Size..]))!;
-    }
+    private IEnumerable<PinningRequest> Read(byte[] prefix, byte[]? start = null, bool descending = false) =>
+        snapshot.Requests.Read(prefix, start, descending);
 }

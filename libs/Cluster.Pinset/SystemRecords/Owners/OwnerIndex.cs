@@ -1,5 +1,6 @@
 using Cluster.Model.PinningService;
 using Cluster.Storage;
+using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
 
@@ -8,24 +9,33 @@ public sealed class OwnerIndex(PinStore store)
 {
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>A task that completes at the next change of a request with an owner.</summary>
+    /// <summary>A task that completes at the next change of a request that has an owner or is hidden, or of its queue.</summary>
     public Task WhenChanged => Volatile.Read(ref _changed).Task;
 
     public OwnerUsage GetUsage(string owner) => OwnerUsage.Read(store.Database, store.Totals.Generation, owner);
 
-    /// <summary>Stores the sizes of distinct requests of a queue. A crash may lose them; they are then measured again.</summary>
-    public void Record(SizeQueue queue, IEnumerable<(PinningRequest Request, long Size, SizeQueue Next)> measurements)
+    /// <inheritdoc cref="OwnedPinReader.GetCharge"/>
+    public ContentCharge GetCharge(string owner, Cid content) =>
+        ContentCharge.Read(store.Database, store.Totals.Generation, content, owner);
+
+    /// <summary>Stores the sizes of the contents of distinct requests of a queue. If a crash loses them, they are measured again.</summary>
+    public void Record(SizeQueue queue, IReadOnlyList<(PinningRequest Request, long Size, SizeQueue Next)> measurements)
     {
         using var batch = new WriteBatch();
         lock (store.WriteLock)
         {
-            var writer = new OwnerIndexWriter(store.Database, batch, store.Totals.Generation);
-            foreach (var (request, size, next) in measurements)
-                writer.Measure(request, size, queue, next);
+            var writer = OwnerIndexWriter.CreateOnStoredTallies(store.Database, batch, store.Totals.Generation);
+            foreach (var (request, _, next) in measurements)
+                writer.Move(request, queue, next);
+            foreach (var (request, size, next) in measurements.DistinctBy(each => each.Request.Cid))
+                writer.Measure(request.Cid, size, isFinal: next == SizeQueue.None);
             writer.Finish();
             if (batch.Count > 0)
                 store.Database.Write(batch, Durability.Buffered);
         }
+
+        if (queue == SizeQueue.Fetching && measurements.Any(each => each.Next == SizeQueue.Unmeasured))
+            Signal();
     }
 
     internal void Signal() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();

@@ -1,61 +1,70 @@
 using System.Buffers.Binary;
+using System.Text;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.Search;
 using Cluster.Storage;
+using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>Writes the rows of <see cref="OwnerKeys"/> into one batch, for each request at most once. Not thread-safe.</summary>
-internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte generation)
+/// <param name="database">The rows before the batch.</param>
+/// <param name="batch">The batch.</param>
+/// <param name="generation">The generation of the keys.</param>
+/// <param name="getTally">Returns the tally of a content, which has its size.</param>
+internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte generation, Func<Cid, RequestTally> getTally)
 {
-    private const int MaxBatchRows = 10_000;
+    private const int RequestsPerBatch = 1000;
     private const long MaxNewSeconds = 300;
 
     private readonly KeyBuilder _key = new();
     private readonly Dictionary<string, OwnerUsage> _usage = [];
+    private readonly Dictionary<(Cid Content, string Owner), (ContentCharge Before, ContentCharge After)> _charges = [];
 
-    /// <summary>Builds the index from the stored requests.</summary>
+    /// <summary>Builds the index from the stored requests and their tallies.</summary>
     public static void Rebuild(Database database, byte generation)
     {
         using var batch = new WriteBatch();
-        var writer = new OwnerIndexWriter(database, batch, generation);
         batch.DeletePrefix(new KeyBuilder().Begin(generation, OwnerKeys.Kind).Span);
-        Flush();
-        var range = CursorRange.Prefix(new KeyBuilder().Begin(generation, RequestKeys.Requests).Span);
-        using var rows = database.CreateCursor(range, fillCache: false);
-        while (rows.MoveNext())
+        database.Write(batch, Durability.Buffered);
+        foreach (var page in ListOwned(database, generation).Chunk(RequestsPerBatch))
         {
-            if (PinningRequest.TryFromPin(PinRecord.Read(rows.Value), out var request) && request!.Owner.Length > 0)
-                writer.Apply(new RequestChange(null, request), DateTimeOffset.MaxValue);
-            if (batch.Count >= MaxBatchRows)
-                Flush();
-        }
-
-        writer.Finish();
-        Flush();
-
-        void Flush()
-        {
-            database.Write(batch, Durability.Buffered);
             batch.Clear();
+            var writer = CreateOnStoredTallies(database, batch, generation);
+            foreach (var request in page)
+                writer.Apply(new RequestChange(null, request), DateTimeOffset.MaxValue, isNewContent: false);
+            writer.Finish();
+            database.Write(batch, Durability.Buffered);
         }
     }
 
-    public void Apply(RequestChange change, DateTimeOffset now)
+    /// <summary>Creates a writer for a batch that changes no request.</summary>
+    public static OwnerIndexWriter CreateOnStoredTallies(Database database, WriteBatch batch, byte generation) =>
+        new(database, batch, generation, content => RequestTally.Read(database, generation, content.Bytes));
+
+    /// <summary>Returns the size that an older version has measured for the content of a request; 0 if there is none.</summary>
+    public static long ReadOlderSize(Database database, byte generation, PinningRequest request)
+    {
+        if (request.Owner.Length == 0)
+            return 0;
+        using var row = database.Get(new KeyBuilder().GetRow(generation, request));
+        return row.Found && row.Span.Length == sizeof(long) ? request.GetOwnSize(BinaryPrimitives.ReadInt64LittleEndian(row.Span)) : 0;
+    }
+
+    /// <summary>Writes the change of one request.</summary>
+    /// <param name="change">The change.</param>
+    /// <param name="now">The current time. Only the fetch of a request that is new by it can be given up.</param>
+    /// <param name="isNewContent">Whether the content is known to have no charge yet, which saves a read.</param>
+    public void Apply(RequestChange change, DateTimeOffset now, bool isNewContent)
     {
         var (before, after) = change;
         var continues = before is not null && after is not null && before.Owner == after.Owner && before.HeldCid == after.HeldCid;
-        var size = 0L;
         if (before is { Owner.Length: > 0 })
         {
-            size = ReadSize(before) ?? 0;
-            batch.Delete(_key.GetRow(generation, before));
-            WriteOrders(before, isPresent: false);
-            Count(before.Owner, -1, -size);
-            if (!before.ExpireAt.IsZero)
-                batch.Delete(GetExpiryKey(before));
+            WriteRows(before, -1, isNewContent);
             if (!continues)
             {
                 batch.Delete(GetQueueKey(SizeQueue.Fetching, before));
@@ -65,78 +74,109 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
 
         if (after is not { Owner.Length: > 0 })
             return;
-        size = after.Failure.Length > 0 ? 0 : Math.Max(after.Size, continues ? size : after.RetainedSize);
-        WriteSize(after, size);
-        WriteOrders(after, isPresent: true);
-        Count(after.Owner, 1, size);
-        if (!after.ExpireAt.IsZero)
-            batch.Put(GetExpiryKey(after), default);
+        WriteRows(after, 1, isNewContent);
         var isNew = now.ToUnixTimeSeconds() - after.Id.Created.UnixSeconds < MaxNewSeconds;
-        if (!continues && after.Failure.Length == 0)
+        if (!continues && after.Failure.Length == 0 && !getTally(after.Cid).IsSizeFinal)
             batch.Put(GetQueueKey(isNew ? SizeQueue.Fetching : SizeQueue.Unmeasured, after), default);
     }
 
-    /// <summary>Updates the size of a request and moves it, unless it has left its queue.</summary>
-    public void Measure(PinningRequest request, long size, SizeQueue from, SizeQueue to)
+    /// <summary>Moves a request to another queue, unless it has left its queue meanwhile.</summary>
+    public void Move(PinningRequest request, SizeQueue from, SizeQueue to)
     {
-        if (!database.Contains(GetQueueKey(from, request)) || ReadSize(request) is not { } stored)
-            return;
-
-        // With a whole copy the replaced version goes.
-        size = Math.Max(size, to == SizeQueue.None ? request.GetOwnSize(stored) : stored);
-        if (size != stored)
-        {
-            WriteSize(request, size);
-            Count(request.Owner, 0, size - stored);
-        }
-
-        if (to == from)
+        if (to == from || !database.Contains(GetQueueKey(from, request)))
             return;
         batch.Delete(GetQueueKey(from, request));
         if (to != SizeQueue.None)
             batch.Put(GetQueueKey(to, request), default);
     }
 
-    /// <summary>Adds the totals to the batch.</summary>
+    /// <summary>Stores the size of a content, and charges it to every user who keeps that. At most once for each content.</summary>
+    public void Measure(Cid content, long size, bool isFinal)
+    {
+        var tally = getTally(content);
+        if (tally.Count == 0 || tally.IsSizeFinal || size <= (isFinal ? 0 : tally.Size))
+            return;
+        (tally with { Size = size, IsSizeFinal = isFinal }).Write(batch, generation, content.Bytes);
+        var prefix = _key.BeginCharges(generation, content).Span.ToArray();
+        using var rows = database.CreateCursor(CursorRange.Prefix(prefix));
+        while (rows.MoveNext())
+        {
+            var charge = ContentCharge.Parse(rows.Value);
+            var bytes = Math.Max(size, isFinal ? charge.UploadedBytes : charge.Bytes);
+            _charges[(content, Encoding.UTF8.GetString(rows.Key[prefix.Length..]))] = (charge, charge with { Bytes = bytes });
+        }
+    }
+
+    /// <summary>Adds the charges and the totals to the batch.</summary>
     public void Finish()
     {
+        foreach (var ((content, owner), (before, after)) in _charges)
+        {
+            after.Write(batch, ContentCharge.GetKey(_key, generation, content, owner));
+            _usage[owner] = GetUsage(owner).Add(0, (after.Requests > 0 ? after.Bytes : 0) - before.Bytes);
+        }
+
         foreach (var (owner, usage) in _usage)
             usage.Write(batch, generation, owner);
     }
 
-    private ReadOnlySpan<byte> GetQueueKey(SizeQueue queue, PinningRequest request) =>
-        _key.BeginQueue(generation, queue).AddId(request.Id).Span;
-
-    private ReadOnlySpan<byte> GetExpiryKey(PinningRequest request) =>
-        _key.BeginExpiry(generation).AddTime(request.ExpireAt.UnixSeconds).AddId(request.Id).Span;
-
-    private long? ReadSize(PinningRequest request)
+    private static IEnumerable<PinningRequest> ListOwned(Database database, byte generation)
     {
-        using var row = database.Get(_key.GetRow(generation, request));
-        return row.Found ? BinaryPrimitives.ReadInt64LittleEndian(row.Span) : null;
-    }
-
-    private void WriteOrders(PinningRequest request, bool isPresent)
-    {
-        var pin = request.ToOwnedPin(null);
-        foreach (var index in (ReadOnlySpan<PinIndex>)[PinIndex.ByCreation, PinIndex.ByName, PinIndex.ByExpiry])
+        var range = CursorRange.Prefix(new KeyBuilder().Begin(generation, RequestKeys.Requests).Span);
+        using var rows = database.CreateCursor(range, fillCache: false);
+        while (rows.MoveNext())
         {
-            if (index.AddKey(index.BeginOwned(_key, generation, request.Owner), pin)?.AddId(request.Id) is not { } key)
-                continue;
-            if (isPresent)
-                batch.Put(key.Span, default);
-            else
-                batch.Delete(key.Span);
+            if (PinningRequest.TryFromPin(PinRecord.Read(rows.Value), out var request) && request!.Owner.Length > 0)
+                yield return request;
         }
     }
 
-    private void WriteSize(PinningRequest request, long size)
+    /// <summary>Adds (1) or removes (-1) a request.</summary>
+    private void WriteRows(PinningRequest request, int change, bool isNewContent)
     {
-        Span<byte> row = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(row, size);
-        batch.Put(_key.GetRow(generation, request), row);
+        _usage[request.Owner] = GetUsage(request.Owner).Add(request.IsHidden ? 0 : change, 0, request.IsHidden ? change : 0);
+        if (request.Failure.Length == 0)
+            Charge(request, change, isNewContent);
+        if (!request.ExpireAt.IsZero)
+            Write(_key.BeginExpiry(generation).AddTime(request.ExpireAt.UnixSeconds).AddId(request.Id).Span, change);
+        if (request.IsHidden)
+            return;
+        Write(_key.GetRow(generation, request), change);
+        var pin = request.ToOwnedPin(null);
+        foreach (var index in (ReadOnlySpan<PinIndex>)[PinIndex.ByCreation, PinIndex.ByName, PinIndex.ByExpiry])
+        {
+            if (index.AddKey(index.BeginOwned(_key, generation, request.Owner), pin) is { } key)
+                Write(key.AddId(request.Id).Span, change);
+        }
     }
 
-    private void Count(string owner, long pins, long bytes) =>
-        _usage[owner] = (_usage.TryGetValue(owner, out var usage) ? usage : OwnerUsage.Read(database, generation, owner)).Add(pins, bytes);
+    private void Charge(PinningRequest request, int change, bool isNewContent)
+    {
+        if (!_charges.TryGetValue((request.Cid, request.Owner), out var charge) && !isNewContent)
+            charge.Before = charge.After = ContentCharge.Read(database, generation, request.Cid, request.Owner);
+        var after = charge.After with { Requests = charge.After.Requests + change };
+        if (change > 0)
+        {
+            var tally = getTally(request.Cid);
+            var known = tally.IsSizeFinal ? tally.Size : Math.Max(tally.Size, request.RetainedSize);
+            var uploaded = Math.Max(after.UploadedBytes, request.Size);
+            after = after with { UploadedBytes = uploaded, Bytes = Math.Max(after.Bytes, Math.Max(uploaded, known)) };
+        }
+
+        _charges[(request.Cid, request.Owner)] = (charge.Before, after);
+    }
+
+    private void Write(ReadOnlySpan<byte> key, int change)
+    {
+        if (change > 0)
+            batch.Put(key, default);
+        else
+            batch.Delete(key);
+    }
+
+    private OwnerUsage GetUsage(string owner) =>
+        _usage.TryGetValue(owner, out var usage) ? usage : OwnerUsage.Read(database, generation, owner);
+
+    private ReadOnlySpan<byte> GetQueueKey(SizeQueue queue, PinningRequest request) =>
+        _key.BeginQueue(generation, queue).AddId(request.Id).Span;
 }

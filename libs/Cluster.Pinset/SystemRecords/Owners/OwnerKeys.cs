@@ -1,6 +1,7 @@
 using System.Text;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
+using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
 
@@ -13,12 +14,16 @@ internal static class OwnerKeys
     internal static byte[] GetUsage(byte generation, string owner) =>
         [(byte)(StateKeys.Generation0 + generation), Kind, (byte)'u', .. Encoding.UTF8.GetBytes(owner)];
 
-    /// <summary>owner, CID, request ID → size (8 bytes, little-endian).</summary>
+    /// <summary>owner, CID, ID of a request that is not hidden → nothing. Older versions store its size here.</summary>
     internal static KeyBuilder BeginOwner(this KeyBuilder key, byte generation, string owner) =>
         key.Begin(generation, Kind).Add((byte)'o').AddName(Encoding.UTF8.GetBytes(owner));
 
     internal static ReadOnlySpan<byte> GetRow(this KeyBuilder key, byte generation, PinningRequest request) =>
         key.BeginOwner(generation, request.Owner).Add(request.Cid.Bytes).AddId(request.Id).Span;
+
+    /// <summary>length of a CID (2 bytes), CID, owner → <see cref="ContentCharge"/>.</summary>
+    internal static KeyBuilder BeginCharges(this KeyBuilder key, byte generation, Cid content) =>
+        key.Begin(generation, Kind).Add((byte)'c').AddContent(content.Bytes);
 
     /// <summary>kind of an index of pins, owner, key in that index, request ID → nothing.</summary>
     internal static KeyBuilder BeginOrder(this KeyBuilder key, byte generation, byte index, string owner) =>

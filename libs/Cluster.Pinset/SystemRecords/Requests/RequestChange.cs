@@ -5,6 +5,6 @@ namespace Cluster.Pinset.SystemRecords;
 /// <summary>A request before and after a transaction; null where it does not exist.</summary>
 internal readonly record struct RequestChange(PinningRequest? Before, PinningRequest? After)
 {
-    /// <summary>The user who removed the request, if one did.</summary>
-    public string? Remover { get; init; }
+    /// <summary>The user who wrote or removed the request, if one did.</summary>
+    public string? Author { get; init; }
 }

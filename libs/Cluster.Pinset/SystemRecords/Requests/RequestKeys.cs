@@ -16,11 +16,17 @@ internal static class RequestKeys
     /// <summary>length of a CID (2 bytes), CID, request id → nothing.</summary>
     internal const byte ByContent = (byte)'l';
 
-    /// <summary>CID → number of requests for it (8 bytes, little-endian).</summary>
+    /// <summary>CID → <see cref="Claims.RequestTally"/>.</summary>
     internal const byte Counts = (byte)'w';
 
     /// <summary>CID → nothing: its pin does not fit its requests and is to be settled.</summary>
     internal const byte Unsettled = (byte)'s';
+
+    /// <summary>1 if the parent is a request and else 0, length of the parent's CID (2 bytes), that CID, id of a hidden request → nothing.</summary>
+    internal const byte ByParent = (byte)'h';
+
+    /// <summary>→ nothing: see <see cref="Claims.ClaimMigration"/>.</summary>
+    internal const byte RecomputingDue = (byte)'Z';
 
     /// <summary>→ <see cref="RequestTotals"/>.</summary>
     internal const byte Totals = (byte)'Q';
@@ -31,6 +37,9 @@ internal static class RequestKeys
         id.Write(bytes);
         return key.Add(bytes);
     }
+
+    internal static KeyBuilder BeginParent(this KeyBuilder key, byte generation, Ipld.Cid parent) =>
+        key.Begin(generation, ByParent).Add((byte)(PinningRequestId.IsEntry(parent.Bytes) ? 1 : 0)).AddContent(parent.Bytes);
 
     internal static KeyBuilder AddContent(this KeyBuilder key, ReadOnlySpan<byte> cid)
     {

@@ -14,6 +14,6 @@ internal sealed class RequestKind : ISystemRecordKind
 
     public ISystemRecordWriter CreateWriter(PinStore store, PinTransaction transaction) => new RequestWriter(store, transaction);
 
-    public ISystemRecordLoader CreateLoader(Database database, WriteBatch batch, byte generation, Action writeIfFull) =>
-        new RequestLoader(database, batch, generation, writeIfFull);
+    public ISystemRecordLoader CreateLoader(Database database, WriteBatch batch, byte generation) =>
+        new RequestLoader(database, batch, generation);
 }

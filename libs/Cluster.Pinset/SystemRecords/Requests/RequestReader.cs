@@ -1,6 +1,6 @@
-using System.Buffers.Binary;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Storage;
@@ -31,12 +31,27 @@ public readonly struct RequestReader(StateSnapshot snapshot)
     public PinningRequest? FindRequest(PinningRequestId id) =>
         Find(id) is { } entry && PinningRequest.TryFromPin(entry, out var request) ? request : null;
 
-    /// <summary>Number of requests for a content.</summary>
-    public long CountFor(ReadOnlySpan<byte> content)
-    {
-        using var value = Database.Get(new KeyBuilder().Begin(Generation, RequestKeys.Counts).Add(content).Span, Native);
-        return value.Found ? BinaryPrimitives.ReadInt64LittleEndian(value.Span) : 0;
-    }
+    /// <summary>Number of requests for a content, hidden ones included.</summary>
+    public long CountFor(ReadOnlySpan<byte> content) => GetTally(content).Count;
+
+    /// <summary>Returns the tally of a content.</summary>
+    public RequestTally GetTally(ReadOnlySpan<byte> content) => RequestTally.Read(Database, Generation, content, Native);
+
+    /// <summary>Lists the requests for a content that are not hidden, the newest first.</summary>
+    public IEnumerable<PinningRequest> ListVisible(Cid content) =>
+        Read(new KeyBuilder().Begin(Generation, RequestKeys.ByContent).AddContent(content.Bytes).Span.ToArray(), descending: true)
+            .Where(static request => !request.IsHidden);
+
+    /// <summary>Lists the hidden requests that have this <see cref="PinningRequest.Parent"/>.</summary>
+    public IEnumerable<PinningRequest> ListChildren(Cid parent) => Read(new KeyBuilder().BeginParent(Generation, parent).Span.ToArray());
+
+    /// <summary>Lists the hidden requests that keep a replaced version until its successor has its copies.</summary>
+    public IEnumerable<PinningRequest> ListReplaced() =>
+        Read(new KeyBuilder().Begin(Generation, RequestKeys.ByParent).Add(1).Span.ToArray());
+
+    /// <summary>Returns the request that has replaced a hidden one; null if it is gone.</summary>
+    public PinningRequest? FindSuccessor(PinningRequest replaced) =>
+        PinningRequestId.TryFromEntry(replaced.Parent.Bytes, out var id) ? FindRequest(id) : null;
 
     /// <summary>Requests made from one time (included) to another (excluded), in microseconds since 1970, the newest first.</summary>
     public RequestCursor List(long from = 0, long to = long.MaxValue)
@@ -55,14 +70,23 @@ public readonly struct RequestReader(StateSnapshot snapshot)
         return new RequestCursor(Database.CreateCursor(CursorRange.Prefix(prefix), Native), prefix.Length);
     }
 
-    /// <summary>Contents whose pins do not fit their requests: see <see cref="RequestWriter.TrySettle"/>.</summary>
-    public IReadOnlyList<Cid> Unsettled(int max)
+    /// <summary>Contents whose pins may need a write, in the order of their bytes: see <see cref="ClaimRule.IsUnsettled"/>.</summary>
+    public IReadOnlyList<Cid> Unsettled(int max, Cid after = default)
     {
         var cids = new List<Cid>();
-        using var cursor = Database.CreateCursor(
-            CursorRange.Prefix(new KeyBuilder().Begin(Generation, RequestKeys.Unsettled).Span), Native);
+        var prefix = new KeyBuilder().Begin(Generation, RequestKeys.Unsettled).Span;
+        var range = CursorRange.FromRange([.. prefix, .. after.Bytes, 0], KeyRange.EndOfPrefix(prefix));
+        using var cursor = Database.CreateCursor(range, Native);
         while (cids.Count < max && cursor.MoveNext())
             cids.Add(Cid.FromBytes(cursor.Key[2..]));
         return cids;
+    }
+
+    /// <summary>Lists the requests of an index whose keys end with their ids.</summary>
+    internal IEnumerable<PinningRequest> Read(byte[] prefix, byte[]? start = null, bool descending = false)
+    {
+        using var rows = Database.CreateCursor(CursorRange.FromRange(start ?? prefix, KeyRange.EndOfPrefix(prefix)), Native);
+        while (descending ? rows.MovePrevious() : rows.MoveNext())
+            yield return FindRequest(PinningRequestId.FromBytes(rows.Key[^PinningRequestId.Size..]))!;
     }
 }

@@ -1,4 +1,5 @@
-using Cluster.Storage;
+using Cluster.Pinset.Claims;
+using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
 
@@ -18,6 +19,10 @@ public sealed class RequestState(PinStore store)
                 return _requests;
         }
     }
+
+    /// <summary>Returns the present tally of a content. Without any request in the pinset it reads nothing.</summary>
+    public RequestTally GetTally(Cid content) =>
+        Totals.Requests == 0 ? RequestTally.Empty : RequestTally.Read(store.Database, store.Totals.Generation, content.Bytes);
 
     /// <summary>
     /// Completes when there is a pin that does not fit its requests (<see cref="RequestReader.Unsettled"/>): changes of other peers
@@ -61,14 +66,7 @@ public sealed class RequestState(PinStore store)
     {
         var (database, generation) = (store.Database, store.Totals.Generation);
         if (!database.IsReadOnly && RequestTotals.IsFromOlderVersion(database, generation))
-        {
-            OwnerIndexWriter.Rebuild(database, generation);
-            using var batch = new WriteBatch();
-            batch.DeletePrefix(ListKeys.GetPrefix(generation));
-            RequestTotals.Read(database, generation).Write(batch, generation);
-            database.Write(batch, Durability.Synced);
-        }
-
+            RequestIndexBuilder.Build(database, generation);
         store.Lists.Load();
         store.Owners.Signal();
         using var snapshot = store.CreateSnapshot();

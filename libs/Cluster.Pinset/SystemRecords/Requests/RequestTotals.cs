@@ -6,13 +6,13 @@ namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>Numbers of the requests of the Pinning Service API.</summary>
 /// <param name="Requests">All requests.</param>
-/// <param name="Contents">Data pins that have requests.</param>
+/// <param name="Contents">Pins that have requests.</param>
 /// <param name="Unpinned">Requests whose content is not pinned.</param>
 public readonly record struct RequestTotals(long Requests, long Contents, long Unpinned)
 {
-    // Versions that keep no index of owners write the three numbers without the last byte.
+    // Versions that keep no index of owners write the three numbers without the last byte, and those without tallies write 2.
     private const int Size = 25;
-    private const byte OwnerIndexVersion = 2;
+    private const byte OwnerIndexVersion = 3;
 
     internal static bool IsFromOlderVersion(Database database, byte generation) =>
         database.GetBytes([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals]) is { } row

@@ -109,16 +109,31 @@ public enum StateOperationKind
     Unpin,
 
     /// <summary>
-    /// Takes a pin out that is there for requests of the Pinning Service API alone and has none left, or does what else
-    /// <see cref="Pinset.SystemRecords.RequestWriter.TrySettle"/> finds. Decided when it is carried out, so that no concurrent request or pin is overlooked.
+    /// Removes a pin that has no claim left. Decided when it is carried out, so that no concurrent request or pin is overlooked. A Raft
+    /// cluster before <see cref="UseClaims"/> does what <see cref="Pinset.SystemRecords.RequestWriter.TrySettle"/> finds.
     /// </summary>
     Settle,
 
     /// <summary>Changes the allocations of a pin, unless its record has changed or is gone. It never undoes a user's write.</summary>
     Reallocate,
 
-    /// <summary>Adds a pin, or strengthens the present one by <see cref="Pinset.SystemRecords.HoldRule"/> when it is carried out.</summary>
+    /// <summary>Adds a pin for a request, or strengthens the present one when it is carried out. It is never the administrator's claim.</summary>
     Hold,
+
+    /// <summary>
+    /// Writes what the claims for a pin add up to, with the holders that were chosen for that, or removes a pin without claims. It has no
+    /// effect if the pin or its factors have changed since the plan, and it never undoes a user's write.
+    /// </summary>
+    Recompute,
+
+    /// <summary>Records that a request was given up, unless its owner has changed or removed it.</summary>
+    FailRequest,
+
+    /// <summary>Removes a pin if its expiry has passed at a given time and no request keeps it.</summary>
+    Expire,
+
+    /// <summary>Switches a Raft cluster to <see cref="PinTransaction.ComputesPins"/>, so that all members change their rule at one entry.</summary>
+    UseClaims,
 }
 
 /// <summary>One entry of the log.</summary>
@@ -127,10 +142,10 @@ public enum StateOperationKind
 /// <param name="Pin">The pin; null for an unpin.</param>
 public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, Pin? Pin)
 {
-    /// <summary>Time of the request; of a <see cref="StateOperationKind.Settle"/> only.</summary>
+    /// <summary>Time of the request; of a <see cref="StateOperationKind.Settle"/> and an <see cref="StateOperationKind.Expire"/> only.</summary>
     public GoTime Time { get; private init; }
 
-    /// <summary>The change of a <see cref="StateOperationKind.Reallocate"/>.</summary>
+    /// <summary>The change of a <see cref="StateOperationKind.Reallocate"/> or a <see cref="StateOperationKind.Recompute"/>.</summary>
     public AllocationChange? Change { get; private init; }
 
     /// <summary>The user behind an unpin or a <see cref="StateOperationKind.Settle"/>, if there is one.</summary>
@@ -142,12 +157,27 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// <summary>Adds or replaces a pin.</summary>
     public static StateOperation Put(Pin pin) => new(StateOperationKind.Pin, pin.Cid, pin);
 
-    /// <summary>Creates the write of a content's pin for a user with the role <c>pin</c>.</summary>
+    /// <summary>Creates the write of a content's pin that goes with every request.</summary>
     public static StateOperation Hold(Pin pin) => new(StateOperationKind.Hold, pin.Cid, pin);
 
     /// <summary>Creates an operation that removes a pin.</summary>
     public static StateOperation Remove(Cid cid) => new(StateOperationKind.Unpin, cid, null);
 
-    /// <summary>Makes the pin of a content fit its requests.</summary>
+    /// <summary>Creates the automatic write that makes a pin equal to its claims.</summary>
+    public static StateOperation Recompute(AllocationChange change) => new(StateOperationKind.Recompute, change.Cid, null) { Change = change };
+
+    /// <summary>Creates the automatic write of the entry of a failed request.</summary>
+    public static StateOperation FailRequest(Pin entry) => new(StateOperationKind.FailRequest, entry.Cid, entry);
+
+    /// <summary>Creates an operation that removes a pin if it has expired.</summary>
+    public static StateOperation Expire(Cid cid, GoTime now) => new(StateOperationKind.Expire, cid, null) { Time = now };
+
+    /// <summary>The switch of a Raft cluster. Its CID, that of no bytes, means nothing.</summary>
+    public static StateOperation UseClaims { get; } = new(StateOperationKind.UseClaims, Cid.FromBytes([0x01, 0x55, 0x00, 0x00]), null);
+
+    /// <summary>Removes the pin of a content if it has no claim left. At the time in it, no member of an older version expires anything.</summary>
+    public static StateOperation Settle(Cid content) => Settle(content, GoTime.FromUnix(0));
+
+    /// <summary>Creates a <see cref="StateOperationKind.Settle"/> with the time that the log of an older version has for it.</summary>
     public static StateOperation Settle(Cid content, GoTime now) => new(StateOperationKind.Settle, content, null) { Time = now };
 }

@@ -41,10 +41,11 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
         var (type, change) = entry.Kind switch
         {
             JournalKind.Added => (EventTypes.PinAdded, "new"),
-            JournalKind.Updated => (EventTypes.PinAdded, "options"),
+            JournalKind.Updated or JournalKind.Recomputed => (EventTypes.PinAdded, "options"),
             JournalKind.Moved => (EventTypes.PinAdded, "allocations"),
             JournalKind.Removed => (EventTypes.PinRemoved, ""),
             JournalKind.RequestAdded => Owner is null ? (EventTypes.RequestAdded, "") : (EventTypes.PinAdded, "new"),
+            JournalKind.RequestUpdated => (Owner is null ? EventTypes.RequestAdded : EventTypes.PinAdded, "options"),
             JournalKind.RequestRemoved => (Owner is null ? EventTypes.RequestRemoved : EventTypes.PinRemoved, ""),
             JournalKind.RequestFailed => (Owner is null ? EventTypes.RequestFailed : EventTypes.PinFailed, ""),
             _ => ("", ""),
@@ -54,8 +55,7 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
         var pin = PinRecord.Read(entry.Body.Span);
         var author = entry.Kind switch
         {
-            JournalKind.Added or JournalKind.Updated => pin.Author,
-            JournalKind.RequestAdded => entry.Owner,
+            JournalKind.Added or JournalKind.Updated or JournalKind.RequestAdded or JournalKind.RequestUpdated => pin.Author,
             JournalKind.Removed or JournalKind.RequestRemoved => pin.RemovedBy,
             _ => string.Empty,
         };

@@ -1,6 +1,7 @@
 using System.Text;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Journal;
 using Google.Protobuf;
 using Event = Cluster.Contracts.Api.V1.Event;
@@ -13,12 +14,12 @@ internal static class EventMapper
     private const int MaxLabelBytes = 4096;
     private const int MaxTextLength = 500;
 
-    /// <summary>Sets CID, name and metadata to those of a pin.</summary>
+    /// <summary>Sets CID, name and metadata to those of a pin, without the internal mark of requests.</summary>
     public static Event WithPin(this Event message, Pin pin)
     {
         (message.Cid, message.Name) = (pin.Cid.ToString(), string.Empty);
         message.Metadata.Clear();
-        var options = pin.Options.ToMessage();
+        var options = RequestedContent.Unmark(pin).Options.ToMessage();
         message.Truncated = Encoding.UTF8.GetByteCount(options.Name)
             + options.Metadata.Sum(pair => Encoding.UTF8.GetByteCount(pair.Key) + Encoding.UTF8.GetByteCount(pair.Value)) > MaxLabelBytes;
         if (!message.Truncated)

@@ -12,8 +12,8 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>The contract <c>FiguresService</c>.</summary>
 public sealed class FiguresApiService(
-    PlacementContext placement, PeerFiguresReader reader, PinPlanner planner, PinOperations pins, PeersetService peerset)
-    : V1.FiguresService.FiguresServiceBase
+    PlacementContext placement, PeerFiguresReader reader, PinPlanner planner, PinOperations pins, PeersetService peerset,
+    ExpiryDiagnosis expiry) : V1.FiguresService.FiguresServiceBase
 {
     /// <inheritdoc/>
     public override Task<V1.GetFiguresResponse> GetFigures(V1.GetFiguresRequest request, ServerCallContext context) =>
@@ -23,6 +23,7 @@ public sealed class FiguresApiService(
             Pins = placement.Consensus.State.Totals.Count,
             Consensus = placement.Consensus.Kind,
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(context.CancellationToken) },
+            ExpiryObstacle = await expiry.RunAsync(context.CancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
         });
 
     /// <inheritdoc/>
@@ -30,7 +31,7 @@ public sealed class FiguresApiService(
         placement.Logger.WithErrorHandlingAsync(() =>
         {
             var pin = Pin.WithOptions(default, request.Options.ToModel());
-            var options = planner.CompleteOptions(context.GetScope().Owner is { } owner ? pins.Owned.PlanUpload(owner, pin).Pin : pin);
+            var options = planner.CompleteOptions(context.GetScope().Owner is { } owner ? pins.Owned.PlanPreview(owner, pin) : pin);
             var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
             return Task.FromResult(new V1.PreviewAllocationResponse
             {

@@ -1,25 +1,71 @@
+using System.Buffers.Binary;
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Libp2p;
 
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>Compares the local clock with those of a majority of the known members, by their pings. Thread-safe.</summary>
+/// <summary>Asks the known members for their clocks and for the position of their pinsets, and answers them in turn. Thread-safe.</summary>
 public sealed class MajorityClock(
-    PeerId localPeer, IConsensus consensus, KnownMembers known, MetricCache metrics, Func<TimeSpan> getClockLead, TimeProvider timeProvider)
+    IConsensus consensus, IPeerCalls calls, KnownMembers known, MetricCache metrics, INetworkView network, TimeProvider timeProvider)
     : IExpiryClock
 {
+    /// <summary>
+    /// The request is empty. The response is the Unix time in nanoseconds (8 bytes, big-endian), followed by the position.
+    /// </summary>
+    public static PeerMethod<byte[], byte[]> Method { get; } = new()
+    {
+        Protocol = "/cluster-micro/clock/1.0.0",
+        Request = FrameCodec.Bytes,
+        Response = FrameCodec.Bytes,
+        MaxStreamsPerPeer = 4,
+        Timeout = TimeSpan.FromSeconds(5),
+    };
+
     /// <inheritdoc/>
     public async Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken)
     {
         var quorum = await known.GetQuorumAsync(cancellationToken);
-        if (!quorum.IsReachedBy(metrics.Latest("ping").Select(ping => ping.Peer).Append(localPeer)))
+        var pinging = metrics.Latest("ping").Select(ping => ping.Peer).ToHashSet();
+        PeerId[] asked = [.. quorum.Members.Where(peer => peer == calls.LocalPeer || pinging.Contains(peer) || calls.IsConnected(peer))];
+        if (!quorum.IsReachedBy(asked))
             return null;
 
-        // Another peer may have extended a pin while this one was away.
         await consensus.CaughtUpAsync(cancellationToken);
         await consensus.SynchronizeAsync(cancellationToken);
-        return GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-getClockLead()));
+        var votes = await Task.WhenAll(asked.Select(peer => ReadClockAsync(peer, pinging.Contains(peer), cancellationToken)));
+
+        // In falling order, every time is one that all the clocks before it have reached.
+        var times = votes.OfType<long>().OrderDescending().ToArray();
+        return times.Length >= quorum.Size ? GoTime.FromUnix(0, times[quorum.Size - 1]) : null;
+    }
+
+    /// <summary>Responds to a member.</summary>
+    public Task<byte[]> HandleAsync(PeerId caller, byte[] request, CancellationToken cancellationToken)
+    {
+        // The time comes first, so the position has every change that was made before that time.
+        var time = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(time, GoTime.Now(timeProvider).UnixNanoseconds);
+        return Task.FromResult<byte[]>([.. time, .. consensus.GetPosition()]);
+    }
+
+    /// <summary>Returns the time of a member, once its changes are merged; null if it does not count.</summary>
+    private async Task<long?> ReadClockAsync(PeerId peer, bool sendsPings, CancellationToken cancellationToken)
+    {
+        if (peer == calls.LocalPeer)
+            return GoTime.Now(timeProvider).UnixNanoseconds;
+        var result = await calls.CallAsync(peer, Method, [], cancellationToken);
+        if (result.Value is { Length: >= sizeof(long) } response)
+        {
+            var isMerged = await consensus.TryReachAsync(response.AsMemory(sizeof(long)), timeProvider, cancellationToken);
+            return isMerged ? BinaryPrimitives.ReadInt64BigEndian(response) : null;
+        }
+
+        // A peer of an older version has been reached, and sends its heads unasked. Its pings are all that tells its time.
+        var isOlder = result.Error?.Kind == PeerFailure.Unsupported && sendsPings;
+        return isOlder ? GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-network.ClockLead)).UnixNanoseconds : null;
     }
 }

@@ -1,29 +1,24 @@
-using Grpc.Core;
+using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Passes the mean size of the local copies to the allocator, so that no pin waits for a size.</summary>
-internal sealed class MeanSizeWorker(
-    V1.SizeService.SizeServiceClient tracker, IPinAllocator allocator, TimeProvider timeProvider, ILogger logger) : BackgroundService
+internal sealed class MeanSizeWorker(V1.SizeService.SizeServiceClient tracker, IPinAllocator allocator, TimeProvider timeProvider) : IWorker
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public string Name => "mean-size";
+
+    public Pace FirstStep => Pace.After(Interval);
+
+    public TimeSpan RetryDelay => Interval;
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Interval, timeProvider);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            try
-            {
-                var options = new CallOptions(deadline: timeProvider.GetUtcNow().UtcDateTime + Interval, cancellationToken: stoppingToken);
-                var response = await tracker.GetSizesAsync(new V1.GetSizesRequest(), options);
-                allocator.SetMeanSize(long.CreateSaturating(response.MeanSize));
-            }
-            catch (RpcException error)
-            {
-                PinningLog.MeanSizeUnknown(logger, error.Status.Detail);
-            }
-        }
+        using var deadline = new Deadline(Interval, timeProvider, cancellationToken);
+        var response = await tracker.GetSizesAsync(new V1.GetSizesRequest(), cancellationToken: deadline.Token);
+        allocator.SetMeanSize(long.CreateSaturating(response.MeanSize));
+        return Pace.After(Interval);
     }
 }

@@ -9,17 +9,21 @@ using Ipld;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>
-/// Plans the writes of users with the role <c>pin</c>, from every API. Such a user writes only its own requests. The pin of the content,
-/// which users share, is only held and settled. Thread-safe.
+/// Plans the writes of users with the role <c>pin</c>, from every API. Such a user writes only its own requests, within its limits.
+/// Thread-safe.
 /// </summary>
-public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
+public sealed class OwnedPinPlanner
 {
     // Every peer stores the options, and no quota counts them.
     private const int MaxRequestBytes = 64 << 10;
 
-    private readonly PinningRequestIds _ids = new(planner.TimeProvider);
+    private readonly PinStore _state;
+    private readonly PinPlanner _planner;
+    private readonly RequestPlanner _requests;
+    private readonly QuotaGuard _quotas;
 
-    private GoTime Now => GoTime.Now(planner.TimeProvider);
+    internal OwnedPinPlanner(PinStore state, PinPlanner planner, RequestPlanner requests, QuotaGuard quotas) =>
+        (_state, _planner, _requests, _quotas) = (state, planner, requests, quotas);
 
     /// <summary>Plans a pin by CID. It changes the user's newest request for the CID, if there is one.</summary>
     /// <param name="owner">The user.</param>
@@ -27,126 +31,146 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
     /// <param name="uploadedBytes">The bytes of an upload; null for a pin by CID.</param>
     public PlannedWrite PlanPin(string owner, Pin requested, long? uploadedBytes)
     {
-        var options = requested.Options;
-        var existing = state.Find(requested.Cid);
-        var isNew = !requested.Cid.IsDefined || (existing is null && state.Requests.Totals.Unpinned == 0);
-        var old = isNew ? null : FindNewest(owner, requested.Cid);
-        if (options.PinUpdate.IsDefined)
-        {
-            var source = (FindNewest(owner, options.PinUpdate) ?? throw NotFound()).ToOwnedPin(null).Options;
-            options = source with
-            {
-                PinUpdate = options.PinUpdate,
-                Name = options.Name.Length > 0 ? options.Name : source.Name,
-                ExpireAt = options.HasExpiry ? options.ExpireAt : source.ExpireAt,
-            };
-        }
-
+        // In this order, a request that is being committed is found in one of the two places.
+        var pending = _quotas.FindPending(owner, requested.Cid);
+        var existing = _state.Find(requested.Cid);
+        var old = pending ?? (MayHaveRequests(requested.Cid, existing) ? FindNewest(owner, requested.Cid) : null);
+        var source = requested.Options.PinUpdate.IsDefined ? FindNewest(owner, requested.Options.PinUpdate) ?? throw NotFound() : null;
         var user = GetUser(owner);
-        if (uploadedBytes is not null && old is { Failure.Length: 0 } && !options.IsExpired(Now))
-        {
-            var merged = UploadRule.Merge(Confine(user, requested with { Options = options }).Options, old.ToOwnedPin(null).Options);
-            options = user.MaxReplication > 0 && merged.Replication.Maximum is var max && (max < 0 || max > user.MaxReplication)
-                ? merged with { Replication = new(Math.Clamp(merged.Replication.Minimum, 1, user.MaxReplication), user.MaxReplication) }
-                : merged;
-        }
+        var pin = Check(user, source is null ? requested : requested with { Options = GetUpdatedOptions(source, requested.Options) });
+        if (uploadedBytes is not null && old is { Failure.Length: 0 })
+            pin = pin with { Options = UploadRule.Merge(pin.Options, old.ToOwnedPin(null).Options) };
 
-        // A fetch that begins again is measured again.
-        var id = old is { Failure.Length: 0 } && existing is not null ? old.Id : _ids.Next();
-        return Plan(user, id, requested with { Options = options }, uploadedBytes ?? 0, old, existing);
+        // A fetch that begins again gets a new ID, and is measured again.
+        var continues = old is { Failure.Length: 0 } && (existing is not null || pending is not null);
+        var request = CreateRequest(owner, continues ? old!.Id : _requests.CreateId(), pin, uploadedBytes ?? 0);
+
+        // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
+        var keepsSource = source is not null && source.Cid != pin.Cid && !continues;
+        var keeping = keepsSource ? _requests.PlanKeeping(source! with { Id = _requests.CreateId() }, request) : [];
+        return Plan(user, request, pin, existing, old, source, keeping);
     }
 
     /// <summary>Plans a request of the Pinning Service API, alone or in place of another of the same user.</summary>
     public PlannedWrite PlanRequest(string owner, PinningRequest request, PinningRequest? replaced)
     {
-        var options = request.ToOwnedPin(null).Options with
-        {
-            PinUpdate = replaced?.Cid ?? default,
-            Replication = replaced?.Replication ?? default,
-        };
-        return Plan(GetUser(owner), request.Id, Pin.WithOptions(request.Cid, options), 0, replaced, state.Find(request.Cid));
+        var (user, options) = (GetUser(owner), request.ToOwnedPin(null).Options with { Replication = replaced?.Replication ?? default });
+        var pin = Check(user, Pin.WithOptions(request.Cid, options));
+        return Plan(user, CreateRequest(owner, request.Id, pin, 0), pin, _state.Find(request.Cid), replaced, replaced, []);
     }
 
     /// <summary>Plans the removal of all requests of a user for a CID.</summary>
     public PlannedWrite PlanUnpin(string owner, Cid cid)
     {
-        planner.ThrowIfFollower();
-        using var snapshot = state.CreateSnapshot();
+        _planner.ThrowIfFollower();
+        using var snapshot = _state.CreateSnapshot();
         var pin = (cid.IsDefined ? snapshot.Owned.Find(owner, cid) : null) ?? throw NotFound();
-        return new PlannedWrite(pin, PlanRemoval([.. snapshot.Owned.ListRequests(owner, cid)]));
+        return new PlannedWrite(pin, RequestPlanner.PlanRemoval([.. snapshot.Owned.ListRequests(owner, cid)]));
     }
 
-    /// <summary>Plans the removal of requests, and of the contents that nothing else keeps.</summary>
-    public StateOperation[] PlanRemoval(IReadOnlyList<PinningRequest> requests) =>
-    [
-        .. requests.Select(request => StateOperation.Remove(request.Id.ToEntryCid())),
-        .. requests.Select(request => request.Cid).Distinct().Select(cid => StateOperation.Settle(cid, Now)),
-    ];
-
-    /// <summary>Checks an upload before its first block. Returns its pin, and the bytes that it may have; null for any number.</summary>
-    public (Pin Pin, long? RemainingBytes) PlanUpload(string owner, Pin requested)
+    /// <summary>Returns the options that new content of a user would get.</summary>
+    /// <exception cref="ClusterException">The user's limits leave no room for it.</exception>
+    public Pin PlanPreview(string owner, Pin requested)
     {
-        var (user, usage) = (GetUser(owner), state.Owners.GetUsage(owner));
-        if (QuotaGuard.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true) is { } error)
-            throw error;
-        return (Confine(user, requested), user.MaxBytes > 0 ? user.MaxBytes - usage.Bytes : null);
+        var user = GetUser(owner);
+        return FindFull(user, _state.Owners.GetUsage(owner)) is { } error ? throw error : Confine(user, requested);
     }
+
+    /// <summary>
+    /// Checks an upload before its first block. Returns its pin, and the bytes that it may have; null for any number. Until its CID is
+    /// known it may be a repetition, which needs no further quota, so only what cannot fit in any case is stopped early.
+    /// </summary>
+    public (Pin Pin, long? MaxBytes) PlanUpload(string owner, Pin requested)
+    {
+        var (user, usage) = (GetUser(owner), _state.Owners.GetUsage(owner));
+        if (FindFull(user, usage) is not { } error)
+            return (Confine(user, requested), user.MaxBytes > 0 ? user.MaxBytes : null);
+        var mayBeRepeated = usage.Bytes > 0 && (!requested.Cid.IsDefined || _state.Owners.GetCharge(owner, requested.Cid).Requests > 0);
+        return mayBeRepeated ? (Confine(user, requested), usage.Bytes) : throw error;
+    }
+
+    private static ClusterException? FindFull(User user, OwnerUsage usage) =>
+        QuotaGuard.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true);
 
     private static ClusterException NotFound() => new(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
 
     private static ClusterException Forbidden(string text) => new(ClusterErrorKind.Denied, Denials.Forbidden + text);
 
-    private PlannedWrite Plan(User user, PinningRequestId id, Pin requested, long size, PinningRequest? replaced, Pin? existing)
+    private static PinOptions GetUpdatedOptions(PinningRequest source, PinOptions given) => source.ToOwnedPin(null).Options with
     {
-        var pin = Confine(user, requested);
-        if (PinValidation.Check(pin, null, Now) is { } wrong)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
-        if (PinProtobuf.Size(pin) > MaxRequestBytes)
-            throw Forbidden($"with the role pin, name, metadata and origins may have {MaxRequestBytes} bytes");
-        var (options, freed) = (pin.Options, GetSize(replaced));
-        var isRepeated = replaced?.Cid == pin.Cid;
-        var ownSize = isRepeated ? replaced!.GetOwnSize(freed) : 0;
-        var request = new PinningRequest
+        Name = given.Name.Length > 0 ? given.Name : source.Name,
+        ExpireAt = given.HasExpiry ? given.ExpireAt : source.ExpireAt,
+    };
+
+    private static PinningRequest CreateRequest(string owner, PinningRequestId id, Pin pin, long uploadedBytes) => new()
+    {
+        Id = id,
+        Cid = pin.Cid,
+        Owner = owner,
+        Name = pin.Options.Name,
+        Meta = pin.Options.Metadata ?? Metadata.Empty,
+        Origins = pin.Options.Origins ?? [],
+        Replication = pin.Options.Replication,
+        ExpireAt = pin.Options.ExpireAt.ToStoredPrecision(),
+        Size = uploadedBytes,
+    };
+
+    /// <summary>Plans a request with its effect on the quota.</summary>
+    /// <param name="user">The owner.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="pin">The pin as the user has sent it, confined to the user's limits.</param>
+    /// <param name="existing">The pin of the content; null if there is none.</param>
+    /// <param name="replaced">The request that it rewrites or replaces; null if there is none.</param>
+    /// <param name="oldVersion">The request for the version that it follows; null if there is none.</param>
+    /// <param name="further">Operations that keep the source of an update.</param>
+    private PlannedWrite Plan(
+        User user, PinningRequest request, Pin pin, Pin? existing, PinningRequest? replaced, PinningRequest? oldVersion,
+        StateOperation[] further)
+    {
+        if (existing is { Type: not PinType.Data })
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this CID cannot be pinned as a whole: ask an administrator");
+
+        // What the user keeps already is paid for. The new request carries its size on, for peers that see only this one.
+        var paid = MayHaveRequests(request.Cid, existing) ? _state.Owners.GetCharge(user.Name, request.Cid) : default;
+        var same = replaced?.HeldCid == request.Cid ? replaced : null;
+        var addedBytes = Math.Max(0, request.Size - Math.Max(paid.Bytes, same?.Size ?? 0));
+        request = request with
         {
-            Id = id,
-            Cid = pin.Cid,
-            Owner = user.Name,
-            Name = options.Name,
-            Meta = options.Metadata ?? Metadata.Empty,
-            Origins = options.Origins ?? [],
-            Replication = options.Replication,
-            ExpireAt = options.ExpireAt.ToStoredPrecision(),
-            Size = Math.Max(size, ownSize),
-            RetainedSize = Math.Max(
-                freed > ownSize ? freed : 0,
-                options.PinUpdate.IsDefined && options.PinUpdate != pin.Cid ? GetSize(FindNewest(user.Name, options.PinUpdate)) : 0),
+            Size = Math.Max(request.Size, Math.Max(paid.UploadedBytes, same?.Size ?? 0)),
+            RetainedSize = same?.RetainedSize ?? 0,
         };
-        var content = planner.PlanHold(ToContent(pin) with { Author = user.Name }, existing);
-        StateOperation[] removal = replaced is null || replaced.Id == id ? [] : PlanRemoval([replaced]);
-        var growth = new OwnerUsage(replaced is null ? 1 : 0, (isRepeated ? Math.Max(size, freed) : size) - freed);
-        StateOperation[] operations = [StateOperation.Hold(content), StateOperation.Put(request.ToPin()), .. removal];
-        return new PlannedWrite(request.ToOwnedPin(content), operations)
+
+        var write = _requests.Plan(request, pin, existing, oldVersion is null ? null : _state.Find(oldVersion.HeldCid));
+        var ended = replaced?.Id == request.Id ? null : replaced;
+        var ending = ended is null ? [] : _requests.PlanReplacement(ended, request);
+        var isVersion = oldVersion is not null && oldVersion.Cid != request.Cid;
+        var growth = new OwnerUsage(replaced is null ? 1 : 0, addedBytes - GetFreedBytes(ended, request), Hidden: isVersion ? 1 : 0);
+        return new PlannedWrite(request.ToOwnedPin(write.Pin), [.. write.Operations, .. further, .. ending])
         {
-            Charge = new(user, request, removal.Length > 0 ? replaced!.Id : null, growth, IsNewContent: replaced?.HeldCid != pin.Cid),
+            Charge = new QuotaCharge(user, request, ended?.Id, growth, IsNewContent: paid.Requests == 0 && same is null),
         };
     }
 
-    private Pin ToContent(Pin pin)
+    /// <summary>Returns the bytes that a replacement frees in the end. They count for it now, so that it fits a full quota.</summary>
+    private long GetFreedBytes(PinningRequest? ended, PinningRequest successor) =>
+        ended is { Failure.Length: 0 } && ended.Cid != successor.Cid
+        && _state.Owners.GetCharge(ended.Owner, ended.Cid) is { Requests: 1 } last
+            ? last.Bytes
+            : 0;
+
+    /// <summary>Returns false if a CID is known to have no request, which saves the reads for new content.</summary>
+    private bool MayHaveRequests(Cid cid, Pin? existing) => cid.IsDefined && (existing is not null || _state.Requests.Totals.Unpinned > 0);
+
+    /// <summary>Returns a pin within the user's limits.</summary>
+    /// <exception cref="ClusterException">It is invalid or too large.</exception>
+    private Pin Check(User user, Pin requested)
     {
-        // A new version goes to the holders of the old one, which keep that until they have it.
-        var options = pin.Options;
-        var old = options.PinUpdate.IsDefined && options.PinUpdate != pin.Cid ? state.Find(options.PinUpdate) : null;
-        var followsOld = pin.Allocations is not { Count: > 0 } && old?.Allocations?.Count >= options.Replication.Minimum;
-        return pin with
-        {
-            Allocations = followsOld ? [.. old!.Allocations!.Take(options.Replication.Maximum)] : pin.Allocations,
-            Options = options with
-            {
-                ExpireAt = GoTime.Zero,
-                PinUpdate = old?.Cid ?? default,
-                Metadata = RequestedContent.MarkMetered(options.Metadata, pin.Cid),
-            },
-        };
+        var pin = Confine(user, requested);
+        if (PinValidation.Check(pin, null, GoTime.Now(_planner.TimeProvider)) is { } wrong)
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
+        return PinProtobuf.Size(pin) <= MaxRequestBytes
+            ? pin
+            : throw Forbidden($"with the role pin, name, metadata and origins may have {MaxRequestBytes} bytes");
     }
 
     /// <summary>Rejects the options that users cannot have each for itself, and applies the user's highest replication factor.</summary>
@@ -154,7 +178,7 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
     {
         if (pin is not { Type: PinType.Data, MaxDepth: PinDepth.Recursive } || pin.Options.UserAllocations is { Count: > 0 })
             throw Forbidden("the role pin cannot choose peers, shards or the direct mode");
-        var (wanted, defaults, max) = (pin.Options.Replication, planner.DefaultReplication, user.MaxReplication);
+        var (wanted, defaults, max) = (pin.Options.Replication, _planner.DefaultReplication, user.MaxReplication);
         if (max > 0)
         {
             if (Math.Min(wanted.Minimum, wanted.Maximum) < 0 || Math.Max(wanted.Minimum, wanted.Maximum) > max)
@@ -169,19 +193,11 @@ public sealed class OwnedPinPlanner(PinStore state, PinPlanner planner)
         return pin with { Options = pin.Options with { Replication = wanted.WithDefaults(defaults) } };
     }
 
-    private User GetUser(string name) => state.Access.Current.Users.GetValueOrDefault(name) ?? throw Forbidden($"there is no user {name}");
+    private User GetUser(string name) => _state.Access.Current.Users.GetValueOrDefault(name) ?? throw Forbidden($"there is no user {name}");
 
     private PinningRequest? FindNewest(string owner, Cid cid)
     {
-        using var snapshot = state.CreateSnapshot();
+        using var snapshot = _state.CreateSnapshot();
         return snapshot.Owned.FindNewest(owner, cid);
-    }
-
-    private long GetSize(PinningRequest? request)
-    {
-        if (request is null)
-            return 0;
-        using var snapshot = state.CreateSnapshot();
-        return snapshot.Owned.GetSize(request);
     }
 }

@@ -76,12 +76,19 @@ public sealed class PinExpirer(
     {
         // Planning may have waited minutes for an IPFS daemon: a pin whose expiry was extended meanwhile is kept.
         batch.RemoveAll(plan => !IsExpired(plan.Pin.Cid, now));
-        if (batch.Count > 0)
-            await consensus.CommitAsync([.. batch.SelectMany(static plan => plan.Operations)], cancellationToken);
+        if (batch.Count == 0)
+            return 0;
+
+        // A request or a later expiry may still arrive before the commit, so the pinset checks again when it applies the removal.
+        var isConditional = await consensus.SupportsAsync(StateOperationKind.Expire, cancellationToken);
+        var operations = batch.SelectMany(plan =>
+            isConditional && plan.Pin.Type == PinType.Data ? [StateOperation.Expire(plan.Pin.Cid, now)] : plan.Operations);
+        await consensus.CommitAsync([.. operations], cancellationToken);
         foreach (var plan in batch)
             ClusterLog.Expired(logger, plan.Pin.Cid, plan.Pin.Options.ExpireAt.ToString());
         return batch.Count;
     }
 
-    private bool IsExpired(Cid cid, GoTime now) => consensus.State.Find(cid) is { } pin && pin.IsExpired(now);
+    private bool IsExpired(Cid cid, GoTime now) => consensus.State.Find(cid) is { } pin && pin.IsExpired(now)
+        && (pin.Type != PinType.Data || consensus.State.Requests.GetTally(cid).Count == 0);
 }

@@ -2,20 +2,40 @@ using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting.Telemetry;
 using Cluster.Model;
+using Cluster.Pinset.Claims;
 using Ipld;
 
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Pins and unpins within a <see cref="PinScope"/>: plans the operation, commits it, and returns when it is durable.</summary>
-public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, IIpfsConnector daemon, LoweringPlanner lowering)
+public sealed class PinOperations
 {
-    private readonly QuotaGuard _quotas = new(consensus.State);
+    /// <summary>The bytes of options after which the roots of an upload begin another commit.</summary>
+    private const int MaxOptionBytesPerCommit = 256 << 10;
+
+    private readonly IConsensus _consensus;
+    private readonly PinPlanner _pins;
+    private readonly UnpinPlanner _unpins;
+    private readonly IIpfsConnector _daemon;
+    private readonly LoweringPlanner _lowering;
+    private readonly QuotaGuard _quotas;
+
+    public PinOperations(IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, IIpfsConnector daemon, LoweringPlanner lowering)
+    {
+        (_consensus, _pins, _unpins, _daemon, _lowering) = (consensus, pins, unpins, daemon, lowering);
+        _quotas = new QuotaGuard(consensus.State);
+        Requests = new RequestPlanner(consensus.State, pins);
+        Owned = new OwnedPinPlanner(consensus.State, pins, Requests, _quotas);
+    }
+
+    /// <summary>The planner of requests.</summary>
+    public RequestPlanner Requests { get; }
 
     /// <summary>The planner for users with the role <c>pin</c>.</summary>
-    public OwnedPinPlanner Owned { get; } = new(consensus.State, pins);
+    public OwnedPinPlanner Owned { get; }
 
     /// <summary>Begins a batch of users' writes that share one commit.</summary>
-    public UserWriteBatch BeginBatch() => new(consensus, _quotas);
+    public UserWriteBatch BeginBatch() => new(_consensus, _quotas);
 
     /// <summary>Commits the operations of one user's request about a content.</summary>
     public async ValueTask WriteAsync(PinScope scope, Cid content, StateOperation[] operations, CancellationToken cancellationToken)
@@ -46,10 +66,33 @@ public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPl
     {
         if (scope.Owner is { } owner)
             return new(Owned.PlanPin(owner, requested, uploadedBytes));
-        var pin = pins.PlanPin(requested, isUpload: uploadedBytes is not null, out var lowered);
+        var plan = _pins.PlanClaim(requested, isUpload: uploadedBytes is not null);
         if (scope.Author is { } author)
-            pin = pin with { Author = author };
-        return lowered is null ? new(CreatePut(pin)) : PlanLoweringAsync(pin, lowered, cancellationToken);
+            plan = plan with { Claim = plan.Claim with { Author = author } };
+        return plan.Lowered is null ? new(CreatePut(plan)) : PlanLoweringAsync(plan, cancellationToken);
+    }
+
+    /// <summary>Pins the roots of one upload. All are planned and charged before the first commit, so a refusal leaves none.</summary>
+    public async Task PinRootsAsync(PinScope scope, IReadOnlyList<(Pin Pin, long Bytes)> roots, CancellationToken cancellationToken)
+    {
+        var batches = new List<UserWriteBatch>();
+        try
+        {
+            var rootsPerCommit = roots.Count == 0 ? 1 : Math.Max(1, MaxOptionBytesPerCommit / PinProtobuf.Size(roots[0].Pin));
+            foreach (var chunk in roots.Chunk(rootsPerCommit))
+            {
+                batches.Add(BeginBatch());
+                foreach (var (pin, bytes) in chunk)
+                    batches[^1].Add(scope, await PlanPinAsync(scope, pin, bytes, cancellationToken), Tracing.CurrentContext);
+            }
+
+            foreach (var batch in batches)
+                await batch.CommitAsync(cancellationToken);
+        }
+        finally
+        {
+            batches.ForEach(batch => batch.Discard());
+        }
     }
 
     /// <summary>Pins by CID; gives the pin as submitted.</summary>
@@ -69,7 +112,7 @@ public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPl
         }
         catch (ClusterException e) when (e.Kind == ClusterErrorKind.NotFound)
         {
-            if (!await consensus.SynchronizeAsync(cancellationToken))
+            if (!await _consensus.SynchronizeAsync(cancellationToken))
                 throw;
             return await PlanKnownUnpinAsync(scope, cid, cancellationToken);
         }
@@ -78,20 +121,30 @@ public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPl
     /// <summary>The pin of a CID, with every change that was acknowledged before; null if it is not in the pinset.</summary>
     public ValueTask<Pin?> FindAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
     {
-        var synchronizing = consensus.SynchronizeAsync(cancellationToken);
+        var synchronizing = _consensus.SynchronizeAsync(cancellationToken);
         return synchronizing is { IsCompletedSuccessfully: true, Result: false }
             ? new(Find(scope, cid))
             : FindAfterAsync(synchronizing, scope, cid);
     }
 
+    /// <summary>Returns the caller's own claim, without what the requests of others add to the pin; null if there is none.</summary>
+    public async ValueTask<Pin?> FindClaimAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
+    {
+        var pin = await FindAsync(scope, cid, cancellationToken);
+        return pin is not null && scope.Owner is null ? ClaimRule.GetOwn(pin) : pin;
+    }
+
     /// <summary>Returns the CID of a path; a path that is only a CID needs no request.</summary>
     public ValueTask<Cid> ResolveAsync(string path, CancellationToken cancellationToken) =>
-        TryImmutable(path, out var cid) ? new(cid) : daemon.ResolveAsync(path, cancellationToken);
+        TryImmutable(path, out var cid) ? new(cid) : _daemon.ResolveAsync(path, cancellationToken);
 
-    private static PlannedWrite CreatePut(Pin pin) => new(pin, [StateOperation.Put(pin)]);
+    private static PlannedWrite CreatePut(in ClaimPlan plan) => new(plan.Shown, [StateOperation.Put(plan.Claim)]);
 
-    private async ValueTask<PlannedWrite> PlanLoweringAsync(Pin planned, Pin stored, CancellationToken cancellationToken) =>
-        CreatePut(await lowering.PlanAsync(planned, stored, cancellationToken));
+    private async ValueTask<PlannedWrite> PlanLoweringAsync(ClaimPlan plan, CancellationToken cancellationToken)
+    {
+        var placed = await _lowering.PlanAsync(plan.Shown, plan.Lowered!, cancellationToken);
+        return CreatePut(plan with { Claim = ClaimRule.WithPlacement(plan.Claim, placed) });
+    }
 
     private async ValueTask<Pin?> FindAfterAsync(ValueTask<bool> synchronizing, PinScope scope, Cid cid)
     {
@@ -102,13 +155,13 @@ public sealed class PinOperations(IConsensus consensus, PinPlanner pins, UnpinPl
     private Pin? Find(PinScope scope, Cid cid)
     {
         if (scope.Owner is not { } owner)
-            return consensus.State.Find(cid);
-        using var snapshot = consensus.State.CreateSnapshot();
+            return _consensus.State.Find(cid);
+        using var snapshot = _consensus.State.CreateSnapshot();
         return snapshot.Owned.Find(owner, cid);
     }
 
     private ValueTask<PlannedWrite> PlanKnownUnpinAsync(PinScope scope, Cid cid, CancellationToken cancellationToken) =>
-        scope.Owner is { } owner ? new(Owned.PlanUnpin(owner, cid)) : unpins.PlanAsync(cid, cancellationToken);
+        scope.Owner is { } owner ? new(Owned.PlanUnpin(owner, cid)) : _unpins.PlanAsync(cid, cancellationToken);
 
     private static bool TryImmutable(string path, out Cid cid)
     {

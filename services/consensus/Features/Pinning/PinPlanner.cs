@@ -2,6 +2,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
@@ -21,58 +22,69 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     /// <summary>Returns the pin to commit for a request.</summary>
     /// <param name="requested">The requested pin; its allocations are kept.</param>
     /// <exception cref="ClusterException">The request is invalid; the message is v1.1.6's.</exception>
-    public Pin PlanPin(Pin requested) => PlanPin(requested, isUpload: false, out _);
+    public Pin PlanPin(Pin requested) => PlanClaim(requested, isUpload: false).Claim;
 
-    /// <summary>Plans a pin, and gives the stored one if that has more holders, for <see cref="LoweringPlanner"/>.</summary>
-    internal Pin PlanPin(Pin requested, bool isUpload, out Pin? lowered)
+    /// <summary>Plans the administrator's claim for a CID. It gets the holders that the requests for that CID need too.</summary>
+    internal ClaimPlan PlanClaim(Pin requested, bool isUpload)
     {
-        lowered = null;
         ThrowIfNotPinnable(requested.Cid);
-        // An update to the same CID changes the name and the expiry; v1.1.6 resets all other options.
-        if (requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || state.Find(requested.Cid) is { Type: PinType.Data }))
-            return PlanUpdate(requested);
-
         var existing = state.Find(requested.Cid);
-        if (isUpload && existing is not null)
-            requested = KeepStrength(requested, existing);
-        var pin = Plan(requested, existing);
-        if (existing is not null && requested.Allocations is not { Count: > 0 } && pin.Allocations is { Count: > 0 } allocations
-            && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count))
-        {
-            lowered = existing;
-        }
+        var requests = existing is null && state.Requests.Totals.Unpinned == 0 ? RequestTally.Empty : state.Requests.GetTally(requested.Cid);
 
+        // An update to the same CID changes the name and the expiry; v1.1.6 resets all other options.
+        var isUpdate = requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || existing is { Type: PinType.Data });
+        if (isUpload && !isUpdate && existing is not null)
+            requested = KeepStrength(requested, existing);
+        var pin = isUpdate ? PlanUpdate(requested, existing, requests) : Plan(requested, existing, requests);
+
+        // The mark of requests is bookkeeping. Copied into a claim for the CID that it names, it would have the pin removed.
+        if (RequestedContent.IsMarked(pin) || isUpdate)
+            pin = RequestedContent.Unmark(pin);
         LogPinning(pin);
-        return pin;
+        var isChosenHere = requests.Count > 0 ? !requests.Factors.IsAllPeers : !isUpdate && requested.Allocations is not { Count: > 0 };
+        return new ClaimPlan(pin, requests, isChosenHere && existing is not null && HasFewerHolders(pin, existing) ? existing : null);
     }
 
     /// <summary>Plans the pin of a <see cref="StateOperationKind.Hold"/>. It has the holders of the existing pin, and more if it needs more.</summary>
     internal Pin PlanHold(Pin requested, Pin? existing)
     {
         ThrowIfNotPinnable(requested.Cid);
-        if (existing is { Type: not PinType.Data })
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this CID cannot be pinned as a whole: ask an administrator");
         var factors = HoldRule.Max(requested.Options.Replication, (existing ?? requested).Options.Replication);
         var pin = requested with { Options = requested.Options with { Replication = factors } };
         if (existing is not null)
             pin = factors == existing.Options.Replication ? pin with { Allocations = existing.Allocations, LeavingPeers = existing.LeavingPeers } : pin with { Allocations = [] };
-        pin = Plan(pin, existing);
+        pin = Plan(pin, existing, RequestTally.Empty);
         LogPinning(pin);
         return pin;
     }
 
-    /// <summary>Returns the pin of an upload, with the life, the factors and the holders that the existing pin has beyond it.</summary>
+    /// <summary>Returns a pin with holders for its factors: those of the existing pin, as far as they are needed and enough.</summary>
+    /// <exception cref="ClusterException">ResourceExhausted: not enough peers.</exception>
+    internal Pin Place(Pin pin, Pin? existing) => Allocate(pin with { Allocations = [], LeavingPeers = [] }, existing);
+
+    /// <summary>Returns whether a planned pin drops holders of the existing one, which <see cref="LoweringPlanner"/> must then choose.</summary>
+    internal static bool HasFewerHolders(Pin planned, Pin existing) =>
+        planned.Allocations is { Count: > 0 } allocations && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count);
+
+    /// <summary>Returns the pin of an upload, with the life, the factors and the holders that the existing claim has beyond it.</summary>
     private Pin KeepStrength(Pin uploaded, Pin existing)
     {
         var wanted = WithDefaults(uploaded);
-        var own = RequestedContent.IsMarked(existing) ? RequestedContent.Release(existing, GoTime.Zero) : existing;
-        if (own is null || wanted.Options.IsExpired(GoTime.Now(clock)))
+        if (ClaimRule.GetOwn(existing) is not { } own || wanted.Options.IsExpired(GoTime.Now(clock)))
             return uploaded;
         var options = UploadRule.Merge(wanted.Options, own.Options);
 
         // The blocks went to fewer peers than the pin now needs, so it stays with its holders.
         var isRaised = options.Replication != wanted.Options.Replication;
         return wanted with { Options = options, Allocations = isRaised ? [] : wanted.Allocations };
+    }
+
+    /// <summary>Allocates a claim beside requests. It keeps as many holders as they may need, but fails only for its own minimum.</summary>
+    private Pin PlaceBesideRequests(Pin claim, Pin? existing, RequestTally requests)
+    {
+        var (own, all) = (claim.Options.Replication, HoldRule.Max(claim.Options.Replication, requests.Factors));
+        var factors = all.IsAllPeers ? own : own with { Maximum = all.Maximum };
+        return ClaimRule.WithPlacement(claim, Place(claim with { Options = claim.Options with { Replication = factors } }, existing));
     }
 
     private void ThrowIfNotPinnable(Cid cid)
@@ -84,17 +96,21 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "this CID is reserved for the records of the cluster");
     }
 
-    private Pin Plan(Pin requested, Pin? existing)
+    private Pin Plan(Pin requested, Pin? existing, RequestTally requests)
     {
         var pin = WithDefaults(requested);
         var now = GoTime.Now(clock);
-        if (PinValidation.Check(pin, existing, now) is { } wrong)
+
+        // A direct pin stays the administrator's choice while requests make it recursive.
+        if (PinValidation.Check(pin, existing?.Basis?.Own ?? existing, now) is { } wrong)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
-        pin = pin with { Timestamp = now };
+        pin = pin with { Timestamp = now, Basis = null };
         // Trackers keep the old version while a pin that names it is unfinished, which this one may still be.
         if (existing is { Options.PinUpdate.IsDefined: true } && !pin.Options.PinUpdate.IsDefined)
             pin = pin with { Options = pin.Options with { PinUpdate = existing.Options.PinUpdate } };
-        if (pin.Type != PinType.Meta && pin.Allocations is null or { Count: 0 })
+        if (requests.Count > 0 && ClaimRule.CanBeRequested(pin.Type))
+            pin = PlaceBesideRequests(pin, existing, requests);
+        else if (pin.Type != PinType.Meta && pin.Allocations is null or { Count: 0 })
             pin = Allocate(pin, existing);
         var chosen = existing is { HasUserAllocations: true } ? existing.Allocations : null;
         return IsAllocatedToAny(pin, pin.Options.UserAllocations) || IsAllocatedToAny(pin, chosen) ? pin with { HasUserAllocations = true } : pin;
@@ -113,7 +129,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         return pin with { Allocations = [.. allocations, .. leaving], LeavingPeers = leaving };
     }
 
-    /// <summary>Returns the destinations for the blocks of an add: the peers that <see cref="PlanPin"/> would allocate.</summary>
+    /// <summary>Returns the destinations for the blocks of an add: the peers that <see cref="PlanPin(Pin)"/> would allocate.</summary>
     /// <param name="requested">The pin that will follow; its CID is undefined for the first blocks.</param>
     /// <param name="everybody">Returns the destinations of a pin that is pinned everywhere.</param>
     /// <param name="excluded">Peers that have failed to store the blocks.</param>
@@ -150,16 +166,16 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, PinValidation.FollowerMode);
     }
 
-    /// <summary>Returns a copy of the source's pin with another CID.</summary>
-    private Pin PlanUpdate(Pin requested)
+    /// <summary>Returns a copy of the administrator's claim for the source with another CID, or else one of the pin that is shown.</summary>
+    private Pin PlanUpdate(Pin requested, Pin? target, RequestTally requests)
     {
         var options = requested.Options;
-        var target = state.Find(requested.Cid);
         // An update that was made already can be repeated after its source has left the pinset.
-        var source = state.Find(options.PinUpdate) ?? (target?.Options.PinUpdate == options.PinUpdate ? target : null)
+        var shown = state.Find(options.PinUpdate) ?? (target?.Options.PinUpdate == options.PinUpdate ? target : null)
             ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
-        if (source.Type != PinType.Data)
+        if (shown.Type != PinType.Data)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this pin type cannot be updated");
+        var source = ClaimRule.GetOwn(shown) ?? shown with { Basis = null };
 
         // v1.1.6 overwrites an existing pin of the target without checks; here those of an ordinary pin apply.
         var now = GoTime.Now(clock);
@@ -174,18 +190,16 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
                 ExpireAt = options.HasExpiry && options.ExpireAt > now ? options.ExpireAt : source.Options.ExpireAt,
             },
         };
-
-        // The mark of requests is bookkeeping. Copied back to the CID that it names, it would have this pin removed.
-        if (pin.Options.Metadata?.ContainsKey(RequestedContent.Key) == true)
-            pin = RequestedContent.Unmark(pin);
-
         // A recursive pin that became direct would release all blocks but its root.
-        if (pin.MaxDepth == 0 && target is { Type: PinType.Data, MaxDepth: not 0 })
-            pin = pin with { MaxDepth = target.MaxDepth, Options = pin.Options with { Mode = PinMode.Recursive } };
+        if (pin.MaxDepth == 0 && (target?.Basis?.Own ?? target) is { Type: PinType.Data, MaxDepth: not 0 and var depth })
+            pin = pin with { MaxDepth = depth, Options = pin.Options with { Mode = PinMode.Recursive } };
         if (target is not null && target.Type != pin.Type)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, PinValidation.Check(pin, target, now) ?? "this pin type cannot be updated");
-        LogPinning(pin);
-        return pin;
+        if (requests.Count > 0)
+            return PlaceBesideRequests(pin, target, requests);
+
+        // The source has the holders that its requests need, which the new version does not have.
+        return source.Options.Replication == shown.Options.Replication ? pin : Place(pin, shown);
     }
 
     private void LogPinning(Pin pin)

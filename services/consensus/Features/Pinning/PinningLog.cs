@@ -9,9 +9,6 @@ internal static partial class PinningLog
     [LoggerMessage(2801, LogLevel.Information, "could not ask {Peer} for its copy of {Cid} before lowering the replication: {Reason}")]
     internal static partial void CopyUnknown(ILogger logger, PeerId peer, Cid cid, string reason);
 
-    [LoggerMessage(2802, LogLevel.Debug, "could not read the mean size of pins, keeping the last one: {Reason}")]
-    internal static partial void MeanSizeUnknown(ILogger logger, string reason);
-
     [LoggerMessage(2803, LogLevel.Warning, "keeping {Count} shards that {Root} may need; unpin them when it is readable or gone: {Reason}")]
     internal static partial void ShardsKept(ILogger logger, int count, Cid root, string reason);
 }

@@ -1,9 +1,11 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.PinningService;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Cluster.Model.PinningService;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -48,7 +50,7 @@ internal static class PinningRegistration
                 provider, (PeerId peer) => peer == local ? tracker : peers.TrackerOf(peer));
         });
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.SizeService.SizeServiceClient(channel));
-        services.AddHostedService<MeanSizeWorker>();
+        services.AddWorker<MeanSizeWorker>();
     }
 
     private static void AddRequests(IServiceCollection services)
@@ -58,7 +60,8 @@ internal static class PinningRegistration
         services.AddSingleton<UnfinishedContents>();
         services.AddSingleton<PinningRequestList>();
         services.AddSingleton<DelegateSelector>();
-        services.AddHostedService<PinSettlingWorker>();
+        services.AddSingleton<SettlingPlanner>();
+        services.AddWorker<PinSettlingWorker>();
         services.AddGrpcService<PinningApiService>();
     }
 
@@ -66,8 +69,12 @@ internal static class PinningRegistration
     {
         services.AddSingleton<ClosestPeerSelector>();
         services.AddSingleton<IJobHandler, PinExpirer>();
-        services.AddSingleton<IExpiryClock>(static provider =>
-            ActivatorUtilities.CreateInstance<MajorityClock>(provider, () => provider.GetRequiredService<INetworkView>().ClockLead));
-        services.AddHostedService<StateSyncWorker>();
+        services.AddSingleton<MajorityClock>();
+        services.AddSingleton<IExpiryClock>(static provider => provider.GetRequiredService<MajorityClock>());
+        services.AddPeerHandler(MajorityClock.Method, static provider => provider.GetRequiredService<MajorityClock>().HandleAsync);
+        services.AddSingleton<ExpiryDiagnosis>();
+        services.AddWorker<KnownMembersWorker>();
+        services.AddWorker<RequestExpirer>();
+        services.AddWorker<StateSyncWorker>();
     }
 }

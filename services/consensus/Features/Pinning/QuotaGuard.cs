@@ -2,12 +2,16 @@ using Cluster.Contracts;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
+using Ipld;
 
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Admits writes within quotas. It counts those that are being committed, so one peer never overshoots. Thread-safe.</summary>
 internal sealed class QuotaGuard(PinStore state)
 {
+    /// <summary>Replaced versions do not count as pins, so they have a limit of their own, which is at least this.</summary>
+    private const int MinReplacedVersions = 100;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Pending> _pending = [];
 
@@ -16,12 +20,23 @@ internal sealed class QuotaGuard(PinStore state)
     {
         if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
             return CreateError($"{user.Name} has {usage.Pins} of {user.MaxPins} pins");
+        if (growth.Hidden > 0 && user.MaxPins > 0 && usage.Hidden >= Math.Max(user.MaxPins, MinReplacedVersions))
+            return CreateError($"{user.Name} has {usage.Hidden} replaced versions whose successors lack their copies");
 
         // Content of an unknown size needs at least a byte.
         var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
-        return (isNewContent || growth != default) && user.MaxBytes > 0 && usage.Bytes + needed > user.MaxBytes
+        return (isNewContent || growth.Bytes > 0) && user.MaxBytes > 0 && usage.Bytes + needed > user.MaxBytes
             ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes")
             : null;
+    }
+
+    /// <summary>
+    /// Returns the request of a user for a content that is being committed, so that a second pin of it is not charged again.
+    /// </summary>
+    public PinningRequest? FindPending(string owner, Cid content)
+    {
+        lock (_lock)
+            return _pending.GetValueOrDefault(owner)?.Requests.GetValueOrDefault(content);
     }
 
     /// <summary>Counts a write until <see cref="Release"/>.</summary>
@@ -45,6 +60,7 @@ internal sealed class QuotaGuard(PinStore state)
             }
 
             pending.Writes.Add(write);
+            pending.Requests[write.Request.Cid] = write.Request;
             pending.Sum = pending.Sum.Add(write.Growth.Pins, Math.Max(0, write.Growth.Bytes));
             _pending[user.Name] = pending;
         }
@@ -58,6 +74,8 @@ internal sealed class QuotaGuard(PinStore state)
             {
                 var pending = _pending[write.User.Name];
                 pending.Writes.Remove(write);
+                if (ReferenceEquals(pending.Requests.GetValueOrDefault(write.Request.Cid), write.Request))
+                    pending.Requests.Remove(write.Request.Cid);
                 pending.Replaced.Remove(write.Replaced ?? default);
                 pending.Sum = pending.Sum.Add(-write.Growth.Pins, -Math.Max(0, write.Growth.Bytes));
                 if (pending.Writes.Count == 0)
@@ -72,7 +90,7 @@ internal sealed class QuotaGuard(PinStore state)
     private bool Exists(PinningRequestId id)
     {
         using var snapshot = state.CreateSnapshot();
-        return snapshot.Requests.Find(id) is not null;
+        return snapshot.Requests.FindRequest(id) is { IsHidden: false };
     }
 
     // A write is in the pinset a moment before it is released.
@@ -86,6 +104,8 @@ internal sealed class QuotaGuard(PinStore state)
     private sealed class Pending
     {
         public HashSet<QuotaCharge> Writes { get; } = new(ReferenceEqualityComparer.Instance);
+
+        public Dictionary<Cid, PinningRequest> Requests { get; } = [];
 
         public HashSet<PinningRequestId> Replaced { get; } = [];
 

@@ -29,5 +29,8 @@ public sealed class Reallocator(IConsensus consensus)
     }
 
     private bool IsStored(Pin pin) =>
-        consensus.State.Find(pin.Cid) is { } present && PinRecord.ToBytes(present).AsSpan().SequenceEqual(PinRecord.ToBytes(pin));
+        consensus.State.Find(pin.Cid) is { } present && ToBytes(present).AsSpan().SequenceEqual(ToBytes(pin));
+
+    // The basis changes with the write itself.
+    private static byte[] ToBytes(Pin pin) => PinRecord.ToBytes(pin with { Basis = null });
 }

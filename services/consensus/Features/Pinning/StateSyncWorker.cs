@@ -1,36 +1,21 @@
 using Cluster.Consensus.Jobs;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
+using Cluster.Hosting.Workers;
 
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>Runs the job for expired pins every <c>state_sync_interval</c> after the peer is ready.</summary>
-public sealed class StateSyncWorker(
-    JobRunner jobs, Readiness readiness, ClusterOptions settings, TimeProvider clock, ILogger logger)
-    : BackgroundService
+public sealed class StateSyncWorker(JobRunner jobs, ClusterOptions settings) : IWorker
 {
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public string Name => "pin-expiry";
+
+    /// <inheritdoc/>
+    public Pace FirstStep => Pace.After(settings.StateSyncInterval);
+
+    /// <inheritdoc/>
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            await readiness.WhenReady.WaitAsync(stoppingToken);
-            while (true)
-            {
-                await LongDelay.ForAsync(settings.StateSyncInterval, clock, stoppingToken);
-                try
-                {
-                    await jobs.RunAsync(new JobKey(JobKind.Expiry), stoppingToken);
-                }
-                catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-                {
-                    ClusterLog.StateSyncFailed(logger, e.Message);
-                }
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The peer stops.
-        }
+        await jobs.RunAsync(new JobKey(JobKind.Expiry), cancellationToken);
+        return Pace.After(settings.StateSyncInterval);
     }
 }

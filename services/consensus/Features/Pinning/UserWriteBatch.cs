@@ -35,7 +35,7 @@ public sealed class UserWriteBatch
 
         _quotas.Reserve(charge);
         (_charges ??= []).Add(charge);
-        Stage(write.Pin.Cid, traceContext, write.Operations, charge.User.Name);
+        Stage(write.Pin.Cid, traceContext, write.Operations, scope.Author ?? charge.User.Name);
     }
 
     /// <summary>Adds the operations of one request about a content, in order, with the caller as their author.</summary>
@@ -50,7 +50,15 @@ public sealed class UserWriteBatch
     /// <summary>Commits all writes as one, and completes when they are durable. The batch must not be used afterwards.</summary>
     /// <returns>The sequence number of the pinset's last change.</returns>
     public ValueTask<ulong> CommitAsync(CancellationToken cancellationToken) =>
-        _hasHolds ? CommitToEndAsync(_charges ?? []) : _consensus.CommitAsync(_operations, cancellationToken);
+        _hasHolds ? CommitToEndAsync() : _consensus.CommitAsync(_operations, cancellationToken);
+
+    /// <summary>Frees the quota of a batch that will not be committed. It does nothing after a commit.</summary>
+    public void Discard()
+    {
+        if (_charges is { } charges)
+            _quotas.Release(charges);
+        _charges = null;
+    }
 
     private static bool OnlyRemovesRequests(ReadOnlySpan<StateOperation> operations)
     {
@@ -77,7 +85,7 @@ public sealed class UserWriteBatch
     }
 
     // A commit goes on when its caller has left, so its reservations must last too. Each mode has its own timeout.
-    private async ValueTask<ulong> CommitToEndAsync(List<QuotaCharge> charges)
+    private async ValueTask<ulong> CommitToEndAsync()
     {
         try
         {
@@ -87,7 +95,7 @@ public sealed class UserWriteBatch
         }
         finally
         {
-            _quotas.Release(charges);
+            Discard();
         }
     }
 

@@ -5,6 +5,7 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Pinset.Claims;
 using Grpc.Core;
 using Ipld;
 using Libp2p;
@@ -66,8 +67,8 @@ public sealed class SearchApiService(
                     return count ?? await CountShardedAsync(snapshot.Find(cid), cancellationToken);
                 if (snapshot.Owned.FindNewest(owner, cid) is not { } own)
                     return new();
-                if (count is null || own.Failure.Length > 0)
-                    count = CreateEmpty(own.Failure);
+                if (RequestStatus.GetFailure(own, snapshot.Find(cid)) is var failure && (count is null || failure is not null))
+                    count = CreateEmpty(failure ?? "");
 
                 // The shared pin may have the higher minimum of another user.
                 if (own.Replication.Minimum > 0)
@@ -98,7 +99,7 @@ public sealed class SearchApiService(
     private async Task<Dictionary<Cid, V1.PinCount>> CountAsync(Cid[] cids, CancellationToken cancellationToken)
     {
         var counts = new Dictionary<Cid, V1.PinCount>();
-        await _census.TakeAsync(new CensusQuery { Cids = cids }, pin =>
+        await _census.TakeAsync(new CensusQuery { Cids = cids, Measure = true }, pin =>
         {
             var counted = mapper.ToMessage(pin);
             counted.Name = "";

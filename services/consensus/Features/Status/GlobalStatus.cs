@@ -4,6 +4,7 @@ using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -20,8 +21,6 @@ public sealed class GlobalStatus(
 {
     /// <summary>Timeout of a peer; then it is listed with an error.</summary>
     public static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(15);
-
-    internal const string UnpinnedByAdministrator = "the content was unpinned by an administrator of the cluster; request it again to pin it";
 
     private const int ConcurrentShards = 16;
 
@@ -57,9 +56,9 @@ public sealed class GlobalStatus(
         var status = request?.ToOwnedPin(content).ToGlobalPinInfo() ?? reports.CreateUnknown(cid);
         if (content is null)
         {
-            var error = request is { Failure.Length: > 0 } ? request.Failure : UnpinnedByAdministrator;
+            var error = request is null ? null : RequestStatus.GetFailure(request, content);
             foreach (var peer in local ? [self.Id] : await consensus.PeersAsync(cancellationToken))
-                status.Peers.Add(request is null ? reports.Create(peer, V1.TrackerStatus.Unpinned) : reports.Create(peer, V1.TrackerStatus.PinError, error));
+                status.Peers.Add(error is null ? reports.Create(peer, V1.TrackerStatus.Unpinned) : reports.Create(peer, V1.TrackerStatus.PinError, error));
             return status;
         }
 

@@ -1,27 +1,22 @@
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
-using Cluster.Storage;
 
 namespace Cluster.Consensus.Undo;
 
-/// <summary>Frees the space of removed records that are no longer listed.</summary>
-internal sealed class HistoryTrimWorker(PinStore state, TimeProvider timeProvider, ILogger logger) : BackgroundService
+/// <summary>Frees the space of removed pins and requests that are no longer listed.</summary>
+internal sealed class HistoryTrimWorker(PinStore state) : IWorker
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public string Name => "removed-pins-trimming";
+
+    public Pace FirstStep => Pace.After(Interval);
+
+    public TimeSpan RetryDelay => Interval;
+
+    public Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Interval, timeProvider);
-        await using var stop = stoppingToken.Register(timer.Dispose);
-        while (await timer.WaitForNextTickAsync(CancellationToken.None))
-        {
-            try
-            {
-                state.History.Trim(stoppingToken);
-            }
-            catch (StorageException error)
-            {
-                UndoLog.TrimFailed(logger, error.Message);
-            }
-        }
+        state.History.Trim(cancellationToken);
+        return Task.FromResult(Pace.After(Interval));
     }
 }

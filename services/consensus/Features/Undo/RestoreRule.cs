@@ -1,29 +1,65 @@
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 
 namespace Cluster.Consensus.Undo;
 
-/// <summary>The record that a restore writes. No I/O.</summary>
+/// <summary>
+/// Decides what a restore writes for one CID: the claims as they were, and never the pin that was computed from them. No I/O.
+/// </summary>
 public static class RestoreRule
 {
-    /// <summary>Returns whether the expiry of a pin has passed.</summary>
-    public static bool HasExpired(Pin pin, GoTime now) => pin.Options.HasExpiry && pin.Options.ExpireAt <= now;
+    /// <summary>The reason for skipping content whose claims have expired.</summary>
+    public const string Expired = "it has expired; restore it by its CID to drop the expiry";
 
-    /// <summary>Returns the removed pin as a new write, without the options that would remove it again at once.</summary>
-    /// <param name="removed">The last record.</param>
-    /// <param name="isRequested">Whether a request of the Pinning Service API names the CID.</param>
+    /// <summary>The reason for skipping content whose requests failed, were replaced or are not recorded.</summary>
+    public const string Unclaimed = "no request for it can be restored; restore it by its CID to keep it as a pin of your own";
+
+    /// <summary>Plans the restore of a removed pin.</summary>
+    /// <param name="removed">The last record of the pin.</param>
+    /// <param name="requests">Its removed requests that the restore covers.</param>
+    /// <param name="isRequested">Whether requests for it are still there, as after an administrator's unpin.</param>
+    /// <param name="isNamed">Whether the administrator has named this CID. It then comes back in any case, if need be as a plain
+    /// pin.</param>
     /// <param name="now">The current time.</param>
-    public static Pin Apply(Pin removed, bool isRequested, GoTime now)
+    public static RestorePlan Plan(Pin removed, IReadOnlyList<PinningRequest> requests, bool isRequested, bool isNamed, GoTime now)
     {
-        var options = HasExpired(removed, now) ? removed.Options with { ExpireAt = GoTime.Zero } : removed.Options;
-        if (!isRequested && RequestedContent.IsMarked(removed))
-        {
-            var rest = options.Metadata!.Where(entry => entry.Key != RequestedContent.Key).ToArray();
-            options = RequestedContent.Release(removed, now)?.Options
-                ?? options with { Metadata = rest.Length == 0 ? null : Metadata.From(rest) };
-        }
-
         // By the timestamp a tracker tells this pin from the one that a repeated removal names.
-        return removed with { Options = options, Timestamp = now };
+        var own = ClaimRule.GetOwn(removed) is { } claim ? claim with { Timestamp = now } : null;
+        var live = Select(requests, now);
+        var isKept = isRequested || live.Length > 0;
+        if (own is not null && (isNamed || !HasExpired(own.Options.ExpireAt, now)))
+            return new RestorePlan(HasExpired(own.Options.ExpireAt, now) ? WithoutExpiry(own) : own, IsClaim: true, live);
+        if (isKept)
+            return new RestorePlan(ClaimRule.MarkAsRequested(removed) with { Timestamp = now }, IsClaim: false, live);
+        if (isNamed)
+            return new RestorePlan(RequestedContent.Unmark(removed) with { Timestamp = now, Basis = null }, IsClaim: true, []);
+        return new RestorePlan(removed, IsClaim: false, []) { Skipped = own is null && requests.Count == 0 ? Unclaimed : Expired };
     }
+
+    /// <summary>Plans the restore of removed requests whose content other claims have kept in the pinset.</summary>
+    public static RestorePlan PlanRequests(Pin present, IReadOnlyList<PinningRequest> requests, GoTime now) =>
+        new(ClaimRule.MarkAsRequested(present), IsClaim: false, Select(requests, now));
+
+    private static PinningRequest[] Select(IReadOnlyList<PinningRequest> requests, GoTime now) =>
+        [.. requests.Where(request => !HasExpired(request.ExpireAt, now))];
+
+    private static bool HasExpired(GoTime expiry, GoTime now) => new PinOptions { ExpireAt = expiry }.HasExpiry && expiry <= now;
+
+    private static Pin WithoutExpiry(Pin pin) => pin with { Options = pin.Options with { ExpireAt = GoTime.Zero } };
+}
+
+/// <summary>What a restore writes for one CID.</summary>
+/// <param name="Pin">The pin.</param>
+/// <param name="IsClaim">Whether the pin is the administrator's claim, as opposed to a hold for requests.</param>
+/// <param name="Requests">The requests that come back.</param>
+public sealed record RestorePlan(Pin Pin, bool IsClaim, IReadOnlyList<PinningRequest> Requests)
+{
+    /// <summary>The reason why nothing is written; null if something is.</summary>
+    public string? Skipped { get; init; }
+
+    /// <summary>Returns the operations to commit.</summary>
+    public StateOperation[] ToOperations() =>
+        [.. Requests.Select(request => StateOperation.Put(request.ToPin())), IsClaim ? StateOperation.Put(Pin) : StateOperation.Hold(Pin)];
 }

@@ -38,10 +38,11 @@ public sealed class UndoApiService(
                 return;
             }
 
-            await foreach (var (restored, expired) in restorer.RestoreAsync(context.GetScope(), GetMaxAge(request), cancellationToken))
+            await foreach (var (restored, skipped) in restorer.RestoreAsync(context.GetScope(), GetMaxAge(request), cancellationToken))
             {
                 await ReportAsync(restored);
-                await SendAsync(responseStream, expired, "it has expired; restore it by its CID to drop the expiry", cancellationToken);
+                foreach (var pins in skipped)
+                    await SendAsync(responseStream, pins, pins.Key, cancellationToken);
             }
 
             Task ReportAsync(IReadOnlyList<RemovedPin> pins)

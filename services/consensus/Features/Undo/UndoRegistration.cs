@@ -1,5 +1,6 @@
 using Cluster.Consensus.PeerCalls;
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Undo;
@@ -14,7 +15,7 @@ internal static class UndoRegistration
         services.AddSingleton<PinRestorer>();
         services.AddSingleton<PinPurger>();
         services.AddPeerHandler(PinPurger.Method, static provider => provider.GetRequiredService<PinPurger>().HandleAsync);
-        services.AddHostedService<HistoryTrimWorker>();
+        services.AddWorker<HistoryTrimWorker>();
         services.AddGrpcService<UndoApiService>();
     }
 }

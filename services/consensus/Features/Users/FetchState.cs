@@ -29,9 +29,9 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
 
     /// <summary>Returns the reason to give up a request of <see cref="SizeQueue.Fetching"/>, or null.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="size">The bytes that it counts for.</param>
+    /// <param name="size">The bytes that are known of its content.</param>
     /// <param name="user">Its owner.</param>
-    /// <param name="usedBytes">The bytes of all requests of the owner.</param>
+    /// <param name="usedBytes">The bytes that the owner uses, without replaced versions.</param>
     /// <param name="now">The current time.</param>
     public string? FindFailure(PinningRequest request, long size, User user, long usedBytes, DateTimeOffset now)
     {

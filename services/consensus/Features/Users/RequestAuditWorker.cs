@@ -1,67 +1,46 @@
-using Cluster.Consensus.Pinning;
+using Cluster.Hosting.Workers;
+using Cluster.Pinset;
 using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Consensus.Users;
 
-/// <summary>Runs the <see cref="RequestAuditor"/> while it has work. A clock that is ahead of most peers' ends nothing early.</summary>
+/// <summary>Runs the <see cref="RequestAuditor"/> over one queue, for as long as that has requests.</summary>
 internal sealed class RequestAuditWorker(
-    RequestAuditor auditor, OwnerIndex owners, Readiness readiness, IExpiryClock clock, Func<TimeSpan> getClockLead,
-    TimeProvider timeProvider, ILogger logger) : BackgroundService
+    SizeQueue queue, RequestAuditor auditor, PinStore state, INetworkView network, TimeProvider timeProvider) : IWorker
 {
-    // A long queue may take about a twentieth of the time.
+    /// <summary>The ratio of a pause to the pass before it, so that a long queue takes about a twentieth of the time.</summary>
     private const int DelayFactor = 20;
 
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(15);
 
-    private DateTimeOffset Now => timeProvider.GetUtcNow() - getClockLead();
+    /// <summary>A running fetch must be stopped soon after it has passed a quota.</summary>
+    private static readonly TimeSpan MaxFetchDelay = TimeSpan.FromSeconds(15);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>Content whose holders are away may stay unmeasured for long, so it is asked for less and less often.</summary>
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
+
+    private Task _changed = Task.CompletedTask;
+    private TimeSpan _backoff = MinDelay;
+
+    public string Name => queue == SizeQueue.Fetching ? "fetch-audit" : "size-audit";
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            await readiness.WhenReady.WaitAsync(stoppingToken);
-            await Task.WhenAll(
-                RepeatAsync(() => auditor.ExpireAsync(Now, clock, stoppingToken), MinDelay, MaxDelay, stoppingToken),
-                RepeatAsync(() => MeasureAsync(SizeQueue.Fetching, stoppingToken), MinDelay, MaxDelay, stoppingToken),
-                RepeatAsync(() => MeasureAsync(SizeQueue.Unmeasured, stoppingToken), MaxDelay, TimeSpan.FromHours(1), stoppingToken));
-        }
-        catch (Exception error) when (error is OperationCanceledException or ClusterException && stoppingToken.IsCancellationRequested)
-        {
-            // The peer stops.
-        }
+        _backoff = _changed.IsCompleted ? MinDelay : Min(_backoff * 2, MaxBackoff);
+        _changed = state.Owners.WhenChanged;
+        var started = timeProvider.GetTimestamp();
+
+        // A clock that is ahead of most peers' gives up no fetch early.
+        await auditor.MeasureAsync(queue, timeProvider.GetUtcNow() - network.ClockLead, cancellationToken);
+        if (!auditor.HasRequests(queue))
+            return Pace.Idle.NotBefore(MinDelay);
+        var pause = timeProvider.GetElapsedTime(started) * DelayFactor;
+        return queue == SizeQueue.Fetching
+            ? Pace.After(Min(pause, MaxFetchDelay)).NotBefore(MinDelay)
+            : Pace.IdleFor(_backoff).NotBefore(MinDelay).NotBefore(Min(pause, TimeSpan.FromHours(1)));
     }
 
-    private async Task<bool> MeasureAsync(SizeQueue queue, CancellationToken cancellationToken)
-    {
-        await auditor.MeasureAsync(queue, Now, cancellationToken);
+    public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
 
-        // Requests move from the first queue to the second without a signal.
-        return auditor.HasRequests(SizeQueue.Fetching) || auditor.HasRequests(queue);
-    }
-
-    /// <summary>Repeats a step while it returns true, and again after each change.</summary>
-    private async Task RepeatAsync(Func<Task<bool>> step, TimeSpan minDelay, TimeSpan maxDelay, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var (changed, started, delay) = (owners.WhenChanged, timeProvider.GetTimestamp(), MaxDelay);
-            try
-            {
-                var hasMore = await step();
-                delay = new(Math.Clamp(timeProvider.GetElapsedTime(started).Ticks * DelayFactor, minDelay.Ticks, maxDelay.Ticks));
-                if (!hasMore)
-                {
-                    await changed.WaitAsync(cancellationToken);
-                    delay = minDelay;
-                }
-            }
-            catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-            {
-                UsersLog.AuditFailed(logger, error.Message);
-            }
-
-            await Task.Delay(delay, timeProvider, cancellationToken);
-        }
-    }
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

@@ -1,7 +1,6 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
-using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -9,122 +8,99 @@ using Ipld;
 namespace Cluster.Consensus.Users;
 
 /// <summary>
-/// Measures users' requests, and ends those that expire, pass a quota or cannot be fetched. Sizes are not replicated: rewriting a request
-/// would undo its concurrent removal. So every peer that writes does this for itself. Not thread-safe.
+/// Measures the content that users have requested, and gives up the fetches that pass a quota or find nothing. Sizes are not replicated,
+/// so every peer that accepts writes measures for itself. Thread-safe.
 /// </summary>
 public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICopyCensus census, ILogger logger)
 {
     private const int PageSize = 256;
 
-    /// <summary>Removes the expired requests, and returns whether others will expire.</summary>
-    public async Task<bool> ExpireAsync(DateTimeOffset now, IExpiryClock clock, CancellationToken cancellationToken)
-    {
-        var end = GoTime.FromDateTimeOffset(now);
-        while (true)
-        {
-            var next = Read(owned => owned.ListExpiring().FirstOrDefault()?.ExpireAt);
-            if (next is null || next >= end)
-                return next is not null;
+    public bool HasRequests(SizeQueue queue) => ReadPage(queue, after: default, size: 1).Length > 0;
 
-            if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } agreed)
-                return true;
-            end = agreed;
-            if (Read(owned => owned.ListExpiring().TakeWhile(each => each.ExpireAt < end).Take(PageSize).ToArray()) is [_, ..] page)
-                await pins.WriteAsync(PinScope.All, page[0].Cid, pins.Owned.PlanRemoval(page), cancellationToken);
-        }
-    }
-
-    public bool HasRequests(SizeQueue queue) => Read(owned => owned.ListQueue(queue).Any());
-
-    /// <summary>Requests the copies of each content of a queue once.</summary>
+    /// <summary>Asks the holders once about each content in a queue, stores its size and gives up the fetches that must end.</summary>
     public async Task MeasureAsync(SizeQueue queue, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        PinningRequestId after = default;
-        while (Read(owned => owned.ListQueue(queue, after).Take(PageSize).ToArray()) is [.., var last] page)
+        for (var page = ReadPage(queue, after: default); page.Length > 0; page = page.Length < PageSize ? [] : ReadPage(queue, page[^1].Id))
         {
-            var states = await ReadStatesAsync(page, cancellationToken);
-            consensus.State.Owners.Record(
-                queue, page.Select(request => (request, states.GetValueOrDefault(request.Cid).Bytes, GetNext(request, states, queue))));
+            var fetches = await AskHoldersAsync(page, measure: queue == SizeQueue.Unmeasured, cancellationToken);
+            StoreSizes(queue, page, fetches);
             if (queue == SizeQueue.Fetching)
-            {
-                // A stale peer would bring a removed request back.
-                await consensus.StateMergedAsync(cancellationToken);
-                await FailAsync(FindFailures(page, states, now), now, cancellationToken);
-            }
-
-            if (page.Length < PageSize)
-                return;
-            after = last.Id;
+                await GiveUpAsync(page, fetches, now, cancellationToken);
         }
     }
 
-    private static SizeQueue GetNext(PinningRequest request, Dictionary<Cid, FetchState> states, SizeQueue queue) =>
-        !states.TryGetValue(request.Cid, out var state) ? SizeQueue.Unmeasured
-        : !state.HasCopy ? queue
-        : state.Bytes > 0 || request.Size > 0 ? SizeQueue.None : SizeQueue.Unmeasured;
-
-    private async Task<Dictionary<Cid, FetchState>> ReadStatesAsync(PinningRequest[] page, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the queue that a request goes to. A request leaves the fetching ones for good when its content has had a copy.
+    /// </summary>
+    private static SizeQueue GetNextQueue(PinningRequest request, FetchState? fetch, SizeQueue present) => fetch switch
     {
-        var states = new Dictionary<Cid, FetchState>();
-        await census.TakeAsync(
-            new CensusQuery { Cids = [.. page.Select(request => request.Cid)] },
-            counted =>
-            {
-                states[counted.Pin.Cid] = FetchState.FromCopies(counted.Copies, consensus.IsTrusted);
-                return new(true);
-            },
-            cancellationToken);
-        return states;
-    }
+        // An administrator has unpinned the content, so nothing is being fetched.
+        null => SizeQueue.Unmeasured,
+        { HasCopy: false } => present,
+        { Bytes: > 0 } => SizeQueue.None,
+        _ => request.Size > 0 ? SizeQueue.None : SizeQueue.Unmeasured,
+    };
 
-    private List<PinningRequest> FindFailures(PinningRequest[] page, Dictionary<Cid, FetchState> states, DateTimeOffset now)
+    private PinningRequest[] ReadPage(SizeQueue queue, PinningRequestId after, int size = PageSize)
     {
-        var failed = new List<PinningRequest>();
         using var snapshot = consensus.State.CreateSnapshot();
-        foreach (var requests in page.Where(each => !states.GetValueOrDefault(each.Cid).HasCopy).GroupBy(each => each.Owner))
-        {
-            if (!consensus.State.Access.Current.Users.TryGetValue(requests.Key, out var user))
-                continue;
-            var used = snapshot.Owned.GetUsage(user.Name).Bytes;
-            var sizes = new List<(PinningRequest Request, long Size)>();
-            foreach (var request in requests)
-            {
-                // A replaced version keeps further pins out, but must not end the fetch that would free it.
-                var counted = snapshot.Owned.GetSize(request);
-                sizes.Add((request, Math.Max(request.GetOwnSize(counted), Math.Min(counted, states.GetValueOrDefault(request.Cid).Bytes))));
-                used -= counted - sizes[^1].Size;
-            }
-
-            // The largest first: without it the others may fit.
-            foreach (var (request, size) in sizes.OrderBy(pair => -pair.Size))
-            {
-                // The owner may have removed the request, or uploaded its content, while the peers reported.
-                if (states.GetValueOrDefault(request.Cid).FindFailure(request, size, user, used, now) is { } reason
-                    && snapshot.Requests.FindRequest(request.Id) is { Failure.Length: 0 } present && present.Size == request.Size)
-                {
-                    failed.Add(present with { Failure = reason });
-                    used -= size;
-                }
-            }
-        }
-
-        return failed;
+        return [.. snapshot.Owned.ListQueue(queue, after).Take(size)];
     }
 
-    private async Task FailAsync(List<PinningRequest> failed, DateTimeOffset now, CancellationToken cancellationToken)
+    /// <summary>Returns the progress of each requested content that is in the pinset.</summary>
+    private async Task<Dictionary<Cid, FetchState>> AskHoldersAsync(
+        PinningRequest[] requests, bool measure, CancellationToken cancellationToken)
     {
+        var fetches = new Dictionary<Cid, FetchState>();
+        var query = new CensusQuery { Cids = [.. requests.Select(request => request.Cid)], Measure = measure };
+        await census.TakeAsync(query, VisitAsync, cancellationToken);
+        return fetches;
+
+        ValueTask<bool> VisitAsync(PinCensus counted)
+        {
+            fetches[counted.Pin.Cid] = FetchState.FromCopies(counted.Copies, consensus.IsTrusted);
+            return new(true);
+        }
+    }
+
+    private void StoreSizes(SizeQueue queue, PinningRequest[] requests, Dictionary<Cid, FetchState> fetches)
+    {
+        var measurements = Array.ConvertAll(requests, request => fetches.TryGetValue(request.Cid, out var fetch)
+            ? (request, fetch.Bytes, GetNextQueue(request, fetch, queue))
+            : (request, 0L, GetNextQueue(request, null, queue)));
+        consensus.State.Owners.Record(queue, measurements);
+    }
+
+    private async Task GiveUpAsync(
+        PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        // A peer whose pinset is stale would judge by old quotas and old requests.
+        await consensus.StateMergedAsync(cancellationToken);
+        var failed = FindFailures(requests, fetches, now);
         if (failed.Count == 0)
             return;
-        var (batch, time) = (pins.BeginBatch(), GoTime.FromDateTimeOffset(now));
-        foreach (var request in failed)
-            batch.Add(PinScope.All, request.Cid, null, StateOperation.Put(request.ToPin()), StateOperation.Settle(request.Cid, time));
-        await batch.CommitAsync(cancellationToken);
+
+        // Beside an older Raft member the failure can only be a plain write, which may overwrite an upload of the same moment.
+        var isConditional = await consensus.SupportsAsync(StateOperationKind.FailRequest, cancellationToken);
+        var entries = failed.Select(request => request.ToPin());
+        StateOperation[] operations =
+        [
+            .. entries.Select(entry => isConditional ? StateOperation.FailRequest(entry) : StateOperation.Put(entry)),
+            .. failed.Select(request => StateOperation.Settle(request.Cid)),
+        ];
+        await pins.WriteAsync(PinScope.All, failed[0].Cid, operations, cancellationToken);
         failed.ForEach(request => UsersLog.RequestFailed(logger, request.Owner, request.Cid, request.Failure));
     }
 
-    private T Read<T>(Func<OwnedPinReader, T> read)
+    private List<PinningRequest> FindFailures(PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now)
     {
         using var snapshot = consensus.State.CreateSnapshot();
-        return read(snapshot.Owned);
+        var users = consensus.State.Access.Current.Users;
+        var unfinished = requests.Where(request => fetches.TryGetValue(request.Cid, out var fetch) && !fetch.HasCopy);
+        return
+        [
+            .. unfinished.GroupBy(request => request.Owner).Where(owned => users.ContainsKey(owned.Key))
+                .SelectMany(owned => new FetchJudge(snapshot, users[owned.Key]).FindFailures(owned, fetches, now)),
+        ];
     }
 }

@@ -231,7 +231,7 @@ public sealed class UserAdministration(
         foreach (var page in snapshot.Owned.ListRequests(owner).Chunk(MaxRemovalsPerCommit))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            await pins.WriteAsync(PinScope.FromCaller(caller), page[0].Cid, pins.Owned.PlanRemoval(page), cancellationToken);
+            await pins.WriteAsync(PinScope.FromCaller(caller), page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
             removed += page.Length;
         }
 

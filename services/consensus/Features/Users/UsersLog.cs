@@ -13,7 +13,4 @@ internal static partial class UsersLog
 
     [LoggerMessage(3051, LogLevel.Warning, "gave up the request of {Owner} for {Cid}: {Reason}")]
     internal static partial void RequestFailed(ILogger logger, string owner, Cid cid, string reason);
-
-    [LoggerMessage(3052, LogLevel.Warning, "could not check the sizes and expiries of users' pins, retrying: {Reason}")]
-    internal static partial void AuditFailed(ILogger logger, string reason);
 }

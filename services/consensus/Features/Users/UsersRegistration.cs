@@ -1,6 +1,7 @@
 using Cluster.Consensus.Replication;
 using Cluster.Hosting;
-using Cluster.Pinset;
+using Cluster.Hosting.Workers;
+using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
 namespace Cluster.Consensus.Users;
@@ -24,7 +25,7 @@ internal static class UsersRegistration
         if (options.FollowerMode)
             return;
         services.AddSingleton<RequestAuditor>();
-        services.AddHostedService(static provider => ActivatorUtilities.CreateInstance<RequestAuditWorker>(
-            provider, provider.GetRequiredService<PinStore>().Owners, () => provider.GetRequiredService<INetworkView>().ClockLead));
+        foreach (var queue in (SizeQueue[])[SizeQueue.Fetching, SizeQueue.Unmeasured])
+            services.AddWorker(provider => ActivatorUtilities.CreateInstance<RequestAuditWorker>(provider, queue));
     }
 }

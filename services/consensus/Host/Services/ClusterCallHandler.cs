@@ -53,7 +53,9 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Ca
                             (others ??= []).Add(SendResultAsync(results, call.Id, WriteAsync(scope, planning, span, cancellationToken)));
                         break;
                     case V1.Call.CallOneofCase.Allocation:
-                        var finding = parts.Operations.FindAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken);
+                        var finding = call.Allocation.OwnClaim
+                            ? parts.Operations.FindClaimAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken)
+                            : parts.Operations.FindAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken);
                         if (finding.IsCompletedSuccessfully)
                             results.Add(CreateAllocation(call.Id, finding.Result));
                         else

@@ -99,6 +99,19 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     });
 
     /// <summary>See the contract.</summary>
+    public override async Task<V1.Empty> PinRoots(V1.PinRootsRequest request, ServerCallContext context)
+    {
+        var options = request.Options.ToModel() with { Mode = PinMode.Recursive };
+        var roots = request.Roots.Select(root =>
+        {
+            PeerId[] allocations = [.. (root.Allocations.Count > 0 ? root.Allocations : request.Allocations).Select(IdentifierMapper.ToPeerId)];
+            return (Model.Pin.WithOptions(root.Cid.ToCid(), options) with { Allocations = allocations }, root.Size);
+        });
+        await parts.Operations.PinRootsAsync(context.GetScope(), [.. roots], context.CancellationToken);
+        return new V1.Empty();
+    }
+
+    /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
         (await parts.Operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage());
 
@@ -130,7 +143,10 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     /// <summary>See the contract.</summary>
     public override Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
     {
-        var pin = await parts.Operations.FindAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
+        var finding = request.OwnClaim
+            ? parts.Operations.FindClaimAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
+            : parts.Operations.FindAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken);
+        var pin = await finding
             ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
         return pin.ToMessage();
     });

@@ -2,6 +2,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Claims;
 using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;
 using V1 = Cluster.Contracts.V1;
 
@@ -22,6 +23,9 @@ internal sealed class PinEditor(PinOperations operations)
         {
             var pin = await operations.FindAsync(scope, cid, cancellationToken)
                 ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+
+            // The factors that requests add must not become the administrator's.
+            pin = scope.Owner is null ? ClaimRule.GetOwn(pin) ?? pin : pin;
             ThrowIfNotEditable(pin, request.Fields);
             var given = request.Options.ToModel();
             var options = request.Fields.Aggregate(pin.Options with { PinUpdate = default }, (old, field) => Apply(old, field, given));

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cluster.Consensus.Peering;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
@@ -12,7 +13,8 @@ using Libp2p;
 namespace Cluster.Consensus.Services;
 
 /// <summary>The gRPC service behind <c>doctor</c> and <c>invite</c>.</summary>
-internal sealed class SetupApiService(ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers)
+internal sealed class SetupApiService(
+    ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry)
     : SetupService.SetupServiceBase
 {
     private const int MaxLocalAddresses = 8;
@@ -25,6 +27,8 @@ internal sealed class SetupApiService(ServiceContext service, PeeringManager pee
         response.Findings.Add(await new ConnectionDiagnosis(peering).RunAsync(members, context.CancellationToken));
         response.Findings.Add(Findings.FromConfiguration(service.Configuration, hasKeys: consensus.State.Access.Current.IsClosed));
         response.Findings.Add(WorkerFindings.Create(workers.GetStatuses()));
+        if (await expiry.RunAsync(context.CancellationToken) is { } waiting)
+            response.Findings.Add(waiting);
         return response;
     }
 

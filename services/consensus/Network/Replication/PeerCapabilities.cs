@@ -58,6 +58,10 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
         return members.All(peer => Understands(peer, kind));
     }
 
+    /// <summary>Returns whether all members are known to understand a kind, without connecting to any.</summary>
+    internal bool IsKnownToAll(StateOperationKind kind, IReadOnlyList<PeerId> members) =>
+        _kinds.Understood.Contains(kind) && members.All(peer => Understands(peer, kind));
+
     /// <summary>Rejects operations that a member could not carry out. The members are only listed for a new kind.</summary>
     /// <exception cref="ClusterException">The message names the members.</exception>
     internal void ThrowIfUnsupported(IReadOnlyList<StateOperation> operations, Func<IReadOnlyList<PeerId>> getMembers)

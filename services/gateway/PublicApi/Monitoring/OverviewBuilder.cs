@@ -50,6 +50,8 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
         AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
         if (figures.UnjoinedAddresses.Count > 0)
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
+        if (figures.ExpiryObstacle.Length > 0)
+            overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
         return overview;
     }

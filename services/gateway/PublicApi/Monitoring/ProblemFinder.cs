@@ -34,6 +34,9 @@ internal static class ProblemFinder
         return Create(ProblemType.NotJoined, null, 0, $"This peer has not reached the cluster at {targets}, and works alone. {Advice}");
     }
 
+    /// <summary>Returns the problem of expired pins that wait for a majority.</summary>
+    public static Problem DescribeWaitingExpiry(string obstacle) => Create(ProblemType.ExpiryWaits, null, 0, $"{obstacle}");
+
     private static IEnumerable<Problem> FindInCluster(Overview overview, PlanPinResponse? plan)
     {
         if (overview.Pins is { Unavailable: > 0 and var unavailable })

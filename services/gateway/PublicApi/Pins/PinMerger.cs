@@ -47,7 +47,8 @@ internal sealed class PinMerger(ServiceClients peer)
         var plain = new CreatePinRequest { Cid = ApiFields.FormatCid(cid), Options = request.Options };
         try
         {
-            var existing = (await peer.CallAsync(new V1.Call { Allocation = new() { Cid = cid } }, cancellationToken)).Pin;
+            var call = new V1.Call { Allocation = new() { Cid = cid, OwnClaim = true } };
+            var existing = (await peer.CallAsync(call, cancellationToken)).Pin;
             plain.Options = Merge(ApiPinMapper.ToApi(existing), request.Options ?? new(), request.Merge);
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)

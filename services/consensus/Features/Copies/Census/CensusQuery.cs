@@ -29,4 +29,7 @@ public sealed record CensusQuery
 
     /// <summary>Whether the trackers compare their index with the IPFS daemon, as for a status listing. For requests of users.</summary>
     public bool Refresh { get; init; }
+
+    /// <summary>Whether the holders start to measure their copies of <see cref="Cids"/> that have no size.</summary>
+    public bool Measure { get; init; }
 }

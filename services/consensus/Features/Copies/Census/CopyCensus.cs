@@ -41,6 +41,7 @@ public sealed class CopyCensus(
             Cids = { (cids ?? []).Select(cid => cid.ToByteString()) },
             After = query.After.ToByteString(),
             Refresh = query.Refresh,
+            Measure = query.Measure,
             Position = cids is null ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty,
         };
         var reports = CreateReports(members.Union(before.GetAllocatedPeers()).Union(query.Leaving), members, query);

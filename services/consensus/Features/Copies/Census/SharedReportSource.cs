@@ -54,6 +54,7 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
             if (shared is null)
                 requests.Add(shared = new SharedRequest(request.Refresh));
             shared.Cids.UnionWith(request.Cids);
+            shared.Measure |= request.Measure;
             shared.Callers++;
             return shared;
         }
@@ -110,6 +111,7 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
     private async Task<List<V1.ReportCopiesResponse>> ReadWholeAsync(PeerId peer, SharedRequest shared, CancellationToken cancellationToken)
     {
         var request = new V1.ReportCopiesRequest { Cids = { shared.Cids.OrderBy(static cid => cid.ToCid()) }, Refresh = shared.Refresh };
+        request.Measure = shared.Measure;
         var pages = new List<V1.ReportCopiesResponse>();
         var entries = 0;
         await foreach (var page in source.ReadAsync(peer, request, cancellationToken))
@@ -142,6 +144,8 @@ internal sealed class SharedReportSource(ICopyReportSource source) : ICopyReport
         public bool Refresh => refresh;
 
         public HashSet<ByteString> Cids { get; } = [];
+
+        public bool Measure { get; set; }
 
         public int Callers { get; set; }
 

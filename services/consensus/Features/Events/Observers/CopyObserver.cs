@@ -21,6 +21,9 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
     /// <summary>Ratio of a delay to the work before it, which leaves the processor to the users.</summary>
     private const int DelayFactor = 19;
 
+    /// <summary>When more users wait for the same content, all of its owners get the event.</summary>
+    private const int MaxWriters = 256;
+
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(1);
@@ -63,6 +66,9 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
 
     private static byte[] GetKey(Cid cid) => [.. ObserverKeys.ShortPins, .. cid.Bytes];
 
+    private static bool IsPut(JournalEntry entry) => entry.Kind
+        is JournalKind.Added or JournalKind.Updated or JournalKind.Recomputed or JournalKind.RequestAdded or JournalKind.RequestUpdated;
+
     private async Task CountNewAsync(JournalPosition position, CancellationToken cancellationToken)
     {
         var (sequence, end) = (_state.Totals.Sequence, _state.Journal.End);
@@ -75,23 +81,17 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
             return;
         }
 
-        var puts = entries.Where(entry => entry.Kind is JournalKind.Added or JournalKind.Updated or JournalKind.RequestAdded)
-            .ToLookup(entry => Cid.FromBytes(new PinRecordView(entry.Body.Span).Cid));
+        var puts = entries.Where(IsPut).ToLookup(entry => Cid.FromBytes(new PinRecordView(entry.Body.Span).Cid));
         var pins = await context.CountAsync(puts.Select(put => put.Key), cancellationToken);
         using var batch = new WriteBatch();
         var events = new List<JournalEntry>();
         foreach (var (cid, pin) in pins)
         {
-            var stored = ReadPhase(cid);
-            if (stored != CopyPhase.Replicated || pin.Count.Good < pin.Count.Needed || puts[cid].Any(put => put.Kind == JournalKind.Added))
-            {
-                Advance(pin, stored, CopyPhase.Waiting, batch, events);
-                continue;
-            }
-
-            // The copies were there before. Other owners must not learn that someone has pinned their content.
-            var confirmed = Describe(EventTypes.PinReplicated, pin) with { Kind = JournalKind.Confirmed };
-            events.AddRange(puts[cid].Select(put => put.Owner).Distinct().Select(owner => confirmed with { Owner = owner }));
+            // Of content that had its copies before, only the writers hear again. Other owners must not learn that someone has pinned it.
+            var stored = ReadRow(cid);
+            string[] writers = [.. stored.Writers.Union(puts[cid].Select(put => put.Owner))];
+            var isForAll = stored.ConcernsAll || writers.Length > MaxWriters || puts[cid].Any(put => put.Kind == JournalKind.Added);
+            Advance(pin, stored, new CopyRow(CopyPhase.Waiting, isForAll ? [] : writers), batch, events);
         }
 
         Commit(batch, events, entries[^1].Position);
@@ -104,14 +104,14 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
     private async Task RecountAsync(CancellationToken cancellationToken)
     {
         var rows = _state.Database.ReadRows(ObserverKeys.ShortPins, CopyLimits.MaxCids, _recountAfter.Bytes)
-            .ConvertAll(row => (Cid: Cid.FromBytes(row.Key), Phase: (CopyPhase)row.Value[0]));
+            .ConvertAll(row => (Cid: Cid.FromBytes(row.Key), Stored: CopyRow.Parse(row.Value)));
         var pins = await context.CountAsync(rows.Select(row => row.Cid), cancellationToken);
         using var batch = new WriteBatch();
         var events = new List<JournalEntry>();
-        foreach (var (cid, phase) in rows)
+        foreach (var (cid, stored) in rows)
         {
             if (pins.TryGetValue(cid, out var pin))
-                Advance(pin, phase, phase, batch, events);
+                Advance(pin, stored, stored, batch, events);
             else
                 batch.Delete(GetKey(cid));
         }
@@ -133,25 +133,30 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
         ValueTask<bool> VisitAsync(PinCensus pin)
         {
             // A pin that is not counted as new yet has lost nothing.
-            if (ReadPhase(pin.Pin.Cid) == CopyPhase.Replicated && _state.LastChangeOf(pin.Pin.Cid) <= _countedSequence)
-                Advance(pin, CopyPhase.Replicated, CopyPhase.Replicated, batch, events);
+            if (ReadRow(pin.Pin.Cid).Phase == CopyPhase.Replicated && _state.LastChangeOf(pin.Pin.Cid) <= _countedSequence)
+                Advance(pin, CopyRow.Replicated, CopyRow.Replicated, batch, events);
             if (batch.Count >= CopyLimits.MaxCids)
                 Commit(batch, events);
             return new(true);
         }
     }
 
-    private void Advance(PinCensus pin, CopyPhase stored, CopyPhase from, WriteBatch batch, List<JournalEntry> events)
+    private void Advance(PinCensus pin, CopyRow stored, CopyRow from, WriteBatch batch, List<JournalEntry> events)
     {
-        var (phase, type) = CopyPhaseRule.Advance(from, pin);
-        if (type is not null)
+        var (phase, type) = CopyPhaseRule.Advance(from.Phase, pin);
+        if (type == EventTypes.PinReplicated && from.Writers.Count > 0)
+            events.AddRange(from.Writers.Select(owner => Describe(type, pin) with { Kind = JournalKind.Confirmed, Owner = owner }));
+        else if (type is not null)
             events.Add(Describe(type, pin));
-        if (phase == stored)
+
+        // Every owner has heard of a fault, and so hears of its end too.
+        var next = new CopyRow(phase, phase == CopyPhase.Waiting ? from.Writers : []);
+        if (next.Phase == stored.Phase && next.Writers.SequenceEqual(stored.Writers))
             return;
         if (phase == CopyPhase.Replicated)
             batch.Delete(GetKey(pin.Pin.Cid));
         else
-            batch.Put(GetKey(pin.Pin.Cid), [(byte)phase]);
+            batch.Put(GetKey(pin.Pin.Cid), next.ToBytes());
     }
 
     private JournalEntry Describe(string type, PinCensus pin)
@@ -163,7 +168,7 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
         return message.ToEntry();
     }
 
-    private CopyPhase ReadPhase(Cid cid) => _state.Database.GetBytes(GetKey(cid)) is [var phase] ? (CopyPhase)phase : CopyPhase.Replicated;
+    private CopyRow ReadRow(Cid cid) => _state.Database.GetBytes(GetKey(cid)) is { } row ? CopyRow.Parse(row) : CopyRow.Replicated;
 
     private JournalPosition? ReadProgress() => _state.Database.GetBytes(ObserverKeys.CopyProgress) is { } row
         && BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(16)) > (context.Time.GetUtcNow() - ProgressTtl).UtcTicks

@@ -1,5 +1,5 @@
-using Cluster.Consensus.Status;
 using Cluster.Model;
+using Cluster.Pinset.Claims;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.PinningService;
@@ -50,7 +50,7 @@ internal static class ContentStatus
     internal static string Describe(V1.GlobalPinInfo status)
     {
         if (!status.InPinset)
-            return GlobalStatus.UnpinnedByAdministrator;
+            return RequestStatus.Unpinned;
         var holders = status.Peers.Where(static peer => peer.Status is not (V1.TrackerStatus.Remote or V1.TrackerStatus.Sharded)).ToList();
         var pinned = holders.Count(static peer => peer.Status == V1.TrackerStatus.Pinned);
         if (pinned == holders.Count && pinned > 0)

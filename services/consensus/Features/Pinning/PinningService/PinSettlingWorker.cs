@@ -1,63 +1,79 @@
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
+using Cluster.Pinset.Claims;
+using Ipld;
 
 namespace Cluster.Consensus.PinningService;
 
 /// <summary>
-/// Settles pins that do not fit the requests of the Pinning Service API after changes of several peers met: two peers removed the last two
-/// requests for a content, or a v1.1.6 peer gave it an expiry (docs/internals/requests.md).
+/// Settles the pins whose stored write is not what their claims add up to: a request that needed more copies has ended, or changes of
+/// several peers have met. It removes a pin without claims and rewrites any other. It reads no clock.
 /// </summary>
-public sealed class PinSettlingWorker(
-    IConsensus consensus, Readiness readiness, ClusterOptions settings, TimeProvider timeProvider, ILogger logger) : BackgroundService
+public sealed class PinSettlingWorker(IConsensus consensus, SettlingPlanner planner, ClusterOptions settings, Random random) : IWorker
 {
-    private const int MaxBatch = 1000;
+    private const int PageSize = 256;
 
-    // The rest of a change that another peer made is usually on its way, and one peer's repair is enough for all.
+    /// <summary>A plan with fewer holders asks them for their copies.</summary>
+    private const int MaxConcurrentPlans = 16;
+
+    // The rest of a change that another peer made is usually on its way, and one peer's write is enough for all.
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>Settles what is unsettled now.</summary>
+    private bool _hasWaited;
+    private Cid _after;
+
+    /// <inheritdoc/>
+    public string Name => "pin-settling";
+
+    /// <inheritdoc/>
+    public Pace FirstStep => settings.FollowerMode ? Pace.Done : Pace.Idle;
+
+    /// <inheritdoc/>
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        if (!_hasWaited)
+        {
+            _hasWaited = true;
+            return Pace.After(MinDelay + ((MaxDelay - MinDelay) * random.NextDouble()));
+        }
+
+        _hasWaited = await RunOnceAsync(cancellationToken) == PageSize;
+        return _hasWaited ? Pace.Busy : Pace.Idle;
+    }
+
+    /// <inheritdoc/>
+    public Task WaitAsync(CancellationToken cancellationToken) => consensus.State.Requests.WaitForUnsettledAsync(cancellationToken);
+
+    /// <summary>Settles the next page of the unsettled pins.</summary>
     /// <returns>Number of contents looked at.</returns>
     public async Task<int> RunOnceAsync(CancellationToken cancellationToken)
     {
         await consensus.StateMergedAsync(cancellationToken);
-        var now = GoTime.Now(timeProvider);
-        IReadOnlyList<StateOperation> operations;
-        using (var snapshot = consensus.State.CreateSnapshot())
-            operations = [.. snapshot.Requests.Unsettled(MaxBatch).Select(cid => StateOperation.Settle(cid, now))];
+        var page = ReadPage();
+        var usesClaims = page.Length > 0 && await consensus.SupportsAsync(StateOperationKind.Recompute, cancellationToken);
+        var operations = new List<StateOperation>();
+        foreach (var chunk in page.Chunk(MaxConcurrentPlans))
+        {
+            var planned = await Task.WhenAll(chunk.Select(async each => usesClaims && each.Pin is { } pin
+                ? await planner.PlanAsync(pin, each.Requests, cancellationToken)
+                : StateOperation.Settle(each.Cid)));
+            operations.AddRange(planned.OfType<StateOperation>());
+        }
+
         if (operations.Count > 0)
             await consensus.CommitAsync(operations, cancellationToken);
+        _after = page.Length == PageSize ? page[^1].Cid : default;
         consensus.State.Requests.ResetUnsettled();
-        return operations.Count;
+        return page.Length;
     }
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private (Cid Cid, Pin? Pin, RequestTally Requests)[] ReadPage()
     {
-        if (settings.FollowerMode)
-            return;
-        try
-        {
-            await readiness.WhenReady.WaitAsync(stoppingToken);
-            while (true)
-            {
-                await consensus.State.Requests.WaitForUnsettledAsync(stoppingToken);
-                await Task.Delay(MinDelay + ((MaxDelay - MinDelay) * Random.Shared.NextDouble()), timeProvider, stoppingToken);
-                try
-                {
-                    await RunOnceAsync(stoppingToken);
-                }
-                catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-                {
-                    ClusterLog.SettlingFailed(logger, e.Message);
-                }
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The peer stops.
-        }
+        using var snapshot = consensus.State.CreateSnapshot();
+        var contents = snapshot.Requests.Unsettled(PageSize, _after);
+        return [.. contents.Select(cid => (cid, snapshot.Find(cid), snapshot.Requests.GetTally(cid.Bytes)))];
     }
 }

@@ -101,7 +101,7 @@ public class PinningApiService(
     {
         var message = ToMessage(item.Entry);
         message.State = item.State;
-        message.Details = item.Entry.Request is { Failure: { Length: > 0 } failure } ? failure : ContentStatus.Describe(item.Status);
+        message.Details = item.Failure ?? ContentStatus.Describe(item.Status);
         var holders = item.Status.Peers.Where(static peer => peer.Status is not (V1.TrackerStatus.Remote or V1.TrackerStatus.ClusterError))
             .Select(static peer => peer.Peer.ToPeerId()).ToArray();
         message.Delegates.Add(await delegates.SelectAsync(holders, cancellationToken));

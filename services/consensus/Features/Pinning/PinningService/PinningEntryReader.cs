@@ -96,13 +96,12 @@ internal sealed class PinningEntryReader(
             foreach (var request in snapshot.Owned.ListRequests(owner, content).Where(static request => request.Failure.Length == 0))
                 yield return new PinningEntry(request);
         }
-        else if (snapshot.Requests.CountFor(content.Bytes) > 0)
+        else if (snapshot.Requests.GetTally(content.Bytes) is var requests && requests.Count > requests.Hidden)
         {
-            using var requests = snapshot.Requests.ListFor(content);
-            while (requests.MoveNext())
-                yield return new PinningEntry(snapshot.Requests.FindRequest(requests.Id)!);
+            foreach (var request in snapshot.Requests.ListVisible(content))
+                yield return new PinningEntry(request);
         }
-        else if (snapshot.Find(content) is { Type: PinType.Data } pin)
+        else if (snapshot.Find(content) is { Type: PinType.Data } pin && requests.ListsPin(pin))
         {
             yield return new PinningEntry(pin);
         }

@@ -3,6 +3,7 @@ using Cluster.Consensus.Status;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
@@ -66,7 +67,8 @@ public sealed record PinningFilter
 /// <param name="Entry">The entry.</param>
 /// <param name="Status">Its content on all peers.</param>
 /// <param name="State">Both in one word.</param>
-public readonly record struct PinningItem(PinningEntry Entry, V1.GlobalPinInfo Status, V1.PinningState State);
+/// <param name="Failure">Why the cluster does not keep the content of a request; null if it does.</param>
+public readonly record struct PinningItem(PinningEntry Entry, V1.GlobalPinInfo Status, V1.PinningState State, string? Failure = null);
 
 /// <summary>
 /// Lists the entries of the Pinning Service API, the newest first. The page is read from the index of times, and each of its entries gets the
@@ -113,8 +115,13 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
     /// <summary>The status of an entry.</summary>
     public async Task<PinningItem> DescribeAsync(PinningEntry entry, CancellationToken cancellationToken)
     {
-        if (entry.Request is { Failure.Length: > 0 })
-            return new PinningItem(entry, new V1.GlobalPinInfo(), V1.PinningState.Failed);
+        if (entry.Request is { } request && RequestStatus.GetFailure(request, consensus.State.Find(request.Cid)) is { } failure)
+        {
+            // A request that was given up has no delegates. After an unpin, any peer may be the next to fetch.
+            var peers = request.Failure.Length > 0 ? new() : await statuses.GetSharedAsync(entry.Cid, local: false, cancellationToken);
+            return new PinningItem(entry, peers, V1.PinningState.Failed, failure);
+        }
+
         var status = await statuses.GetSharedAsync(entry.Cid, local: false, cancellationToken);
         var holders = status.Peers.Select(peer => ((TrackerStatus)(int)peer.Status, consensus.IsTrusted(peer.Peer.ToPeerId())));
         var pin = status.InPinset ? consensus.State.Find(entry.Cid) : null;

@@ -216,14 +216,15 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         _stop.Dispose();
     }
 
-    private static ReadOnlyMemory<byte> ValueOf(StateOperation operation)
+    internal static ReadOnlyMemory<byte> ValueOf(StateOperation operation)
     {
         if (!operation.Cid.IsDefined)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "bad pin object");
         var value = operation.Kind switch
         {
             StateOperationKind.Pin => PinProtobuf.ToBytes(operation.Pin!),
-            StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Hold => [],
+            StateOperationKind.Unpin or StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Hold
+                or StateOperationKind.Recompute or StateOperationKind.FailRequest or StateOperationKind.Expire => [],
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),
         };
         return value.Length <= MaxPinBytes

@@ -31,9 +31,13 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
         Ancestors = new AncestorProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
         _heads = new HeadsProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
 
-        // Other peers receive a reallocation or a hold as a pin with a field that they may skip.
-        Capabilities = new PeerCapabilities(
-            network.Host, kinds with { Assumed = [.. kinds.Assumed, StateOperationKind.Reallocate, StateOperationKind.Hold] });
+        // Other peers receive a hold or an automatic write as a pin with a field that they may skip, and an expiry as an unpin.
+        StateOperationKind[] readable =
+        [
+            StateOperationKind.Reallocate, StateOperationKind.Hold, StateOperationKind.Recompute, StateOperationKind.FailRequest,
+            StateOperationKind.Expire,
+        ];
+        Capabilities = new PeerCapabilities(network.Host, kinds with { Assumed = [.. kinds.Assumed, .. readable] });
         _observing = network.Host.Observe(this);
         _reading = ReadBroadcastsAsync();
         network.Attach(this);

@@ -1,8 +1,8 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.CrdtStore;
-using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
 using Crdt;
 using Ipld;
@@ -16,60 +16,76 @@ internal sealed partial class CrdtWriter
     private static void Hold(IReadOnlyList<CommitRequest> requests, LocalWrite write)
     {
         var operations = requests.SelectMany(request => request.Operations).ToArray();
-        var written = new Dictionary<Cid, (Pin? Pin, bool IsHold)>();
+        var written = new Dictionary<Cid, (Pin? Pin, bool IsPlain)>();
         foreach (var (kind, cid, pin) in operations)
         {
             if (kind is StateOperationKind.Pin or StateOperationKind.Unpin && !SystemRecordKinds.IsRecord(cid.Bytes))
-                written[cid] = (pin, IsHold: pin is null);
+                written[cid] = (pin, IsPlain: pin is not null);
         }
 
-        foreach (var (_, cid, wanted) in operations.Where(operation => operation.Kind == StateOperationKind.Hold))
+        foreach (var (_, cid, planned) in operations.Where(operation => operation.Kind == StateOperationKind.Hold))
         {
-            // A node has one value for a key: if that stands for an administrator's pin too, it keeps that rank.
-            var (present, isHold) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), true);
-            var pin = HoldRule.Merge(present, wanted!);
-            written[cid] = (pin, isHold);
-            write.Automatic.Put(CrdtPinEntry.FromCid(cid), isHold ? HoldCodec.Write(pin) : PinProtobuf.ToBytes(pin), write.Nodes);
+            // A node has one value for a key. An administrator's pin in it protects the request as well as a hold would.
+            var (present, isPlain) = written.TryGetValue(cid, out var earlier) ? earlier : (write.Pins.Find(cid), false);
+            if (isPlain)
+                continue;
+            var pin = ClaimRule.Hold(present, planned!);
+            written[cid] = (pin, IsPlain: false);
+            write.Automatic.Put(CrdtPinEntry.FromCid(cid), HoldCodec.Write(pin), write.Nodes);
         }
     }
 
-    private void Settle(List<StateOperation> operations, LocalWrite write)
+    /// <summary>Carries out conditional operations in order. They share a node until one depends on the result of another.</summary>
+    private void Decide(List<StateOperation> operations, LocalWrite write)
     {
+        var (unprojected, hasFailures) = (new HashSet<Cid>(), false);
         foreach (var operation in operations)
         {
-            write.Pins.Requests.Touch(operation.Cid);
+            // The failure of a request can leave its content without a claim.
+            var isFailure = operation.Kind == StateOperationKind.FailRequest;
+            if (unprojected.Contains(operation.Cid) || (hasFailures && !isFailure))
+            {
+                Project(write);
+                unprojected.Clear();
+            }
 
-            // A state that is merged in part may have brought a pin without its requests. The content stays unsettled.
-            if (_core.IsMergingState || _core.IsExpectingState)
+            hasFailures = isFailure;
+            var decision = ConditionalWrite.Decide(write.Pins, operation);
+            if (decision == default || MustWaitForMerge(operation.Kind))
                 continue;
-            if (!write.Pins.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
-                continue;
-            var key = CrdtPinEntry.FromCid(operation.Cid);
-            if (pin is null)
-                write.Nodes.Remove(key, operation.Remover ?? string.Empty);
-            else if (write.Automatic.GetVisible(key) is not null) // else its removal is deferred, and a write would undo that
-                write.Automatic.Put(key, PinProtobuf.ToBytes(pin), write.Nodes);
+            if (decision.Written is { } pin)
+                write.Automatic.TryRewrite(pin, write.Nodes);
+            else
+                Remove(operation, write);
+            unprojected.Add(operation.Cid);
         }
 
         Project(write);
     }
 
-    private void Reallocate(List<AllocationChange> changes, LocalWrite write)
+    /// <summary>
+    /// Returns whether the pinset is too incomplete for an operation, because a pin may have arrived before its claims. The content then
+    /// stays unsettled or expired, and a worker tries again.
+    /// </summary>
+    private bool MustWaitForMerge(StateOperationKind kind) => kind switch
     {
-        var unflushed = new HashSet<Cid>();
-        foreach (var change in changes)
+        StateOperationKind.Recompute => _core.IsCatchingUp,
+        StateOperationKind.Settle or StateOperationKind.Expire => _core.IsMergingState || _core.IsExpectingState,
+        _ => false,
+    };
+
+    private void Remove(StateOperation operation, LocalWrite write)
+    {
+        var key = CrdtPinEntry.FromCid(operation.Cid);
+        if (operation.Kind == StateOperationKind.Expire)
         {
-            if (unflushed.Contains(change.Cid))
-            {
-                write.Nodes.Flush();
-                unflushed.Clear();
-            }
-
-            if (write.Automatic.TryReallocate(change, write.Nodes))
-                unflushed.Add(change.Cid);
+            write.Automatic.Unpin(key, _core, write.Nodes);
+            _removals.ApplyLocalRemoval(key, write.Output.Changes);
         }
-
-        Project(write);
+        else
+        {
+            write.Nodes.Remove(key, operation.Remover ?? string.Empty);
+        }
     }
 
     private void Correct(LocalWrite write)
@@ -92,7 +108,7 @@ internal sealed partial class CrdtWriter
         write.Automatic.Resolve(write.Output, write.ProjectedChanges);
         _projection.Add(write.Output.Changes, write.ProjectedChanges);
         write.ProjectedChanges = write.Output.Changes.Count;
-        _projection.ApplyTo(write.Pins, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error), _applied);
+        _projection.ApplyTo(write.Pins, (key, error) => CrdtLog.UnreadableEntry(_logger, key, error), write.Automatic, _applied);
     }
 
     private sealed record LocalWrite(

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.Records;
@@ -210,8 +211,7 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         _projection.Add(output.Changes);
         var nodes = new DagNodeWriter(_core, set, output);
         var write = new LocalWrite(transaction, set, automatic, nodes, output);
-        List<StateOperation>? settling = null;
-        List<AllocationChange>? reallocations = null;
+        List<StateOperation>? conditional = null;
         var holds = requests.Any(request => request.Operations.Any(operation => operation.Kind == StateOperationKind.Hold));
         if (holds)
             Project(write);
@@ -222,6 +222,9 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                 var key = CrdtPinEntry.FromCid(request.Operations[i].Cid);
                 switch (request.Operations[i].Kind)
                 {
+                    case StateOperationKind.Pin when RequestedContent.IsOwned(request.Operations[i].Pin!):
+                        automatic.Withdraw(key, request.Values![i], nodes);
+                        break;
                     case StateOperationKind.Pin:
                         automatic.Put(key, request.Values![i], nodes);
                         break;
@@ -229,13 +232,11 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
                         automatic.Unpin(key, _core, nodes, request.Operations[i].Remover ?? string.Empty);
                         _removals.ApplyLocalRemoval(key, output.Changes);
                         break;
-                    case StateOperationKind.Settle:
-                        (settling ??= []).Add(request.Operations[i]);
-                        break;
-                    case StateOperationKind.Reallocate:
-                        (reallocations ??= []).Add(request.Operations[i].Change!);
-                        break;
                     case StateOperationKind.Hold:
+                        break;
+                    case StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Recompute
+                        or StateOperationKind.FailRequest or StateOperationKind.Expire:
+                        (conditional ??= []).Add(request.Operations[i]);
                         break;
                     default:
                         throw OperationKinds.CreateUnknownError(request.Operations[i].Kind);
@@ -246,10 +247,8 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         if (holds)
             Hold(requests, write);
         Project(write);
-        if (settling is not null)
-            Settle(settling, write);
-        if (reallocations is not null)
-            Reallocate(reallocations, write);
+        if (conditional is not null)
+            Decide(conditional, write);
         Correct(write);
         set.Flush();
 

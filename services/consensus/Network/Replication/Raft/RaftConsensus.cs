@@ -27,7 +27,7 @@ public sealed class RaftConsensus : IConsensus
     private readonly RaftLeaderCalls _leader;
     private readonly RaftWriter _writer;
     private readonly PeerCapabilities _capabilities;
-    private readonly Func<IReadOnlyList<PeerId>> _getMembers;
+    private readonly RaftOperationGate _gate;
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -52,7 +52,7 @@ public sealed class RaftConsensus : IConsensus
         State = state;
         _node = new RaftNode(options, host, state, Fail, logger, library);
         _capabilities = new PeerCapabilities(host, options.Kinds);
-        _getMembers = () => _node.Members;
+        _gate = new RaftOperationGate(state, _capabilities, () => _node.Members);
         _calls = new RaftCallProtocol(host, ServeAsync);
         _membership = new RaftMembership(host, _node, _calls, options.Joins, logger);
         _leader = new RaftLeaderCalls(_self, _node, _calls, CarryOutAsync, options, time) { Removed = _membership.Removed };
@@ -111,13 +111,13 @@ public sealed class RaftConsensus : IConsensus
 
     /// <inheritdoc/>
     public ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) =>
-        _capabilities.SupportsAsync(kind, _node.Members, cancellationToken);
+        _gate.SupportsAsync(kind, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        _capabilities.ThrowIfUnsupported(operations, _getMembers);
+        operations = _gate.Admit(operations);
         var values = RemoverMarks.Insert(operations).ConvertAll(ValueOf);
 
         // From here on the operations will be written: a caller that goes away does not undo what was accepted.
@@ -308,7 +308,7 @@ public sealed class RaftConsensus : IConsensus
         try
         {
             var write = RaftEntry.Parse(entry);
-            _capabilities.ThrowIfUnsupported(write.Operations, _getMembers);
+            _gate.ThrowIfUnsupported(write.Operations);
             error = write.Origin == caller ? string.Empty : "the entry is that of another peer";
         }
         catch (Exception e) when (e is FormatException or ClusterException)

@@ -24,19 +24,21 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
     {
         switch (operation.Kind)
         {
-            case StateOperationKind.Pin or StateOperationKind.Hold:
+            case StateOperationKind.Pin or StateOperationKind.Hold or StateOperationKind.FailRequest:
                 return [(byte)operation.Kind, .. PinRecord.ToBytes(operation.Pin!)];
             case StateOperationKind.Unpin:
                 return [(byte)StateOperationKind.Unpin, .. operation.Cid.Bytes];
-            case StateOperationKind.Settle:
+            case StateOperationKind.Settle or StateOperationKind.Expire:
                 var bytes = new byte[17 + operation.Cid.Bytes.Length];
-                bytes[0] = (byte)StateOperationKind.Settle;
+                bytes[0] = (byte)operation.Kind;
                 BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), operation.Time.UnixSeconds);
                 BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), operation.Time.Nanosecond);
                 operation.Cid.Bytes.CopyTo(bytes.AsSpan(17));
                 return bytes;
-            case StateOperationKind.Reallocate:
-                return [(byte)StateOperationKind.Reallocate, .. operation.Change!.ToBytes()];
+            case StateOperationKind.Reallocate or StateOperationKind.Recompute:
+                return [(byte)operation.Kind, .. operation.Change!.ToBytes()];
+            case StateOperationKind.UseClaims:
+                return [(byte)operation.Kind];
             default:
                 throw OperationKinds.CreateUnknownError(operation.Kind);
         }
@@ -102,14 +104,19 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
         {
             switch ((StateOperationKind)operation[0])
             {
-                case StateOperationKind.Pin or StateOperationKind.Hold:
+                case StateOperationKind.Pin or StateOperationKind.Hold or StateOperationKind.FailRequest:
                     var pin = PinRecord.Read(operation[1..]);
                     return pin.Cid.IsDefined ? new((StateOperationKind)operation[0], pin.Cid, pin) : throw new FormatException("a pin in the Raft log has no CID");
                 case StateOperationKind.Unpin:
                     return StateOperation.Remove(Cid.FromBytes(operation[1..]));
-                case StateOperationKind.Settle when operation.Length > 17:
+                case StateOperationKind.Settle or StateOperationKind.Expire when operation.Length > 17:
                     var time = GoTime.FromUnix(BinaryPrimitives.ReadInt64LittleEndian(operation[1..]), BinaryPrimitives.ReadInt64LittleEndian(operation[9..]));
-                    return StateOperation.Settle(Cid.FromBytes(operation[17..]), time);
+                    var cid = Cid.FromBytes(operation[17..]);
+                    return operation[0] == (byte)StateOperationKind.Settle ? StateOperation.Settle(cid, time) : StateOperation.Expire(cid, time);
+                case StateOperationKind.Recompute:
+                    return StateOperation.Recompute(AllocationChange.Parse(operation[1..]));
+                case StateOperationKind.UseClaims:
+                    return StateOperation.UseClaims;
                 case StateOperationKind.Reallocate:
                     return StateOperation.Reallocate(AllocationChange.Parse(operation[1..]));
                 default:

@@ -25,10 +25,10 @@ internal static partial class RaftLogMessages
                     case StateOperationKind.Pin or StateOperationKind.Hold:
                         RaftPinned(logger, operations[i].Cid);
                         break;
-                    case StateOperationKind.Unpin:
+                    case StateOperationKind.Unpin or StateOperationKind.Expire:
                         RaftUnpinned(logger, operations[i].Cid);
                         break;
-                    case StateOperationKind.Settle or StateOperationKind.Reallocate:
+                    case StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Recompute or StateOperationKind.UseClaims:
                         break;
                     default:
                         throw OperationKinds.CreateUnknownError(operations[i].Kind);

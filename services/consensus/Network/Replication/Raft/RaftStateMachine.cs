@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.RaftStore;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
@@ -110,22 +111,37 @@ internal sealed class RaftStateMachine
             case StateOperationKind.Unpin:
                 transaction.Remove(operation.Cid, operation.Remover);
                 break;
-            case StateOperationKind.Settle:
-                Settle(transaction, operation);
+            case StateOperationKind.Settle when !transaction.ComputesPins:
+                SettleWithoutClaims(transaction, operation);
                 break;
-            case StateOperationKind.Reallocate:
-                if (operation.Change!.ApplyTo(transaction.Find(operation.Cid)) is { } reallocated)
-                    transaction.Put(reallocated);
+            case StateOperationKind.Hold when !transaction.ComputesPins:
+                transaction.Put(HoldRule.Merge(transaction.Find(operation.Cid), operation.Pin!));
                 break;
             case StateOperationKind.Hold:
-                transaction.Put(HoldRule.Merge(transaction.Find(operation.Cid), operation.Pin!));
+                var shown = transaction.Find(operation.Cid);
+                transaction.Put(ClaimRule.Hold(shown, operation.Pin!), shown is null ? null : ClaimRule.GetOwn(shown));
+                break;
+            case StateOperationKind.Settle or StateOperationKind.Reallocate or StateOperationKind.Recompute or StateOperationKind.FailRequest
+                or StateOperationKind.Expire:
+                Apply(transaction, operation, ConditionalWrite.Decide(transaction, operation));
+                break;
+            case StateOperationKind.UseClaims:
+                transaction.ComputesPins = true;
                 break;
             default:
                 throw OperationKinds.CreateUnknownError(operation.Kind);
         }
     }
 
-    private static void Settle(PinTransaction transaction, StateOperation operation)
+    private static void Apply(PinTransaction transaction, StateOperation operation, ConditionalWrite decision)
+    {
+        if (decision.Removes)
+            transaction.Remove(operation.Cid, operation.Remover);
+        else if (decision.Written is { } pin)
+            transaction.Put(pin, transaction.Find(operation.Cid) is { } shown ? ClaimRule.GetOwn(shown) : null);
+    }
+
+    private static void SettleWithoutClaims(PinTransaction transaction, StateOperation operation)
     {
         transaction.Requests.Touch(operation.Cid);
         if (!transaction.Requests.TrySettle(operation.Cid, operation.Time, out var pin))
@@ -147,6 +163,7 @@ internal sealed class RaftStateMachine
     private void Write(IReadOnlyList<RaftLogEntry> entries, long last)
     {
         using var transaction = _store.Begin();
+        var usedClaims = transaction.ComputesPins = RaftIdentityRows.UsesClaims(_store);
         _lastWrites.Clear();
         foreach (var entry in entries)
         {
@@ -164,6 +181,8 @@ internal sealed class RaftStateMachine
             _lastWrites[write.Origin] = write.Id;
         }
 
+        if (transaction.ComputesPins && !usedClaims)
+            _lastWrites[RaftIdentityRows.ClaimsOrigin] = new RaftWriteId(1, 1);
         foreach (var (peer, write) in _lastWrites)
             RaftStateRows.Write(transaction.Batch, transaction.DagKeyPrefix, peer, write);
         RaftStateRows.Write(transaction.Batch, transaction.DagKeyPrefix, _position with { Applied = last });

@@ -1,0 +1,8 @@
+using Cluster.Model.PinningService;
+
+namespace Cluster.Pinset.History;
+
+/// <summary>A request that has left the pinset.</summary>
+/// <param name="Request">Its last record.</param>
+/// <param name="RemovedAt">Time at which the local peer applied the removal.</param>
+public sealed record RemovedRequest(PinningRequest Request, DateTimeOffset RemovedAt);

@@ -1,0 +1,23 @@
+using System.Text;
+
+namespace Cluster.Consensus.Events;
+
+/// <summary>What <see cref="CopyObserver"/> stores about a pin that is below its minimum.</summary>
+/// <param name="Phase">The last thing that events have said.</param>
+/// <param name="Writers">
+/// The owners who have written a pin that had its copies, and who alone hear when it has them again. An empty name stands for the
+/// administrators. Without any, the event is for all readers.
+/// </param>
+internal sealed record CopyRow(CopyPhase Phase, IReadOnlyList<string> Writers)
+{
+    /// <summary>The state of a pin without a row.</summary>
+    public static CopyRow Replicated { get; } = new(CopyPhase.Replicated, []);
+
+    /// <summary>Whether all readers wait for the next event.</summary>
+    public bool ConcernsAll => Phase != CopyPhase.Replicated && Writers.Count == 0;
+
+    /// <summary>Reads the phase, and the names that follow it, each with a line feed in front.</summary>
+    public static CopyRow Parse(ReadOnlySpan<byte> row) => new((CopyPhase)row[0], Encoding.UTF8.GetString(row[1..]).Split('\n')[1..]);
+
+    public byte[] ToBytes() => [(byte)Phase, .. Encoding.UTF8.GetBytes(string.Concat(Writers.Select(static name => "\n" + name)))];
+}

@@ -1,0 +1,127 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+using Ipld;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>
+/// Ends the requests that have expired, and the hidden ones whose successor has its copies or is gone. Both need the
+/// <see cref="IExpiryClock"/>, because a peer that is cut off may lack the change that extends them. Not thread-safe.
+/// </summary>
+public sealed class RequestExpirer(
+    IConsensus consensus, PinOperations pins, ICopyCensus census, IExpiryClock clock, ClusterOptions options, TimeProvider timeProvider)
+    : IWorker
+{
+    private const int PageSize = 256;
+
+    /// <summary>
+    /// The ratio of a pause to the work before it, so that many unfinished replacements leave the processor to the users.
+    /// </summary>
+    private const int DelayFactor = 20;
+
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MajorityRetryDelay = TimeSpan.FromSeconds(3);
+
+    private Task _changed = Task.CompletedTask;
+
+    public string Name => "request-expiry";
+
+    public Pace FirstStep => options.FollowerMode ? Pace.Done : Pace.Busy;
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        _changed = consensus.State.Owners.WhenChanged;
+        var started = timeProvider.GetTimestamp();
+        if (!await TryEndExpiredAsync(cancellationToken) || !await TryEndReplacedAsync(cancellationToken))
+            return Pace.After(MajorityRetryDelay);
+
+        using var snapshot = consensus.State.CreateSnapshot();
+        if (snapshot.Requests.ListReplaced().Any())
+            return Pace.After(Clamp(timeProvider.GetElapsedTime(started) * DelayFactor));
+        if (snapshot.Owned.ListExpiring().FirstOrDefault() is not { } next)
+            return Pace.Idle.NotBefore(MinDelay);
+        var seconds = Math.Clamp(next.ExpireAt.UnixSeconds - timeProvider.GetUtcNow().ToUnixTimeSeconds(), 0, int.MaxValue);
+        return Pace.IdleFor(Clamp(TimeSpan.FromSeconds(seconds))).NotBefore(MinDelay);
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
+
+    private static TimeSpan Clamp(TimeSpan delay) => new(Math.Clamp(delay.Ticks, MinDelay.Ticks, MaxDelay.Ticks));
+
+    /// <summary>
+    /// Removes the expired requests. Returns false if some are due by the local clock, and a majority does not confirm it.
+    /// </summary>
+    private async Task<bool> TryEndExpiredAsync(CancellationToken cancellationToken)
+    {
+        while (Read(snapshot => ListExpired(snapshot, GoTime.Now(timeProvider))).Length > 0)
+        {
+            if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } now)
+                return false;
+            if (Read(snapshot => ListExpired(snapshot, now)) is not [_, ..] page)
+                return false;
+            await RemoveAsync(page, cancellationToken);
+        }
+
+        return true;
+
+        static PinningRequest[] ListExpired(StateSnapshot snapshot, GoTime now) =>
+            [.. snapshot.Owned.ListExpiring().TakeWhile(request => request.ExpireAt < now).Take(PageSize)];
+    }
+
+    /// <summary>Removes the replaced versions that are no longer needed. Returns false if that waits for a majority.</summary>
+    private async Task<bool> TryEndReplacedAsync(CancellationToken cancellationToken)
+    {
+        using var before = consensus.State.CreateSnapshot();
+        foreach (var page in before.Requests.ListReplaced().Chunk(PageSize))
+        {
+            var copies = await CountSuccessorsAsync(before, page, cancellationToken);
+            if (!page.Any(request => HasEnded(before, request, copies)))
+                continue;
+            if (await clock.GetAgreedTimeAsync(cancellationToken) is null)
+                return false;
+
+            // The changes of the majority may have given a request another successor.
+            var ended = Read(after => page.Select(request => after.Requests.FindRequest(request.Id))
+                .OfType<PinningRequest>().Where(request => request.IsHidden && HasEnded(after, request, copies)).ToArray());
+            await RemoveAsync(ended, cancellationToken);
+        }
+
+        return true;
+    }
+
+    private static bool HasEnded(StateSnapshot snapshot, PinningRequest replaced, Dictionary<Cid, CopyCount> copies)
+    {
+        if (snapshot.Requests.FindSuccessor(replaced) is not { } successor)
+            return true;
+
+        // The shared pin may have the higher minimum of another user.
+        return copies.TryGetValue(successor.HeldCid, out var count)
+            && count.Good >= (successor.Replication.Minimum > 0 ? successor.Replication.Minimum : Math.Max(1, count.Needed));
+    }
+
+    private async Task<Dictionary<Cid, CopyCount>> CountSuccessorsAsync(
+        StateSnapshot snapshot, PinningRequest[] replaced, CancellationToken cancellationToken)
+    {
+        var copies = new Dictionary<Cid, CopyCount>();
+        Cid[] contents = [.. replaced.Select(snapshot.Requests.FindSuccessor).OfType<PinningRequest>().Select(request => request.Cid)];
+        await census.TakeAsync(new CensusQuery { Cids = contents }, pin => new(copies.TryAdd(pin.Pin.Cid, pin.Count)), cancellationToken);
+        return copies;
+    }
+
+    private async Task RemoveAsync(PinningRequest[] requests, CancellationToken cancellationToken)
+    {
+        if (requests.Length > 0)
+            await pins.WriteAsync(PinScope.All, requests[0].Cid, RequestPlanner.PlanRemoval(requests), cancellationToken);
+    }
+
+    private T Read<T>(Func<StateSnapshot, T> read)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        return read(snapshot);
+    }
+}

@@ -1,0 +1,121 @@
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>
+/// Plans the writes of requests, whoever makes them. Each request is written together with a hold of its content, because a removal on
+/// another peer covers only the writes that it has seen. Quotas are the matter of <see cref="OwnedPinPlanner"/>. Thread-safe.
+/// </summary>
+public sealed class RequestPlanner(PinStore state, PinPlanner planner)
+{
+    private readonly PinningRequestIds _ids = new(planner.TimeProvider);
+
+    /// <summary>Plans the removal of requests, and of the contents that nothing else keeps.</summary>
+    public static StateOperation[] PlanRemoval(IReadOnlyList<PinningRequest> requests) =>
+    [
+        .. requests.Select(request => StateOperation.Remove(request.Id.ToEntryCid())),
+        .. requests.Select(request => request.Cid).Distinct().Select(StateOperation.Settle),
+    ];
+
+    /// <summary>Creates the ID of a request that no client has named.</summary>
+    public PinningRequestId CreateId() => _ids.Next();
+
+    /// <summary>Plans a request of the Pinning Service API that has no owner, alone or in place of another item of that API.</summary>
+    public PlannedWrite PlanUnowned(PinningRequest request, PinningEntry? replaced)
+    {
+        var old = replaced is null ? null : state.Find(replaced.Cid);
+        var inherited = replaced?.Request?.Replication is { Maximum: not 0 } own ? own : old?.Options.Replication ?? default;
+        request = request with { Replication = inherited.WithDefaults(planner.DefaultReplication) };
+        var write = Plan(request, Pin.WithOptions(request.Cid, PinOptions.Default), state.Find(request.Cid), old);
+        StateOperation[] ending = replaced switch
+        {
+            null => [],
+            { Request: { } earlier } => PlanReplacement(earlier, request),
+            _ => PlanReplacement(replaced.Pin!, request),
+        };
+        return write with { Operations = [.. write.Operations, .. ending] };
+    }
+
+    /// <summary>Plans a hidden request that keeps a pin, such as a shard, for as long as something else needs it.</summary>
+    /// <param name="content">The pin that the request would get alone, with valid factors.</param>
+    /// <param name="parent">The <see cref="PinningRequest.Parent"/>. Whoever removes the parent also removes its children.</param>
+    public PlannedWrite PlanHidden(Pin content, Cid parent)
+    {
+        var request = new PinningRequest { Id = CreateId(), Cid = content.Cid, Replication = content.Options.Replication, Parent = parent };
+        return CreateWrite(request, planner.PlanHold(ClaimRule.MarkAsRequested(content), state.Find(content.Cid)));
+    }
+
+    /// <summary>Plans a request and its hold. The pin of the result is that of the hold.</summary>
+    /// <param name="request">The request, with valid factors.</param>
+    /// <param name="requested">The pin as the caller has sent it. An upload names the peers that have its blocks in it.</param>
+    /// <param name="existing">The pin of the content; null if there is none.</param>
+    /// <param name="oldVersion">The pin of the version that the request replaces; null if there is none.</param>
+    internal PlannedWrite Plan(PinningRequest request, Pin requested, Pin? existing, Pin? oldVersion)
+    {
+        // A new version goes to the holders of the old one, which have most of its blocks.
+        var old = oldVersion is { Type: PinType.Data } && oldVersion.Cid != request.Cid ? oldVersion : null;
+        var holders = old?.Allocations?.Except(old.LeavingPeers).ToArray() ?? [];
+        var followsOld = requested.Allocations is not { Count: > 0 } && holders.Length >= request.Replication.Minimum;
+        var isOwned = request.Owner.Length > 0;
+        var content = requested with
+        {
+            Allocations = followsOld ? [.. holders.Take(request.Replication.Maximum)] : requested.Allocations,
+            Author = request.Owner,
+            Options = new PinOptions
+            {
+                Replication = request.Replication,
+                Name = request.Name,
+                Origins = request.Origins,
+                ShardSize = requested.Options.ShardSize,
+                Metadata = isOwned ? RequestedContent.MarkMetered(request.Meta, request.Cid) : request.Meta,
+
+                // Trackers keep an old version that an unfinished pin names, and no quota would count that.
+                PinUpdate = isOwned ? default : old?.Cid ?? default,
+            },
+        };
+        return CreateWrite(request, planner.PlanHold(isOwned ? content : RequestedContent.Mark(content), existing));
+    }
+
+    /// <summary>Plans the end of a request that another one replaces. Its content stays until the successor has its copies.</summary>
+    internal StateOperation[] PlanReplacement(PinningRequest old, PinningRequest successor)
+    {
+        if (old.Cid != successor.Cid)
+            return PlanKeeping(old, successor) is [_, ..] keeping ? keeping : PlanRemoval([old]);
+
+        // The content is the same, so the versions that wait for it go on waiting.
+        using var snapshot = state.CreateSnapshot();
+        var waiting = snapshot.Requests.ListChildren(old.Id.ToEntryCid());
+        return [.. waiting.SelectMany(each => PlanKeeping(each, successor)), .. PlanRemoval([old])];
+    }
+
+    /// <summary>Plans writing a request as one that is hidden until a successor has its copies; nothing if its content is gone.</summary>
+    internal StateOperation[] PlanKeeping(PinningRequest request, PinningRequest successor) =>
+        state.Find(request.HeldCid) is { Type: PinType.Data } content
+            ? CreateWrite(request with { Parent = successor.Id.ToEntryCid() }, ClaimRule.MarkAsRequested(content)).Operations
+            : [];
+
+    // The request comes first, so that the pin is computed once, with it.
+    private static PlannedWrite CreateWrite(PinningRequest request, Pin content) =>
+        new(content, [StateOperation.Put(request.ToPin()), StateOperation.Hold(content)]);
+
+    /// <summary>Plans the end of the administrator's claim that a request replaces. The pin is then kept for requests alone.</summary>
+    private StateOperation[] PlanReplacement(Pin old, PinningRequest successor)
+    {
+        var withdrawal = StateOperation.Put(ClaimRule.MarkAsRequested(old));
+        if (old.Cid == successor.Cid)
+            return [withdrawal];
+
+        // A request would fetch all that a direct pin links.
+        if (old.MaxDepth == 0)
+            return [StateOperation.Remove(old.Cid)];
+        var parent = successor.Id.ToEntryCid();
+        var hidden = new PinningRequest { Id = CreateId(), Cid = old.Cid, Replication = old.Options.Replication, Parent = parent };
+        return [StateOperation.Put(hidden.ToPin()), withdrawal];
+    }
+}

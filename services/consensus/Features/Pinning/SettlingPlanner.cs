@@ -1,0 +1,38 @@
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Pinset.Claims;
+using Cluster.Pinset.Records;
+
+namespace Cluster.Consensus.Pinning;
+
+/// <summary>Plans the automatic write that makes a pin equal to its claims, and chooses the holders for it. Thread-safe.</summary>
+public sealed class SettlingPlanner(PinPlanner planner, LoweringPlanner lowering)
+{
+    /// <summary>Returns the operation that settles a pin; null if it needs fewer holders and none can be chosen now.</summary>
+    public async Task<StateOperation?> PlanAsync(Pin shown, RequestTally requests, CancellationToken cancellationToken)
+    {
+        // Settling a pin that needs no write takes it off the list.
+        if (!ClaimRule.IsUnsettled(shown, requests))
+            return StateOperation.Settle(shown.Cid);
+        var placed = ClaimRule.GetWanted(shown, requests) is { } wanted ? await PlaceAsync(wanted, shown, cancellationToken) : shown;
+        return placed is null ? null : StateOperation.Recompute(AllocationChange.Create(shown, placed));
+    }
+
+    private async Task<Pin?> PlaceAsync(Pin wanted, Pin shown, CancellationToken cancellationToken)
+    {
+        var (minimum, maximum) = wanted.Options.Replication;
+        var staying = shown.Allocations!.Count - shown.LeavingPeers.Count;
+        if (wanted.IsOnAllPeers || (!shown.IsOnAllPeers && staying >= minimum && staying <= maximum))
+            return wanted;
+        try
+        {
+            var placed = planner.Place(wanted, shown);
+            return PinPlanner.HasFewerHolders(placed, shown) ? await lowering.PlanAsync(placed, shown, cancellationToken) : placed;
+        }
+        catch (ClusterException error) when (error.Kind == ClusterErrorKind.ResourceExhausted)
+        {
+            // Higher factors are worth publishing without their holders, because repair finds those later.
+            return staying > 0 && staying <= maximum ? wanted : null;
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>Decides which of one user's running fetches are given up. It only reads the snapshot.</summary>
+internal sealed class FetchJudge(StateSnapshot snapshot, User user)
+{
+    /// <summary>Returns the requests that must end, each with its failure.</summary>
+    /// <param name="requests">Requests of the user whose content has no copy yet.</param>
+    /// <param name="fetches">The progress of their contents.</param>
+    /// <param name="now">The current time.</param>
+    public List<PinningRequest> FindFailures(IEnumerable<PinningRequest> requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now)
+    {
+        // The user may have removed a request, or uploaded its content, while the holders reported.
+        PinningRequest[] present = [.. requests.Select(Reread).OfType<PinningRequest>()];
+        var contents = present.GroupBy(request => request.Cid).Select(same => (Requests: same, Bytes: GetFetchedBytes(same))).ToList();
+
+        // A replaced version keeps further pins out, but must not end the fetch that would free it.
+        var used = snapshot.Owned.GetUsage(user.Name).Bytes - GetReplacedBytes(present)
+            - contents.Sum(content => Math.Max(0, snapshot.Owned.GetCharge(user.Name, content.Requests.Key).Bytes - content.Bytes));
+
+        // The largest content comes first, because the others may fit without it.
+        var failed = new List<PinningRequest>();
+        foreach (var (same, bytes) in contents.OrderByDescending(content => content.Bytes))
+        {
+            var before = failed.Count;
+            foreach (var request in same)
+            {
+                if (fetches[request.Cid].FindFailure(request, bytes, user, used, now) is { } reason)
+                    failed.Add(request with { Failure = reason });
+            }
+
+            used -= failed.Count > before ? bytes : 0;
+        }
+
+        return failed;
+    }
+
+    private PinningRequest? Reread(PinningRequest request) =>
+        snapshot.Requests.FindRequest(request.Id) is { Failure.Length: 0 } present && present.Size == request.Size ? present : null;
+
+    private long GetFetchedBytes(IGrouping<Cid, PinningRequest> requests) =>
+        Math.Max(snapshot.Requests.GetTally(requests.Key.Bytes).Size, requests.Max(request => request.Size));
+
+    /// <summary>Returns the bytes that the user keeps only as earlier versions of these requests.</summary>
+    private long GetReplacedBytes(PinningRequest[] successors)
+    {
+        var replaced = new Dictionary<PinningRequestId, PinningRequest>();
+        var waiting = new Queue<PinningRequest>(successors);
+        while (waiting.TryDequeue(out var successor))
+        {
+            foreach (var earlier in snapshot.Requests.ListChildren(successor.Id.ToEntryCid()).Where(each => replaced.TryAdd(each.Id, each)))
+                waiting.Enqueue(earlier);
+        }
+
+        var fetching = successors.Select(request => request.Cid).ToHashSet();
+        return replaced.Values.Where(request => request.Failure.Length == 0 && !fetching.Contains(request.Cid))
+            .CountBy(request => request.Cid)
+            .Sum(kept => snapshot.Owned.GetCharge(user.Name, kept.Key) is var charge && charge.Requests == kept.Value ? charge.Bytes : 0);
+    }
+}
