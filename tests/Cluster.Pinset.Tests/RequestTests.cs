@@ -103,23 +103,26 @@ public sealed class RequestTests : IDisposable
     }
 
     [Fact]
-    public void An_expiry_waits_until_the_last_request_is_gone()
+    public void Before_Raft_switches_to_claims_an_expiry_waits_until_the_last_request_is_gone()
     {
         var pin = StoreFixture.Pin(5);
         pin = pin with { Options = pin.Options with { ExpireAt = GoTime.FromUnix(2_000_000_000), Metadata = Metadata.From([new("k", "v")]) } };
         var request = Request(1, 5);
-        _fixture.Put(pin, request.ToPin());
         Pin? kept;
         using (var transaction = Store.Begin())
         {
+            transaction.ComputesPins = false;
+            transaction.Put(pin);
+            transaction.Put(request.ToPin());
             Assert.True(transaction.Requests.TrySettle(pin.Cid, GoTime.FromUnix(0), out kept));
             Assert.False(kept!.Options.HasExpiry);
             transaction.Put(kept);
             transaction.Commit(Durability.Buffered);
         }
 
-        Remove(request);
         using var last = Store.Begin();
+        last.ComputesPins = false;
+        last.Remove(request.Id.ToEntryCid());
         Assert.True(last.Requests.TrySettle(pin.Cid, GoTime.FromUnix(1_999_999_999), out var before));
         Assert.Equal(pin.Options.ExpireAt, before!.Options.ExpireAt);
         Assert.Equal(pin.Options.Metadata, before.Options.Metadata);
