@@ -15,7 +15,9 @@ internal static class CliTranscripts
 
     private const string Nonsense = "--allocations rejects what is no peer; v1.1.6 drops it and uses other peers";
 
-    private const string LoneFactor = "--rmin works alone, so the error is that one peer cannot hold two copies";
+    private const string FollowedLink = "with -r, an argument that links to a directory is followed; v1.1.6 stores none of the content";
+
+    private const string LoneFactor = "one factor works alone, so the error is that one peer cannot hold two copies";
 
     // Steps that cannot pass, and why. Steps that record a fault of v1.1.6 are marked in the transcripts and not counted.
     private static readonly Dictionary<(string File, string Step), string> Exceptions = new()
@@ -27,6 +29,9 @@ internal static class CliTranscripts
         [("add.json", "pin ls after the adds")] = OtherDaemon,
         [("add.json", "pin ls after the adds (json)")] = OtherDaemon,
         [("add-errors.json", "bad allocations are dropped")] = Nonsense,
+        [("add-errors.json", "link to a directory")] = FollowedLink,
+        [("add-errors.json", "link to a directory (json)")] = FollowedLink,
+        [("pin-errors.json", "only rmax (json)")] = LoneFactor,
         [("pin-errors.json", "only rmin")] = LoneFactor,
         [("pin-errors.json", "only rmin (json)")] = LoneFactor,
         [("basic.json", "an IPFS daemon as host")] = OtherDaemon,

@@ -46,11 +46,11 @@ public sealed class AddCommandTests : IDisposable
     {
         File.CreateSymbolicLink($"{_folder}/current", "site");
         File.CreateSymbolicLink($"{_folder}/page", "site/index.html");
-        await using var peer = new StubPeer(Added("current"), Added("page"));
+        await using var peer = new StubPeer(Added("current"), Added("current"), Added("page"));
 
         Assert.Contains("Add -r", (await TerminalRun.InProcessAsync(peer, $"add {_folder}/current", null)).Error);
         await TerminalRun.InProcessAsync(peer, $"add -r {_folder}/current", null);
-        Assert.Matches("(?s)filename=\"current%2Findex.html\".*hello", peer.Requests.Single());
+        Assert.Matches("(?s)filename=\"current%2Findex.html\".*hello", peer.Requests.Last());
         Assert.Contains("only the link was stored", (await TerminalRun.InProcessAsync(peer, $"add {_folder}/page", null)).Error);
     }
 

@@ -108,11 +108,13 @@ internal sealed class UploadSources
         var (kind, full) = (FolderWalk.GetStatus(path).Kind, Path.GetFullPath(path));
         var name = Path.GetFileName(full);
         var target = FileStatus.Read(path, followLinks: true) is { Error: null } followed ? followed.Status.Kind : kind;
-        if (target == FileKind.Folder && !recursive)
+        if (kind == FileKind.Folder && !recursive)
             throw new CommandException(string.Empty, $"{path} is a directory. Add -r to upload it with its contents.");
-        if (kind != FileKind.Symlink)
+        if (FileStatus.Read(full).Status.Kind != FileKind.Symlink)
             return new(name, full);
-        if (target == FileKind.Folder)
+
+        // With the slash, the system follows the link. Links further down are stored as links.
+        if (target == FileKind.Folder && recursive)
             return new(name, full + "/");
 
         // A shell's <(command) and /dev/stdin are links to pipes. The content is added, not the link.
@@ -122,7 +124,8 @@ internal sealed class UploadSources
             return new(name, string.Empty) { Open = _ => Task.FromResult(Noting(() => OpenContent(pipe))), IsStream = true };
         }
 
-        _notes.Add($"{path} is a symbolic link, and only the link was stored. To store the content, name the file that it points to.");
+        var advice = target == FileKind.Folder ? "Add -r to upload the directory" : "To upload the file, name the path";
+        _notes.Add($"{path} is a symbolic link, and only the link was stored. {advice} that it points to.");
         return new(name, full);
     }
 
