@@ -42,6 +42,8 @@ internal sealed class TextPinList(string text)
 
     private static bool? ParseMode(string word) => word switch { "direct" => true, "recursive" => false, _ => null };
 
+    private static bool IsRemoteStatus(string word) => word.Trim().ToLowerInvariant() is "queued" or "pinning" or "pinned" or "failed";
+
     /// <summary>Skips titles and reads the header, if one comes before the first CID.</summary>
     private Header? FindHeader()
     {
@@ -105,6 +107,10 @@ internal sealed class TextPinList(string text)
         else
         {
             var fields = ReadFields(separator).SkipWhile(field => field.Length == 0).ToList();
+
+            // A spreadsheet has saved the output of "ipfs pin remote ls" again.
+            if (fields is [_, var status, _, ..] && IsRemoteStatus(status))
+                fields.RemoveAt(1);
             name = fields.ElementAtOrDefault(1) ?? "";
 
             // In the text of our own "pin ls", a user's name with a line end could pass for a further CID.
@@ -123,9 +129,9 @@ internal sealed class TextPinList(string text)
     private bool TryReadToolLine()
     {
         var content = CurrentLine.TrimStart().ToString();
-        var item = (content.Split('\t', 3), content.Split(' ', 3)) switch
+        var item = (content.Split('\t'), content.Split(' ', 3)) switch
         {
-            ([var cid, "queued" or "pinning" or "pinned" or "failed", .. var name], _) => Create(cid, name),
+            ([var cid, var status, .. { Length: <= 1 } name], _) when IsRemoteStatus(status) => Create(cid, name),
             (_, ["added", var cid, .. var name]) => Create(cid, name) is { } added ? added with { IsAdded = true } : null,
             (_, ["pinned", var cid, "recursively" or "directly"]) when Create(cid, []) is { } pinned =>
                 pinned with { IsDirect = content.EndsWith("directly", StringComparison.Ordinal) },
