@@ -65,30 +65,6 @@ internal static class GrpcErrors
         return new V1.ItemError { Code = (int)status.StatusCode, Message = status.Detail };
     }
 
-    /// <summary>Makes statuses of whatever a call throws.</summary>
-    internal static async Task<T> WithErrorHandlingAsync<T>(this ILogger logger, Func<Task<T>> call)
-    {
-        try
-        {
-            return await call();
-        }
-        catch (RpcException)
-        {
-            throw;
-        }
-        catch (Exception e)
-        {
-            throw new RpcException(StatusOf(e, logger));
-        }
-    }
-
-    /// <summary>Makes statuses of whatever a call throws.</summary>
-    internal static Task WithErrorHandlingAsync(this ILogger logger, Func<Task> call) => logger.WithErrorHandlingAsync(async () =>
-    {
-        await call();
-        return true;
-    });
-
     /// <summary>
     /// Runs an endless stream until the caller goes or the service is shutting down; then the caller gets UNAVAILABLE and comes again. Without
     /// it a stop would wait for streams that never end.

@@ -14,83 +14,78 @@ namespace Cluster.Consensus.Copies;
 /// <summary>The contract <c>CensusService</c>.</summary>
 public sealed class CensusApiService(
     ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
-    TimeProvider timeProvider, ILoggerFactory loggers) : V1.CensusService.CensusServiceBase
+    TimeProvider timeProvider) : V1.CensusService.CensusServiceBase
 {
     private const int MaxPageBytes = 64 << 10;
 
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
     private readonly SharedCount _refreshedCount = new(census, new CensusQuery { Refresh = true });
 
     /// <inheritdoc/>
-    public override Task<V1.CountCopiesResponse> CountCopies(V1.CountCopiesRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.CountCopiesResponse> CountCopies(V1.CountCopiesRequest request, ServerCallContext context)
+    {
+        var summary = await CountAsync(request, context.CancellationToken);
+        return new V1.CountCopiesResponse
         {
-            var summary = await CountAsync(request, context.CancellationToken);
-            return new V1.CountCopiesResponse
-            {
-                Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
-                LastCopies = summary.LastCopies,
-                Verifying = summary.Verifying,
-                Peers = { summary.Peers.Select(ToMessage) },
-            };
-        });
+            Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
+            LastCopies = summary.LastCopies,
+            Verifying = summary.Verifying,
+            Peers = { summary.Peers.Select(ToMessage) },
+        };
+    }
 
     /// <inheritdoc/>
-    public override Task ListCopies(
-        V1.ListCopiesRequest request, IServerStreamWriter<V1.ListCopiesResponse> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task ListCopies(
+        V1.ListCopiesRequest request, IServerStreamWriter<V1.ListCopiesResponse> responseStream, ServerCallContext context)
+    {
+        var (page, bytes) = (new V1.ListCopiesResponse(), 0);
+        var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
+        if (!request.After.IsEmpty)
+            query = query with { After = request.After.ToCid(), Refresh = false };
+        if (request.Health is not PinHealth.Unspecified and var health)
+            query = query with { Filter = count => count.Health == health };
+        if (request.Stopping.Count == 0)
+            await census.TakeAsync(query, AddAsync, context.CancellationToken);
+        else
+            await CreateStopCheck().WalkAsync(query, AddIfAtRiskAsync, context.CancellationToken);
+        await responseStream.WriteAsync(page, context.CancellationToken);
+
+        async ValueTask<bool> AddIfAtRiskAsync(PinCensus pin, StopRisk risk) =>
+            risk is StopRisk.None or StopRisk.NothingStored || await AddAsync(pin);
+
+        async ValueTask<bool> AddAsync(PinCensus pin)
         {
-            var (page, bytes) = (new V1.ListCopiesResponse(), 0);
-            var query = await CreateQueryAsync(request.Stopping, context.CancellationToken);
-            if (!request.After.IsEmpty)
-                query = query with { After = request.After.ToCid(), Refresh = false };
-            if (request.Health is not PinHealth.Unspecified and var health)
-                query = query with { Filter = count => count.Health == health };
-            if (request.Stopping.Count == 0)
-                await census.TakeAsync(query, AddAsync, context.CancellationToken);
-            else
-                await CreateStopCheck().WalkAsync(query, AddIfAtRiskAsync, context.CancellationToken);
-            await responseStream.WriteAsync(page, context.CancellationToken);
-
-            async ValueTask<bool> AddIfAtRiskAsync(PinCensus pin, StopRisk risk) =>
-                risk is StopRisk.None or StopRisk.NothingStored || await AddAsync(pin);
-
-            async ValueTask<bool> AddAsync(PinCensus pin)
+            page.Pins.Add(ToMessage(pin));
+            bytes += page.Pins[^1].CalculateSize();
+            if (bytes >= MaxPageBytes)
             {
-                page.Pins.Add(ToMessage(pin));
-                bytes += page.Pins[^1].CalculateSize();
-                if (bytes >= MaxPageBytes)
-                {
-                    await responseStream.WriteAsync(page, context.CancellationToken);
-                    (page, bytes) = (new V1.ListCopiesResponse(), 0);
-                }
-
-                return true;
+                await responseStream.WriteAsync(page, context.CancellationToken);
+                (page, bytes) = (new V1.ListCopiesResponse(), 0);
             }
-        });
+
+            return true;
+        }
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.GetCopiesResponse> GetCopies(V1.GetCopiesRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.GetCopiesResponse> GetCopies(V1.GetCopiesRequest request, ServerCallContext context)
+    {
+        var cid = request.Cid.ToCid();
+        if (consensus.State.Find(cid) is { Type: PinType.Meta })
+            throw new ClusterException(ClusterErrorKind.InvalidArgument, "the content is sharded: only its shards have copies");
+        var response = new V1.GetCopiesResponse();
+        await census.TakeAsync(new CensusQuery { Cids = [cid], Refresh = true }, SetAsync, context.CancellationToken);
+        return response.Pin is null ? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset) : response;
+
+        ValueTask<bool> SetAsync(PinCensus pin)
         {
-            var cid = request.Cid.ToCid();
-            if (consensus.State.Find(cid) is { Type: PinType.Meta })
-                throw new ClusterException(ClusterErrorKind.InvalidArgument, "the content is sharded: only its shards have copies");
-            var response = new V1.GetCopiesResponse();
-            await census.TakeAsync(new CensusQuery { Cids = [cid], Refresh = true }, SetAsync, context.CancellationToken);
-            return response.Pin is null ? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset) : response;
-
-            ValueTask<bool> SetAsync(PinCensus pin)
-            {
-                response.Pin = ToMessage(pin);
-                return new(true);
-            }
-        });
+            response.Pin = ToMessage(pin);
+            return new(true);
+        }
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.ListPeerNamesResponse> ListPeerNames(V1.ListPeerNamesRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
-            new V1.ListPeerNamesResponse { Peers = { (await GetPeersAsync(context.CancellationToken)).Select(ToMessage) } });
+    public override async Task<V1.ListPeerNamesResponse> ListPeerNames(V1.ListPeerNamesRequest request, ServerCallContext context) =>
+        new V1.ListPeerNamesResponse { Peers = { (await GetPeersAsync(context.CancellationToken)).Select(ToMessage) } };
 
     private StopCheck CreateStopCheck() => new(census, confirmer, new StopCheckOptions(), timeProvider);
 

@@ -16,29 +16,28 @@ public sealed class FiguresApiService(
     ExpiryDiagnosis expiry) : V1.FiguresService.FiguresServiceBase
 {
     /// <inheritdoc/>
-    public override Task<V1.GetFiguresResponse> GetFigures(V1.GetFiguresRequest request, ServerCallContext context) =>
-        placement.Logger.WithErrorHandlingAsync(async () => new V1.GetFiguresResponse
+    public override async Task<V1.GetFiguresResponse> GetFigures(V1.GetFiguresRequest request, ServerCallContext context) =>
+        new V1.GetFiguresResponse
         {
             Peers = { await reader.ReadAsync(context.CancellationToken) },
             Pins = placement.Consensus.State.Totals.Count,
             Consensus = placement.Consensus.Kind,
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(context.CancellationToken) },
             ExpiryObstacle = await expiry.RunAsync(context.CancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
-        });
+        };
 
     /// <inheritdoc/>
-    public override Task<V1.PreviewAllocationResponse> PreviewAllocation(V1.PreviewAllocationRequest request, ServerCallContext context) =>
-        placement.Logger.WithErrorHandlingAsync(() =>
+    public override Task<V1.PreviewAllocationResponse> PreviewAllocation(V1.PreviewAllocationRequest request, ServerCallContext context)
+    {
+        var pin = Pin.WithOptions(default, request.Options.ToModel());
+        var options = planner.CompleteOptions(context.GetScope().Owner is { } owner ? pins.Owned.PlanPreview(owner, pin) : pin);
+        var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
+        return Task.FromResult(new V1.PreviewAllocationResponse
         {
-            var pin = Pin.WithOptions(default, request.Options.ToModel());
-            var options = planner.CompleteOptions(context.GetScope().Owner is { } owner ? pins.Owned.PlanPreview(owner, pin) : pin);
-            var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
-            return Task.FromResult(new V1.PreviewAllocationResponse
-            {
-                Peers = { peers.Select(reader.GetName) },
-                Needed = Math.Max(1, options.Replication.Minimum),
-            });
+            Peers = { peers.Select(reader.GetName) },
+            Needed = Math.Max(1, options.Replication.Minimum),
         });
+    }
 
     private IReadOnlyList<PeerId> Allocate(PinOptions options)
     {

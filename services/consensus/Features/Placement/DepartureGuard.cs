@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -52,20 +53,19 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
         if (context.Options.FollowerMode)
             return 0;
         var local = context.LocalPeer;
-        using var timeout = new CancellationTokenSource(LeaveTimeout, context.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(LeaveTimeout, context.Time, cancellationToken);
         try
         {
-            await context.Consensus.SynchronizeAsync(ended.Token);
-            if (Drains && !IsFetched(await survey.SurveyDepartureAsync(local, ended.Token)))
+            await context.Consensus.SynchronizeAsync(deadline.Token);
+            if (Drains && !IsFetched(await survey.SurveyDepartureAsync(local, deadline.Token)))
             {
                 // It expires, so that a peer that is killed now does not come back drained.
                 if (context.FindJob(ClusterJobType.Drain, local) is null)
-                    await context.SetJobAsync(ClusterJobType.Drain, local, LeaveTimeout, ended.Token);
-                await WaitAsync(local, IsFetched, ended.Token);
+                    await context.SetJobAsync(ClusterJobType.Drain, local, LeaveTimeout, deadline.Token);
+                await WaitAsync(local, IsFetched, deadline.Token);
             }
         }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        catch (OperationCanceledException) when (deadline.HasExpired)
         {
             PlacementLog.DrainIncomplete(context.Logger, LeaveTimeout.TotalSeconds);
         }

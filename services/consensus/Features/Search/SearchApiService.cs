@@ -4,6 +4,7 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
 using Grpc.Core;
@@ -25,68 +26,63 @@ public sealed class SearchApiService(
     KnownMembers knownMembers,
     MetricCache metrics,
     ClusterOptions options,
-    TimeProvider timeProvider,
-    ILoggerFactory loggers) : V1.SearchService.SearchServiceBase
+    TimeProvider timeProvider) : V1.SearchService.SearchServiceBase
 {
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
     private readonly CopyCensus _census =
         new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, timeProvider);
 
     /// <inheritdoc/>
-    public override Task<V1.SearchPinsResponse> SearchPins(V1.SearchPinsRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.SearchPinsResponse> SearchPins(V1.SearchPinsRequest request, ServerCallContext context)
+    {
+        if (context.GetScope().Owner is { } owner)
         {
-            if (context.GetScope().Owner is { } owner)
-            {
-                if (request.Owner.Length > 0 && request.Owner != owner)
-                    return new V1.SearchPinsResponse();
-                request.Owner = owner;
-            }
+            if (request.Owner.Length > 0 && request.Owner != owner)
+                return new V1.SearchPinsResponse();
+            request.Owner = owner;
+        }
 
-            await consensus.SynchronizeAsync(context.CancellationToken);
-            using var snapshot = consensus.State.CreateSnapshot();
-            return await new PinSearch(snapshot, request, _census, timeProvider).RunAsync(context.CancellationToken);
-        });
+        await consensus.SynchronizeAsync(context.CancellationToken);
+        using var snapshot = consensus.State.CreateSnapshot();
+        return await new PinSearch(snapshot, request, _census, timeProvider).RunAsync(context.CancellationToken);
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.CountPinsResponse> CountPins(V1.CountPinsRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.CountPinsResponse> CountPins(V1.CountPinsRequest request, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Cids.Count);
+        var (scope, cancellationToken) = (context.GetScope(), context.CancellationToken);
+        Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
+        await consensus.SynchronizeAsync(cancellationToken);
+        var counts = await CountAsync(cids, cancellationToken);
+        using var snapshot = consensus.State.CreateSnapshot();
+        return new V1.CountPinsResponse { Counts = { await Task.WhenAll(cids.Select(GetAsync)) } };
+
+        async Task<V1.PinCount> GetAsync(Cid cid)
         {
-            CopyLimits.ThrowIfTooMany(request.Cids.Count);
-            var (scope, cancellationToken) = (context.GetScope(), context.CancellationToken);
-            Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
-            await consensus.SynchronizeAsync(cancellationToken);
-            var counts = await CountAsync(cids, cancellationToken);
-            using var snapshot = consensus.State.CreateSnapshot();
-            return new V1.CountPinsResponse { Counts = { await Task.WhenAll(cids.Select(GetAsync)) } };
+            var count = counts.GetValueOrDefault(cid);
+            if (scope.Owner is not { } owner)
+                return count ?? await CountShardedAsync(snapshot.Find(cid), cancellationToken);
+            if (snapshot.Owned.FindNewest(owner, cid) is not { } own)
+                return new();
+            if (RequestStatus.GetFailure(own, snapshot.Find(cid)) is var failure && (count is null || failure is not null))
+                count = CreateEmpty(failure ?? "");
 
-            async Task<V1.PinCount> GetAsync(Cid cid)
-            {
-                var count = counts.GetValueOrDefault(cid);
-                if (scope.Owner is not { } owner)
-                    return count ?? await CountShardedAsync(snapshot.Find(cid), cancellationToken);
-                if (snapshot.Owned.FindNewest(owner, cid) is not { } own)
-                    return new();
-                if (RequestStatus.GetFailure(own, snapshot.Find(cid)) is var failure && (count is null || failure is not null))
-                    count = CreateEmpty(failure ?? "");
-
-                // The shared pin may have the higher minimum of another user.
-                if (own.Replication.Minimum > 0)
-                    count.Pin.Needed = own.Replication.Minimum;
-                return count;
-            }
-        });
+            // The shared pin may have the higher minimum of another user.
+            if (own.Replication.Minimum > 0)
+                count.Pin.Needed = own.Replication.Minimum;
+            return count;
+        }
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.CheckUnpinsResponse> CheckUnpins(V1.CheckUnpinsRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
-        {
-            CopyLimits.ThrowIfTooMany(request.Pins.Count);
-            await consensus.SynchronizeAsync(context.CancellationToken);
-            var checker = new UnpinChecker(consensus, dags, GetStatusAsync, GetName, timeProvider);
-            var checks = await checker.CheckAsync(context.GetScope(), request.Pins, context.CancellationToken);
-            return new V1.CheckUnpinsResponse { Checks = { checks } };
-        });
+    public override async Task<V1.CheckUnpinsResponse> CheckUnpins(V1.CheckUnpinsRequest request, ServerCallContext context)
+    {
+        CopyLimits.ThrowIfTooMany(request.Pins.Count);
+        await consensus.SynchronizeAsync(context.CancellationToken);
+        var checker = new UnpinChecker(consensus, dags, GetStatusAsync, GetName, timeProvider);
+        var checks = await checker.CheckAsync(context.GetScope(), request.Pins, context.CancellationToken);
+        return new V1.CheckUnpinsResponse { Checks = { checks } };
+    }
 
     private static V1.PinCount CreateEmpty(string error) => new() { Pin = new() { Needed = 1 }, Error = error };
 
@@ -114,12 +110,11 @@ public sealed class SearchApiService(
     {
         if (pin is not { Type: PinType.Meta })
             return pin is null ? new() : CreateEmpty("");
-        using var timeout = new CancellationTokenSource(TimedReportSource.Timeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(TimedReportSource.Timeout, timeProvider, cancellationToken);
         IReadOnlyList<Cid> shards;
         try
         {
-            shards = await dags.ReadLinksAsync(pin.Reference, ended.Token);
+            shards = await dags.ReadLinksAsync(pin.Reference, deadline.Token);
         }
         catch (Exception error) when (error is ClusterException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

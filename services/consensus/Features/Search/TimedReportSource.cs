@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Hosting.Workers;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -19,12 +20,11 @@ public sealed class TimedReportSource(ICopyReportSource source, TimeProvider tim
     private async IAsyncEnumerable<V1.ReportCopiesResponse> ReadWholeAsync(
         PeerId peer, V1.ReportCopiesRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(Timeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(Timeout, timeProvider, cancellationToken);
         var (pages, copies) = (new List<V1.ReportCopiesResponse>(), 0);
         try
         {
-            await foreach (var page in source.ReadAsync(peer, request, ended.Token))
+            await foreach (var page in source.ReadAsync(peer, request, deadline.Token))
             {
                 pages.Add(page);
                 copies += Math.Max(1, page.Copies.Count);

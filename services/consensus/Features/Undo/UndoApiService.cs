@@ -15,53 +15,50 @@ public sealed class UndoApiService(
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
     /// <inheritdoc/>
-    public override Task ListRemoved(
-        V1.RemovedSelection request, IServerStreamWriter<V1.RemovedPins> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
-        {
-            await consensus.SynchronizeAsync(context.CancellationToken);
-            var pages = request.HasCid ? [[reader.Get(request.Cid.ToCid())]] : ListPages(request);
-            foreach (var page in pages)
-                await SendAsync(responseStream, page, string.Empty, context.CancellationToken);
-        });
+    public override async Task ListRemoved(
+        V1.RemovedSelection request, IServerStreamWriter<V1.RemovedPins> responseStream, ServerCallContext context)
+    {
+        await consensus.SynchronizeAsync(context.CancellationToken);
+        var pages = request.HasCid ? [[reader.Get(request.Cid.ToCid())]] : ListPages(request);
+        foreach (var page in pages)
+            await SendAsync(responseStream, page, string.Empty, context.CancellationToken);
+    }
 
     /// <inheritdoc/>
-    public override Task Restore(
-        V1.RemovedSelection request, IServerStreamWriter<V1.RemovedPins> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public override async Task Restore(
+        V1.RemovedSelection request, IServerStreamWriter<V1.RemovedPins> responseStream, ServerCallContext context)
+    {
+        var cancellationToken = context.CancellationToken;
+        await consensus.SynchronizeAsync(cancellationToken);
+        if (request.HasCid)
         {
-            var cancellationToken = context.CancellationToken;
-            await consensus.SynchronizeAsync(cancellationToken);
-            if (request.HasCid)
-            {
-                await ReportAsync(await restorer.RestoreAsync(context.GetScope(), request.Cid.ToCid(), cancellationToken));
-                return;
-            }
+            await ReportAsync(await restorer.RestoreAsync(context.GetScope(), request.Cid.ToCid(), cancellationToken));
+            return;
+        }
 
-            await foreach (var (restored, skipped) in restorer.RestoreAsync(context.GetScope(), GetMaxAge(request), cancellationToken))
-            {
-                await ReportAsync(restored);
-                foreach (var pins in skipped)
-                    await SendAsync(responseStream, pins, pins.Key, cancellationToken);
-            }
+        await foreach (var (restored, skipped) in restorer.RestoreAsync(context.GetScope(), GetMaxAge(request), cancellationToken))
+        {
+            await ReportAsync(restored);
+            foreach (var pins in skipped)
+                await SendAsync(responseStream, pins, pins.Key, cancellationToken);
+        }
 
-            Task ReportAsync(IReadOnlyList<RemovedPin> pins)
-            {
-                foreach (var (pin, _) in pins)
-                    UndoLog.Restored(_logger, pin.Cid);
-                return SendAsync(responseStream, pins, string.Empty, cancellationToken);
-            }
-        });
+        Task ReportAsync(IReadOnlyList<RemovedPin> pins)
+        {
+            foreach (var (pin, _) in pins)
+                UndoLog.Restored(_logger, pin.Cid);
+            return SendAsync(responseStream, pins, string.Empty, cancellationToken);
+        }
+    }
 
     /// <inheritdoc/>
-    public override Task<V1.PurgeResponse> Purge(V1.PurgeRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
-        {
-            var cid = request.Cid.ToCid();
-            await consensus.SynchronizeAsync(context.CancellationToken);
-            UndoLog.Purging(_logger, cid);
-            return await purger.PurgeAsync(cid, context.CancellationToken);
-        });
+    public override async Task<V1.PurgeResponse> Purge(V1.PurgeRequest request, ServerCallContext context)
+    {
+        var cid = request.Cid.ToCid();
+        await consensus.SynchronizeAsync(context.CancellationToken);
+        UndoLog.Purging(_logger, cid);
+        return await purger.PurgeAsync(cid, context.CancellationToken);
+    }
 
     private IEnumerable<IReadOnlyList<RemovedPin>> ListPages(V1.RemovedSelection request)
     {

@@ -28,7 +28,7 @@ public sealed class AccessApiService(
 
     public override Task WatchAccess(
         WatchAccessRequest request, IServerStreamWriter<WatchAccessResponse> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => lifetime.RunUntilStoppingAsync(context, async cancellationToken =>
+        lifetime.RunUntilStoppingAsync(context, async cancellationToken =>
         {
             await WaitForContactAsync(cancellationToken);
             await GetCatchUp().WaitAsync(cancellationToken);
@@ -41,7 +41,7 @@ public sealed class AccessApiService(
                 await responseStream.WriteAsync(response, cancellationToken);
                 await Task.WhenAny(access.WhenReplaced, changed).WaitAsync(cancellationToken);
             }
-        }));
+        });
 
     /// <summary>Delays the first list of an empty peer until another one can have announced that the cluster has keys.</summary>
     private async Task WaitForContactAsync(CancellationToken cancellationToken)

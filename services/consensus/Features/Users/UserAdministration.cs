@@ -2,6 +2,7 @@ using System.Text;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using Api = Cluster.Contracts.Api.V1;
@@ -130,11 +131,10 @@ public sealed class UserAdministration(
 
     private async Task<PeerContact> CatchUpAsync(CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(CatchUpTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(CatchUpTimeout, timeProvider, cancellationToken);
         try
         {
-            return await consensus.CatchUpWithPeersAsync(ended.Token);
+            return await consensus.CatchUpWithPeersAsync(deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -68,15 +69,14 @@ public sealed class ClusterLeaver(
         if (_leaves || !_mayLeave)
             return;
         var left = DepartureTimeout - TimeProvider.GetElapsedTime(_stopRequestedAt);
-        using var timeout = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, TimeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(left > TimeSpan.Zero ? left : TimeSpan.Zero, TimeProvider, cancellationToken);
         try
         {
             ClusterLog.Leaving(logger);
 
             // In CRDT mode membership ends with the metrics. v1.1.6 tries to leave nevertheless and logs the error.
             if (consensus.HasExplicitPeerset)
-                await consensus.RemovePeerAsync(self, ended.Token);
+                await consensus.RemovePeerAsync(self, deadline.Token);
             _leaves = true;
         }
         catch (Exception e) when (e is ClusterException or OperationCanceledException)

@@ -39,7 +39,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => parts.Self.DescribeAsync(context.CancellationToken).AsTask());
+        parts.Self.DescribeAsync(context.CancellationToken).AsTask();
 
     /// <summary>See the contract.</summary>
     public override Task<V1.VersionResponse> Version(V1.Empty request, ServerCallContext context) =>
@@ -65,38 +65,38 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     }
 
     /// <summary>See the contract.</summary>
-    public override Task Peers(V1.PeersRequest request, IServerStreamWriter<V1.PeersResponse> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
-        {
-            await foreach (var peer in parts.Membership.DescribeAllAsync(context.CancellationToken))
-                await responseStream.WriteAsync(new V1.PeersResponse { Peers = { peer } }, context.CancellationToken);
-        });
+    public override async Task Peers(
+        V1.PeersRequest request, IServerStreamWriter<V1.PeersResponse> responseStream, ServerCallContext context)
+    {
+        await foreach (var peer in parts.Membership.DescribeAllAsync(context.CancellationToken))
+            await responseStream.WriteAsync(new V1.PeersResponse { Peers = { peer } }, context.CancellationToken);
+    }
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> PeerAdd(V1.PeerAddRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => parts.Membership.AddAsync(request.Peer.ToPeerId(), context.CancellationToken));
+        parts.Membership.AddAsync(request.Peer.ToPeerId(), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Empty> PeerRemove(V1.PeerRemoveRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Empty> PeerRemove(V1.PeerRemoveRequest request, ServerCallContext context)
     {
         await parts.Membership.RemoveAsync(request.Peer.ToPeerId(), context.CancellationToken, request.Force);
         return new V1.Empty();
-    });
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Empty> Join(V1.JoinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Empty> Join(V1.JoinRequest request, ServerCallContext context)
     {
         await peering.Joining.JoinAsync(request.Address.ToMultiaddr(), trust: false, context.CancellationToken);
         return new V1.Empty();
-    });
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Pin> Pin(V1.PinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Pin> Pin(V1.PinRequest request, ServerCallContext context)
     {
         var scope = context.GetScope();
         var write = await ClusterCallHandler.PlanPinAsync(parts.Operations, scope, request, context.CancellationToken);
         return (await parts.Operations.WriteAsync(scope, write, context.CancellationToken)).ToMessage();
-    });
+    }
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Empty> PinRoots(V1.PinRootsRequest request, ServerCallContext context)
@@ -112,36 +112,36 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
-        (await parts.Operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage());
+    public override async Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) =>
+        (await parts.Operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage();
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
-        (await _editor.EditAsync(context.GetScope(), request, context.CancellationToken)).ToMessage());
+    public override async Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) =>
+        (await _editor.EditAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context)
     {
         var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
         return (await parts.Operations.PinAsync(context.GetScope(), Model.Pin.WithOptions(cid, request.Options.ToModel()), context.CancellationToken)).ToMessage();
-    });
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context)
     {
         var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
         return (await parts.Operations.UnpinAsync(context.GetScope(), cid, context.CancellationToken)).ToMessage();
-    });
+    }
 
     /// <summary>See the contract.</summary>
     public override Task Calls(
         IAsyncStreamReader<V1.CallBatch> requestStream, IServerStreamWriter<V1.CallResultBatch> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => BatchServer.ServeBatchesAsync(
+        BatchServer.ServeBatchesAsync(
             BatchAdapters.Cluster, requestStream, responseStream, new ClusterCallHandler(parts, context.GetCaller(), _logger).HandleAsync,
-            ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken));
+            ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken);
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(async () =>
+    public override async Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context)
     {
         var finding = request.OwnClaim
             ? parts.Operations.FindClaimAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
@@ -149,51 +149,51 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         var pin = await finding
             ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
         return pin.ToMessage();
-    });
+    }
 
     /// <summary>Served from the records as they are; see <see cref="ClusterBinding"/>.</summary>
-    public Task Allocations(V1.AllocationsRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(async () =>
+    public async Task Allocations(V1.AllocationsRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context)
+    {
+        if (context.GetScope() is { Owner: not null } scope)
         {
-            if (context.GetScope() is { Owner: not null } scope)
-            {
-                await new OwnedPinStreamer(parts.Consensus.State, scope, responseStream).WritePinsAsync(StateService.TypesOf(request.Types_), context.CancellationToken);
-                return;
-            }
+            await new OwnedPinStreamer(parts.Consensus.State, scope, responseStream).WritePinsAsync(StateService.TypesOf(request.Types_), context.CancellationToken);
+            return;
+        }
 
-            using var snapshot = parts.Consensus.State.CreateSnapshot();
-            var filter = new PinFilter { Types = StateService.TypesOf(request.Types_) };
-            await PinRecordStreamer.WriteAsync(snapshot, filter, (message, _) => { }, responseStream, context.CancellationToken);
-        });
+        using var snapshot = parts.Consensus.State.CreateSnapshot();
+        var filter = new PinFilter { Types = StateService.TypesOf(request.Types_) };
+        await PinRecordStreamer.WriteAsync(snapshot, filter, (message, _) => { }, responseStream, context.CancellationToken);
+    }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.GlobalPinInfo> Status(V1.StatusRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
-        parts.Status.StatusAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
+    public override Task<V1.GlobalPinInfo> Status(V1.StatusRequest request, ServerCallContext context) =>
+        parts.Status.StatusAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask();
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
     public Task StatusAll(V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => request.Cids.Count > 0
+        request.Cids.Count > 0
             ? StatusOfAsync(context.GetScope(), request, responseStream, context.CancellationToken)
             : context.GetScope() is { Owner: not null } scope
             ? new OwnedPinStreamer(parts.Consensus.State, scope, responseStream).WriteStatusesAsync(parts.Status, request, context.CancellationToken)
             : parts.Listing.StatusAllAsync(
-                request.StatusMask, request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken));
+                request.StatusMask, request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.GlobalPinInfo> Recover(V1.RecoverRequest request, ServerCallContext context) => _logger.WithErrorHandlingAsync(() =>
-        parts.Status.RecoverAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask());
+    public override Task<V1.GlobalPinInfo> Recover(V1.RecoverRequest request, ServerCallContext context) =>
+        parts.Status.RecoverAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask();
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
     public Task RecoverAll(V1.RecoverAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => parts.Listing.RecoverAllAsync(
-            request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken));
+        parts.Listing.RecoverAllAsync(
+            request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.ClusterRepoGcResponse> RepoGc(V1.ClusterRepoGcRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => parts.Membership.CollectGarbageAsync(request.Local, context.CancellationToken));
+        parts.Membership.CollectGarbageAsync(request.Local, context.CancellationToken);
 
     /// <summary>See the contract.</summary>
-    public override async Task StreamRepoGc(V1.ClusterRepoGcRequest request, IServerStreamWriter<V1.RepoGc> responseStream, ServerCallContext context)
+    public override async Task StreamRepoGc(
+        V1.ClusterRepoGcRequest request, IServerStreamWriter<V1.RepoGc> responseStream, ServerCallContext context)
     {
         foreach (var result in (await RepoGc(request, context)).Peers)
         {
@@ -205,7 +205,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
 
     /// <summary>See the contract.</summary>
     public override Task<V1.ConnectGraphResponse> ConnectGraph(V1.Empty request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() => parts.Membership.ConnectGraphAsync(context.CancellationToken));
+        parts.Membership.ConnectGraphAsync(context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.AlertsResponse> Alerts(V1.Empty request, ServerCallContext context)
@@ -234,21 +234,20 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.BlockAllocateResponse> BlockAllocate(V1.BlockAllocateRequest request, ServerCallContext context) =>
-        _logger.WithErrorHandlingAsync(() =>
-        {
-            var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
-            long? remainingBytes = null;
-            if (context.GetScope().Owner is { } owner)
-                (pin, remainingBytes) = parts.Operations.Owned.PlanUpload(owner, pin);
-            var response = new V1.BlockAllocateResponse { ReplicationFactorMin = parts.Planner.GetMinCopies(pin) };
-            if (remainingBytes is { } bytes)
-                response.RemainingBytes = bytes;
-            var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
-            foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, excluded, Math.Min(request.Size, remainingBytes ?? long.MaxValue)))
-                response.Peers.Add(peer.ToByteString());
-            return Task.FromResult(response);
-        });
+    public override Task<V1.BlockAllocateResponse> BlockAllocate(V1.BlockAllocateRequest request, ServerCallContext context)
+    {
+        var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
+        long? remainingBytes = null;
+        if (context.GetScope().Owner is { } owner)
+            (pin, remainingBytes) = parts.Operations.Owned.PlanUpload(owner, pin);
+        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = parts.Planner.GetMinCopies(pin) };
+        if (remainingBytes is { } bytes)
+            response.RemainingBytes = bytes;
+        var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
+        foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, excluded, Math.Min(request.Size, remainingBytes ?? long.MaxValue)))
+            response.Peers.Add(peer.ToByteString());
+        return Task.FromResult(response);
+    }
 
     private async Task StatusOfAsync(
         PinScope scope, V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, CancellationToken cancellationToken)

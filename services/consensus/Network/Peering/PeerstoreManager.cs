@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -255,12 +256,11 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
 
     private async Task<IReadOnlyList<Multiaddr>> ResolveAsync(Multiaddr name, bool isFirst, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(ResolveTimeout, host.Options.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var deadline = new Deadline(ResolveTimeout, host.Options.Time, cancellationToken);
         try
         {
-            var resolved = await host.ResolveAsync(name, both.Token);
-            var found = (await Task.WhenAll(resolved.Select(address => IdentifyAsync(address, both.Token)))).OfType<Multiaddr>().ToList();
+            var resolved = await host.ResolveAsync(name, deadline.Token);
+            var found = (await Task.WhenAll(resolved.Select(address => IdentifyAsync(address, deadline.Token)))).OfType<Multiaddr>().ToList();
             if (found.Count == 0 && isFirst)
                 PeeringLog.NameWithoutPeers(logger, name);
             return found;

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.Events;
@@ -40,11 +41,10 @@ internal sealed class WebhookSender(PrivateKey identity, TimeProvider timeProvid
         request.Headers.Add("webhook-id", message.Id);
         request.Headers.Add("webhook-timestamp", now);
         request.Headers.Add("webhook-signature", "v1," + Convert.ToBase64String(signature));
-        using var timeout = new CancellationTokenSource(RequestTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(RequestTimeout, timeProvider, cancellationToken);
         try
         {
-            using var response = await _http.Value.SendAsync(request, ended.Token);
+            using var response = await _http.Value.SendAsync(request, deadline.Token);
             return response.IsSuccessStatusCode ? null : Describe(response);
         }
         catch (HttpRequestException error)

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Peering;
+using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -87,8 +88,7 @@ internal sealed class HeadsProtocol : IHostObserver, IAsyncDisposable
     /// <inheritdoc cref="ICrdtNetwork.RequestHeadsAsync"/>
     internal async Task<IReadOnlyList<byte[]>?> RequestAllAsync(CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(RequestTimeout, _host.Options.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var deadline = new Deadline(RequestTimeout, _host.Options.Time, cancellationToken);
         var peers = _host.ConnectedPeers.Union(_host.Peerstore.PeersWithAddresses()).Where(CanBeAsked).Take(MaxAskedPeers).ToArray();
         var responses = await Task.WhenAll(peers.Select(AskAsync));
         cancellationToken.ThrowIfCancellationRequested();
@@ -98,9 +98,9 @@ internal sealed class HeadsProtocol : IHostObserver, IAsyncDisposable
 
         async Task<byte[]?> AskAsync(PeerId peer)
         {
-            var heads = await RequestHeadsAsync(peer, token => _host.NewStreamAsync(peer, Protocol, token), both.Token);
+            var heads = await RequestHeadsAsync(peer, token => _host.NewStreamAsync(peer, Protocol, token), deadline.Token);
             if (heads is not null)
-                limit.CancelAfter(StragglerTimeout);
+                deadline.Restart(StragglerTimeout);
             return heads;
         }
     }
@@ -116,9 +116,8 @@ internal sealed class HeadsProtocol : IHostObserver, IAsyncDisposable
 
     private async Task RequestHeadsAsync(PeerConnection connection)
     {
-        using var limit = new CancellationTokenSource(RequestTimeout, _host.Options.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _stopping.Token);
-        await RequestHeadsAsync(connection.RemotePeer, token => connection.NewStreamAsync(Protocol, token), both.Token);
+        using var deadline = new Deadline(RequestTimeout, _host.Options.Time, _stopping.Token);
+        await RequestHeadsAsync(connection.RemotePeer, token => connection.NewStreamAsync(Protocol, token), deadline.Token);
     }
 
     /// <summary>Passes the heads of a peer to the replica and returns them; null if it does not respond.</summary>

@@ -1,4 +1,5 @@
 using Cluster.Consensus.PeerRpc;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Storage;
@@ -144,12 +145,11 @@ internal sealed class LegacyPeerWatcher(
 
     private async Task IdentifyAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(IdentifyTimeout, host.Options.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(IdentifyTimeout, host.Options.Time, cancellationToken);
         try
         {
-            var connection = await host.DialAsync(peer, ended.Token);
-            await connection.Identified.WaitAsync(ended.Token);
+            var connection = await host.DialAsync(peer, deadline.Token);
+            await connection.Identified.WaitAsync(deadline.Token);
             OnIdentified(connection);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)

@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Storage;
@@ -53,13 +54,12 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     /// <summary>Returns what a peer has of each link; nothing if it does not respond.</summary>
     public async Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(RequestTimeout, host.Options.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(RequestTimeout, host.Options.Time, cancellationToken);
         try
         {
-            await using var stream = await (await host.DialAsync(peer, ended.Token)).NewStreamAsync(Protocol, ended.Token);
-            await SendRequestAsync(stream, links, ended.Token);
-            return await stream.Input.ReadFrameBytesAsync(MaxLinks, ended.Token) is { } response && response.Length == links.Length
+            await using var stream = await (await host.DialAsync(peer, deadline.Token)).NewStreamAsync(Protocol, deadline.Token);
+            await SendRequestAsync(stream, links, deadline.Token);
+            return await stream.Input.ReadFrameBytesAsync(MaxLinks, deadline.Token) is { } response && response.Length == links.Length
                 ? Array.ConvertAll(response, static each => (BlockAvailability)each)
                 : throw new FrameException("the response does not match the request");
         }
@@ -74,19 +74,18 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
     /// <summary>Passes on the numbered pages of a peer's state, and returns their number if the state is whole.</summary>
     public async Task<int> DownloadAsync(PeerId peer, Func<int, byte[], Task> stage, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(PageTimeout, host.Options.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        await using var stream = await (await host.DialAsync(peer, ended.Token)).NewStreamAsync(Protocol, ended.Token);
+        using var deadline = new Deadline(PageTimeout, host.Options.Time, cancellationToken);
+        await using var stream = await (await host.DialAsync(peer, deadline.Token)).NewStreamAsync(Protocol, deadline.Token);
         try
         {
-            await SendRequestAsync(stream, [], ended.Token);
+            await SendRequestAsync(stream, [], deadline.Token);
             var verifier = new StateVerifier();
-            while (await stream.Input.ReadFrameBytesAsync(StateSource.MaxPageBytes, ended.Token) is { } page)
+            while (await stream.Input.ReadFrameBytesAsync(StateSource.MaxPageBytes, deadline.Token) is { } page)
             {
                 if (!verifier.Accept(page))
                     return verifier.Pages;
                 await stage(verifier.Pages - 1, page);
-                timeout.CancelAfter(PageTimeout);
+                deadline.Restart(PageTimeout);
             }
 
             throw new FrameException("the state is incomplete");
