@@ -13,6 +13,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
@@ -68,9 +69,10 @@ internal sealed class GrpcTestPeer : IAsyncDisposable
             options.Interceptors.Add<ExceptionInterceptor>();
             configure?.Invoke(options);
         });
-        builder.Services.AddSingleton(peer.Parts).AddSingleton(peering).AddSingleton<IConsensus>(peer.Consensus).AddSingleton(peer.SelfPeer)
+        builder.Services.AddSingleton(peering).AddSingleton<IConsensus>(peer.Consensus).AddSingleton(peer.SelfPeer)
             .AddSingleton<IPinTracker>(peer.Tracker).AddSingleton<IIpfsConnector>(peer.Daemon).AddSingleton<IRemotePeers>(peer.Remote);
-        builder.Services.AddSingleton<ClusterService>().AddSingleton<StateService>().AddSingleton<PeerNetworkService>();
+        builder.Services.AddSingleton(provider => peer.Create<ClusterService>(peering, provider.GetRequiredService<IHostApplicationLifetime>()));
+        builder.Services.AddSingleton<StateService>().AddSingleton<PeerNetworkService>();
         builder.Services.AddSingleton(provider => new GrpcMethods([new(typeof(ClusterService)), new(typeof(StateService)), new(typeof(PeerNetworkService))], provider));
         builder.Services.AddSingleton<IServiceMethodProvider<GrpcMethods>>(provider => provider.GetRequiredService<GrpcMethods>());
         var application = builder.Build();

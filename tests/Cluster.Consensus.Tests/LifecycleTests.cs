@@ -156,13 +156,13 @@ public sealed class LifecycleTests : IAsyncLifetime
     public async Task With_repinning_disabled_alerts_are_listed_all_the_same()
     {
         await using var peer = new TestPeer(new ClusterOptions { AllocateBy = ["freespace"] });
-        var handler = new AlertHandler(peer.Placement, peer.Alerts, peer.Faults);
+        var handler = peer.Get<AlertHandler>();
         for (var i = 0; i < 3; i++)
             handler.Handle(Alert("ping", i));
         Assert.Equal(3, peer.Alerts.NewestFirst().Count);
 
         await using var follower = new TestPeer(new ClusterOptions { FollowerMode = true });
-        new AlertHandler(follower.Placement, follower.Alerts, follower.Faults)
+        follower.Get<AlertHandler>()
             .Handle(Alert("ping", 1));
         Assert.Empty(follower.Alerts.NewestFirst());
     }
@@ -172,7 +172,7 @@ public sealed class LifecycleTests : IAsyncLifetime
     {
         var members = new FakePeersetConsensus(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
         members.Members.Add(TestPeer.Id(2));
-        var handler = new AlertHandler(_peer.Placement with { Consensus = members }, _peer.Alerts, _peer.Faults);
+        var handler = _peer.Create<AlertHandler>(members);
         handler.Handle(Alert("ping", 1));
         handler.Handle(Alert("freespace", 2));
         Assert.Equal("freespace", Assert.Single(_peer.Alerts.NewestFirst()).Metric.Name);

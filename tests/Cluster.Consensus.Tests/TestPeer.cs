@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
@@ -5,7 +6,6 @@ using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Services;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Tests.Placement;
 using Cluster.Model;
@@ -13,17 +13,24 @@ using Cluster.Pinset;
 using Cluster.Storage;
 using Ipld;
 using Libp2p;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests;
 
-/// <summary>The core of a peer on a real database in a folder of its own; clock, tracker and daemon are the test's.</summary>
+/// <summary>
+/// The features of a peer as their real registration builds them, on a real database in a folder of its own. The clock, the tracker, the
+/// IPFS daemon and the copies are the test's. No worker runs unless the test steps it.
+/// </summary>
 internal sealed class TestPeer : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("consensus-test-").FullName;
+    private readonly ServiceProvider _services;
 
-    public TestPeer(ClusterOptions? settings = null, IConsensus? other = null, PeerId? id = null, IRemotePeers? remote = null, Func<IConsensus, IConsensus>? wrap = null)
+    public TestPeer(
+        ClusterOptions? settings = null, IConsensus? other = null, PeerId? id = null, IRemotePeers? remote = null,
+        Func<IConsensus, IConsensus>? wrap = null, Action<IServiceCollection>? replace = null)
     {
         var self = id ?? Self;
         Remote = remote ?? new UnreachableRemotePeers();
@@ -33,30 +40,23 @@ internal sealed class TestPeer : IAsyncDisposable
         Consensus = other ?? new SinglePeerConsensus(self, State);
         if (wrap is not null)
             Consensus = wrap(Consensus);
-        var logger = NullLogger.Instance;
         Metrics = new MetricCache(Clock);
-        var allocator = new MetricAllocator(Metrics, Consensus, Settings, Clock, new Random(1), logger) { IsClosed = peer => State.Jobs.IsClosed(peer, Clock) };
-        Planner = new PinPlanner(State, allocator, Settings, Clock, logger);
-        Unpins = new UnpinPlanner(State, Daemon, Planner, logger);
-        Operations = new PinOperations(Consensus, Planner, Unpins, Daemon, new LoweringPlanner(allocator, _ => Tracker, Clock, logger));
-        SelfPeer = new LocalPeer(self, Settings.PeerName, () => [Multiaddr.Parse($"/ip4/127.0.0.1/tcp/9096/p2p/{self}")], Consensus, Remote, Daemon);
-        var reports = new PinInfoBuilder(SelfPeer, Metrics, Clock);
-        Status = new GlobalStatus(Consensus, Tracker, Remote, SelfPeer, reports, Daemon, Settings, TimeProvider.System);
-        Listing = new GlobalStatusListing(Consensus, Tracker, Remote, SelfPeer, reports, Settings);
-        Responsibility = new ClosestPeerSelector(self, Consensus);
         Copies = new FakeCopies(State);
-        Placement = new PlacementContext(
-            self, Consensus, Copies, allocator, Metrics, Copies, Copies, Operations, new(Consensus), new(Consensus, Clock), Settings, Clock,
-            logger);
-        Faults = new FaultClock(Settings, Clock);
-        Guard = new DepartureGuard(Placement, new MoveSurvey(Placement));
-        Repinner = new PeerRepinner(Placement);
-        ExpiryClock = new LaggingMajority(this);
-        var expirer = new PinExpirer(Consensus, Unpins, Responsibility, Settings, Clock, ExpiryClock, logger);
-        Jobs = new JobRunner(new JobStore(Database), [Repinner, expirer], Clock, logger);
-        Remover = new PeerRemover(self, Consensus, Remote, Jobs, Metrics, Settings, Guard, Clock, logger);
-        Membership = new PeersetService(Consensus, SelfPeer, Daemon, Remote, Metrics, Remover, TimeProvider.System);
-        Parts = new ClusterServiceDependencies(Consensus, Operations, Planner, Status, Listing, Membership, SelfPeer, Alerts, Readiness, Settings);
+
+        // A later registration replaces an earlier one.
+        IServiceCollection services = new ServiceCollection();
+        services.AddFeatures(new Identity(PrivateKey.GenerateEd25519()), Settings);
+        services.Add(new ServiceDescriptor(typeof(PeerId), self));
+        services.AddSingleton(Consensus).AddSingleton(Metrics).AddSingleton(Remote).AddSingleton(new JobStore(Database));
+        services.AddSingleton<TimeProvider>(Clock).AddSingleton(new Random(1));
+        services.AddSingleton<ILogger>(NullLogger.Instance).AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
+        services.AddSingleton<IPinTracker>(Tracker).AddSingleton<IIpfsConnector>(Daemon).AddSingleton<IClusterDagReader>(Daemon);
+        services.AddSingleton<ICopyCensus>(Copies).AddSingleton<IMovePeers>(Copies).AddSingleton<ICopyConfirmer>(Copies);
+        services.AddSingleton<INetworkView>(new FixedNetworkView(this, self));
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LoweringPlanner>(provider, IPinTracker (PeerId _) => Tracker));
+        services.AddSingleton<IExpiryClock>(new LaggingMajority(this));
+        replace?.Invoke(services);
+        _services = services.BuildServiceProvider();
     }
 
     public static PeerId Self { get; } = Id(0);
@@ -71,9 +71,9 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public IRemotePeers Remote { get; }
 
-    public AlertList Alerts { get; } = new();
+    public AlertList Alerts => Get<AlertList>();
 
-    public Readiness Readiness { get; } = new();
+    public Readiness Readiness => Get<Readiness>();
 
     public ClusterOptions Settings { get; }
 
@@ -85,42 +85,40 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public MetricCache Metrics { get; }
 
-    public PinPlanner Planner { get; }
+    public PinPlanner Planner => Get<PinPlanner>();
 
-    public UnpinPlanner Unpins { get; }
+    public UnpinPlanner Unpins => Get<UnpinPlanner>();
 
-    public PinOperations Operations { get; }
+    public PinOperations Operations => Get<PinOperations>();
 
-    public LocalPeer SelfPeer { get; }
+    public LocalPeer SelfPeer => Get<LocalPeer>();
 
-    public GlobalStatus Status { get; }
+    public GlobalStatus Status => Get<GlobalStatus>();
 
-    public GlobalStatusListing Listing { get; }
+    public GlobalStatusListing Listing => Get<GlobalStatusListing>();
 
-    public ClosestPeerSelector Responsibility { get; }
+    public ClosestPeerSelector Responsibility => Get<ClosestPeerSelector>();
 
     public FakeCopies Copies { get; }
 
-    public PlacementContext Placement { get; }
+    public PlacementReader Placement => Get<PlacementReader>();
 
-    public FaultClock Faults { get; }
+    public FaultClock Faults => Get<FaultClock>();
 
-    public DepartureGuard Guard { get; }
+    public DepartureGuard Guard => Get<DepartureGuard>();
 
-    public PeerRepinner Repinner { get; }
+    public PeerRepinner Repinner => _services.GetServices<IJobHandler>().OfType<PeerRepinner>().Single();
 
-    public IExpiryClock ExpiryClock { get; }
+    public IExpiryClock ExpiryClock => Get<IExpiryClock>();
 
-    public JobRunner Jobs { get; }
+    public JobRunner Jobs => Get<JobRunner>();
 
-    public PeerRemover Remover { get; }
+    public PeerRemover Remover => Get<PeerRemover>();
 
     /// <summary>Lead of this peer's clock over those of the others.</summary>
     public TimeSpan ClockLead { get; set; }
 
-    public PeersetService Membership { get; }
-
-    public ClusterServiceDependencies Parts { get; }
+    public PeersetService Membership => Get<PeersetService>();
 
     public static PeerId Id(int number) => PeerId.FromBytes([0, 36, 8, 1, 0x12, 32, .. new byte[28], .. BitConverter.GetBytes(number)]);
 
@@ -129,6 +127,13 @@ internal sealed class TestPeer : IAsyncDisposable
     public static Pin Request(int number, PinOptions? options = null) => Pin.WithOptions(Cid(number), options ?? new PinOptions());
 
     public static PinOptions Factors(int minimum, int maximum) => new() { Replication = new ReplicationFactors(minimum, maximum) };
+
+    /// <summary>Returns the peer's one instance of a part.</summary>
+    public T Get<T>()
+        where T : notnull => _services.GetRequiredService<T>();
+
+    /// <summary>Creates a further instance of a part, as after a restart. The arguments replace the peer's parts of their types.</summary>
+    public T Create<T>(params object[] arguments) => ActivatorUtilities.CreateInstance<T>(_services, arguments);
 
     public Task<Pin> PinAsync(Pin pin) => Operations.PinAsync(PinScope.All, pin, CancellationToken.None).AsTask();
 
@@ -151,7 +156,7 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Jobs.DisposeAsync();
+        await _services.DisposeAsync();
         await Consensus.DisposeAsync();
         Database.Dispose();
         Directory.Delete(_folder, recursive: true);
@@ -161,5 +166,16 @@ internal sealed class TestPeer : IAsyncDisposable
     {
         public Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken) =>
             Task.FromResult<GoTime?>(GoTime.FromDateTimeOffset(peer.Clock.GetUtcNow() - peer.ClockLead));
+    }
+
+    private sealed class FixedNetworkView(TestPeer peer, PeerId self) : INetworkView
+    {
+        public IReadOnlyList<Multiaddr> Addresses => [Multiaddr.Parse($"/ip4/127.0.0.1/tcp/9096/p2p/{self}")];
+
+        public TimeSpan ClockLead => peer.ClockLead;
+
+        public Task<bool> NamesPeers => Task.FromResult(false);
+
+        public bool HasAnnounced(PeerId member, StateOperationKind kind) => true;
     }
 }

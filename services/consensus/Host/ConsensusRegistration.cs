@@ -60,7 +60,6 @@ internal static class ConsensusRegistration
         });
         if (settings.LeaveOnShutdown)
             parts.AddSingleton<IStopPreparation>(p => p.GetRequiredService<ClusterLeaver>());
-        parts.AddSingleton<ClusterServiceDependencies>();
         parts.AddSingleton<PeerRpcDependencies>();
 
         // Started in this order and stopped in the reverse one: the state is the last to go.
@@ -83,7 +82,7 @@ internal static class ConsensusRegistration
             service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<PeeringManager>().Metrics,
             p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>())
         {
-            IsWithheld = p.GetRequiredService<PlacementContext>().IsWithheld,
+            IsWithheld = p.GetRequiredService<PlacementReader>().IsWithheld,
         });
         parts.AddHostedService(p => new MonitorWatcher(
             service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<MetricCache>(), p.GetRequiredService<AlertHandler>(),

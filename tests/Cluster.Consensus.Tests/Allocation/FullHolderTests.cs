@@ -1,3 +1,4 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Model;
 using Libp2p;
@@ -79,7 +80,7 @@ public sealed class FullHolderTests : IAsyncLifetime
     {
         var trusting = _peer.Placement.CreateView() with { IsReliable = static _ => true };
         var view = trusting with { Repairs = true, IsRemoved = peer => peer == Id(number) };
-        return ReplicaPlanner.Plan((await _peer.Placement.CountAsync([Cid(1)], default))[Cid(1)], view)!.Write.Allocations;
+        return ReplicaPlanner.Plan((await _peer.Copies.CountAsync([Cid(1)], default))[Cid(1)], view)!.Write.Allocations;
     }
 
     private void Ping(string value) =>

@@ -14,7 +14,7 @@ public sealed class CopyCensusTests : IAsyncLifetime
 
     private FakePeersetConsensus Consensus => (FakePeersetConsensus)_peer.Consensus;
 
-    private CopyCensus Census => new(Consensus, _reports, _peer.Placement.Members, _peer.Metrics, _peer.Settings, _peer.Clock);
+    private CopyCensus Census => _peer.Create<CopyCensus>(_reports);
 
     public Task InitializeAsync()
     {
@@ -157,7 +157,7 @@ public sealed class CopyCensusTests : IAsyncLifetime
     public async Task A_drain_does_not_end_while_the_peer_may_retain_a_last_copy()
     {
         await _peer.ForceAsync(CreatePin(1, 1, 0));
-        var survey = new Cluster.Consensus.Placement.MoveSurvey(_peer.Placement with { Census = Census });
+        var survey = _peer.Create<Cluster.Consensus.Placement.MoveSurvey>(Census, _peer.Create<StopCheckFactory>(Census));
         _reports.Set(0, (1, Waiting));
         _reports.Set(1)[0].Header.MayRetainMore = true;
         Assert.False((await survey.SurveyDrainAsync(TestPeer.Id(1), default)).Settled);

@@ -5,6 +5,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
+using Microsoft.Extensions.DependencyInjection;
 using static Cluster.Consensus.Tests.TestPeer;
 using static Cluster.Contracts.V1.CopyState;
 
@@ -13,15 +14,14 @@ namespace Cluster.Consensus.Tests.Census;
 /// <summary>What the real census, stop check and drain say about pin 1, in CRDT mode with the peers 0 to 2. Peer 2 is to stop.</summary>
 public sealed class StopCheckTests : IAsyncLifetime
 {
-    private readonly TestPeer _peer = new(wrap: static inner => new FakePeersetConsensus(inner, Self));
     private readonly FakeReportSource _reports = new();
-    private readonly PlacementContext _context;
+    private readonly TestPeer _peer;
 
-    public StopCheckTests()
-    {
-        var census = new CopyCensus(_peer.Consensus, _reports, _peer.Placement.Members, _peer.Metrics, _peer.Settings, _peer.Clock);
-        _context = _peer.Placement with { Census = census };
-    }
+    public StopCheckTests() => _peer = new(
+        wrap: static inner => new FakePeersetConsensus(inner, Self),
+        replace: services => services.AddSingleton<ICopyReportSource>(_reports).AddSingleton<ICopyCensus, CopyCensus>());
+
+    private ICopyCensus Census => _peer.Get<ICopyCensus>();
 
     private FakePeersetConsensus Peerset => (FakePeersetConsensus)_peer.Consensus;
 
@@ -31,7 +31,7 @@ public sealed class StopCheckTests : IAsyncLifetime
         Peerset.Trusted.UnionWith(Peerset.Members);
         Array.ForEach([0, 1, 2], peer => _reports.Set(peer));
         _peer.HaveFreeSpace(0, 1, 2);
-        await _context.Members.GetQuorumAsync(default);
+        await _peer.Get<KnownMembers>().GetQuorumAsync(default);
     }
 
     public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
@@ -51,8 +51,8 @@ public sealed class StopCheckTests : IAsyncLifetime
     public async Task A_plan_of_a_drain_and_a_maintenance_have_nothing_hashed()
     {
         await PinAsync();
-        Assert.Equal(1, (await new MoveSurvey(_context).SurveyDrainAsync(Id(2), default)).Confirming);
-        await new PlacementCommands(_context).StartMaintenanceAsync(Id(2), TimeSpan.FromHours(1), default);
+        Assert.Equal(1, (await _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default)).Confirming);
+        await _peer.Get<PlacementCommands>().StartMaintenanceAsync(Id(2), TimeSpan.FromHours(1), default);
         Assert.Empty(_peer.Copies.Requested);
     }
 
@@ -156,7 +156,7 @@ public sealed class StopCheckTests : IAsyncLifetime
         if (!pings)
             _peer.Clock.Advance(TimeSpan.FromHours(2));
         _reports.Errors[Id(1)] = _reports.Errors[Id(2)] = new PeerError(failure, "no report").ToException();
-        var pin = (await _context.CountAsync([Cid(1)], default))[Cid(1)];
+        var pin = (await Census.CountAsync([Cid(1)], default))[Cid(1)];
         Assert.All(pin.Copies, copy => Assert.Equal(expected, copy.State));
         Assert.Equal(Standing.Minority, pin.Standing);
     }
@@ -168,7 +168,7 @@ public sealed class StopCheckTests : IAsyncLifetime
         Array.ForEach([0, 1, 2], peer => _reports.Set(peer, (1, Good)));
         var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _reports.BeforeEach = () => gate.Task;
-        var counts = Enumerable.Range(2, 200).Select(other => _context.CountAsync([Cid(1), Cid(other)], default)).ToList();
+        var counts = Enumerable.Range(2, 200).Select(other => Census.CountAsync([Cid(1), Cid(other)], default)).ToList();
         gate.SetResult();
         Assert.All(await Task.WhenAll(counts), count => Assert.Equal(3, count[Cid(1)].Count.Good));
         Assert.Equal(3 * 5, _reports.Requests.Count);
@@ -184,7 +184,7 @@ public sealed class StopCheckTests : IAsyncLifetime
             began.TrySetResult();
             return gate.Task;
         };
-        var shared = new SharedCount(_context.Census, new CensusQuery());
+        var shared = new SharedCount(Census, new CensusQuery());
         using var cancellation = new CancellationTokenSource();
         var first = shared.TakeAsync(cancellation.Token);
         await began.Task;
@@ -212,23 +212,23 @@ public sealed class StopCheckTests : IAsyncLifetime
     }
 
     private async Task<PinHealth> GetHealthAsync() =>
-        (await _context.Census.TakeAsync(new(), null, default)).Pins.Single(static pins => pins.Value == 1).Key;
+        (await Census.TakeAsync(new(), null, default)).Pins.Single(static pins => pins.Value == 1).Key;
 
     private async Task<string> CheckStopAsync(bool losesIpfsDaemon = true)
     {
-        var check = _context.CreateStopCheck(new StopCheckOptions { HashTimeout = TimeSpan.Zero });
+        var check = _peer.Get<StopCheckFactory>().Create(new StopCheckOptions { HashTimeout = TimeSpan.Zero });
         var summary = await check.CountAsync(new CensusQuery { Leaving = [Id(2)], LosesIpfsDaemons = losesIpfsDaemon }, default);
         return summary.Verifying > 0 ? "verifying" : summary.LastCopies > 0 ? "last copy" : "ok";
     }
 
     private async Task<string> DrainAsync()
     {
-        await _context.SetJobAsync(ClusterJobType.Drain, Id(2), null, default);
+        await _peer.Get<ClusterJobWriter>().SetAsync(ClusterJobType.Drain, Id(2), null, default);
 
         // The check counts the pins that are being verified again, and such a report lists good copies too.
         if (!_peer.Copies.Confirms)
             Array.ForEach([0, 1, 2], peer => _reports.Set(peer, (1, Good)));
-        var survey = new MoveSurvey(_context).SurveyDrainAsync(Id(2), default);
+        var survey = _peer.Get<MoveSurvey>().SurveyDrainAsync(Id(2), default);
         await _peer.Clock.PassUntilAsync(survey, TimeSpan.FromSeconds(1));
         return await survey switch
         {

@@ -1,4 +1,3 @@
-using Cluster.Consensus.Census;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Tests.Placement;
@@ -7,7 +6,9 @@ using Cluster.Hosting.Workers;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
+using Libp2p;
 using static Cluster.Consensus.Tests.TestPeer;
+using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.Events;
 
@@ -47,22 +48,22 @@ public sealed class ObserverTests : IAsyncLifetime
     public async Task A_healing_gives_one_event_also_after_a_restart()
     {
         await _cluster.PinAsync([1, 2]);
-        var healing = new Cluster.Contracts.V1.Healing { Number = 7, Cid = Cid(1).ToByteString(), Damage = "rot" };
+        var healing = new V1.Healing { Number = 7, Cid = Cid(1).ToByteString(), Damage = "rot" };
         var demand = new CopyDemand(Peer.State, Peer.Clock);
         Assert.Empty(await StepAsync(Observe()));
         using var reader = demand.Hold();
         Assert.Equal(["pin.healed p2 rot"], await StepAsync(Observe()));
         Assert.Empty(await StepAsync(Observe()));
 
-        HealingObserver Observe() => new(Peer.Placement, demand, (peer, _, _) =>
-            Task.FromResult(peer == Id(2) ? new Cluster.Contracts.V1.ScrubResponse { Healings = { healing } } : new()));
+        HealingObserver Observe() => Peer.Create<HealingObserver>(demand, (PeerId peer, V1.ScrubRequest _, CancellationToken _) =>
+            Task.FromResult(peer == Id(2) ? new V1.ScrubResponse { Healings = { healing } } : new()));
     }
 
     [Fact]
     public async Task Copies_are_counted_only_for_readers_and_a_returning_one_misses_nothing()
     {
         var demand = new CopyDemand(Peer.State, Peer.Clock);
-        var copies = new CopyObserver(Peer.Placement, demand);
+        var copies = Peer.Create<CopyObserver>(demand);
         await _cluster.PinAsync([1]);
         Assert.Empty(await StepAsync(copies));
         var idle = copies.WaitAsync(default);
@@ -124,12 +125,12 @@ public sealed class ObserverTests : IAsyncLifetime
     [Fact]
     public async Task A_peer_is_away_once_and_back_also_after_a_restart()
     {
-        var peers = new PeerObserver(Peer.Placement);
+        var peers = Peer.Create<PeerObserver>();
         _cluster.Kill(2);
         peers.OnAlert(Id(1));
         peers.OnAlert(Id(2));
         Assert.Equal(["peer.away p2 its pings have stopped"], await StepAsync(peers));
-        peers = new(Peer.Placement);
+        peers = Peer.Create<PeerObserver>();
         peers.OnAlert(Id(2));
         Assert.Empty(await StepAsync(peers));
         Peer.HaveFreeSpace(1, 2);
@@ -140,8 +141,8 @@ public sealed class ObserverTests : IAsyncLifetime
     public async Task Jobs_end_with_one_event_when_their_last_copy_has_arrived()
     {
         var scrub = new Contracts.V1.ScrubResponse { Remaining = 1, Damaged = 2 };
-        var jobs = new JobObserver(Peer.Placement, (_, _, _) => Task.FromResult(scrub));
-        Peer.Placement.Jobs.Removed += jobs.OnJobRemoved;
+        var jobs = Peer.Create<JobObserver>((PeerId _, V1.ScrubRequest _, CancellationToken _) => Task.FromResult(scrub));
+        Peer.State.Jobs.Removed += jobs.OnJobRemoved;
         await _cluster.PinAsync([1]);
         await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         Assert.Empty(await StepAsync(jobs));
@@ -178,7 +179,7 @@ public sealed class ObserverTests : IAsyncLifetime
     {
         var demand = new CopyDemand(Peer.State, Peer.Clock);
         demand.Hold().Dispose();
-        return new(Peer.Placement, demand);
+        return Peer.Create<CopyObserver>(demand);
     }
 
     /// <summary>Makes more steps than any test needs, and returns their events.</summary>

@@ -20,10 +20,9 @@ internal sealed class RpcTestPeer : IAsyncDisposable
         Core = new TestPeer(settings, id: host.Id, remote: Remote, wrap: inner => new FakePeersetConsensus(inner, host.Id));
         Consensus = (FakePeersetConsensus)Core.Consensus;
         Tracker = tracker ?? Core.Tracker;
-        var reports = new PinInfoBuilder(Core.SelfPeer, Core.Metrics, Core.Clock);
-        Status = new GlobalStatus(Consensus, Tracker, Remote, Core.SelfPeer, reports, Core.Daemon, settings, TimeProvider.System);
-        Listing = new GlobalStatusListing(Consensus, Tracker, Remote, Core.SelfPeer, reports, settings);
-        Parts = new PeerRpcDependencies(Core.Consensus, Core.Operations, Tracker, Core.Daemon, Core.SelfPeer, Core.Membership, Core.Status, reports, settings);
+        Status = Core.Create<GlobalStatus>(Tracker);
+        Listing = Core.Create<GlobalStatusListing>(Tracker);
+        Parts = Core.Create<PeerRpcDependencies>(Tracker);
         _endpoint = new PeerRpcServer(host, Parts, served);
     }
 

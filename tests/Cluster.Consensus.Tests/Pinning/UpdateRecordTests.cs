@@ -1,3 +1,4 @@
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.PinningService;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -87,7 +88,7 @@ public sealed class UpdateRecordTests : IAsyncLifetime
         [
             async () => await Requests.AddAsync(PinScope.All, CreateRequest(2), default),
             async () => await Requests.ReplaceAsync(PinScope.All, Cid(2).ToString(), CreateRequest(2), default),
-            async () => await _peer.Placement.Reallocator.CommitAsync([new(NewVersion, [Id(1), Id(2)])], default),
+            async () => await _peer.Get<Reallocator>().CommitAsync([new(NewVersion, [Id(1), Id(2)])], default),
             () => _peer.PinAsync(Request(2, Factors(2, 2) with { Name = "renamed" })),
             () => _peer.PinAsync(Request(2, new PinOptions { PinUpdate = Cid(2) })),
             () => _peer.PinAsync(NewVersion),

@@ -78,7 +78,7 @@ public sealed class MinorityTests : IAsyncLifetime
     {
         await _cluster.PinAsync([4]);
         _cluster.Set(4, CopyState.Absent);
-        var pin = (await _cluster.Peer.Placement.CountAsync([Cid(1)], default))[Cid(1)] with { Standing = answered };
+        var pin = (await _cluster.Peer.Copies.CountAsync([Cid(1)], default))[Cid(1)] with { Standing = answered };
         var move = ReplicaPlanner.Plan(pin, _cluster.Peer.Placement.CreateView());
         Assert.Equal(expected, move is null ? "none" : move.Replaced.Any() ? "replaces" : "adds");
     }

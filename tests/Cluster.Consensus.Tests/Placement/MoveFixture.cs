@@ -1,4 +1,3 @@
-using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Tests.PeerRpc;
 using static Cluster.Consensus.Tests.TestPeer;
@@ -44,17 +43,17 @@ internal sealed class MoveFixture : IAsyncDisposable
 
     public MoveStarter Starter { get; private set; } = null!;
 
-    public PlacementCommands Commands => new(Peer.Placement);
+    public PlacementCommands Commands => Peer.Get<PlacementCommands>();
 
-    public MoveSurvey Survey => new(Peer.Placement);
+    public MoveSurvey Survey => Peer.Get<MoveSurvey>();
 
     /// <summary>Number of changes of the pinset besides the pins of the test.</summary>
     public long Writes => (long)Peer.State.Totals.Sequence - _pins;
 
     public void Restart()
     {
-        var coordinator = new MoveCoordinator(Peer.Placement, Peer.Readiness);
-        (Starter, _finisher) = (new(Peer.Placement, coordinator, Peer.Faults), new(Peer.Placement, coordinator));
+        var coordinator = Peer.Create<MoveCoordinator>();
+        (Starter, _finisher) = (Peer.Create<MoveStarter>(coordinator), Peer.Create<MoveFinisher>(coordinator));
     }
 
     /// <summary>Adds pins, numbered from 1, whose factors are the number of their holders unless a minimum is given.</summary>

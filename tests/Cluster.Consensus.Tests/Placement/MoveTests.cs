@@ -1,4 +1,3 @@
-using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Pinset.SystemRecords;
 using static Cluster.Consensus.Tests.Placement.MoveFixture;

@@ -1,4 +1,3 @@
-using Cluster.Consensus.Census;
 using Cluster.Consensus.Lifetime;
 using Cluster.Consensus.Placement;
 using Microsoft.Extensions.Logging.Abstractions;

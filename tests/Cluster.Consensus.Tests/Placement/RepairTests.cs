@@ -1,4 +1,3 @@
-using Cluster.Consensus.Census;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Placement;
 using Cluster.Contracts;
@@ -14,7 +13,7 @@ public sealed class RepairTests
     public async Task A_dead_peer_is_replaced_at_the_alert_for_its_ping()
     {
         await using var cluster = new MoveFixture(Automatic, 1, 2, 3);
-        var handler = new AlertHandler(cluster.Peer.Placement, cluster.Peer.Alerts, cluster.Peer.Faults);
+        var handler = cluster.Peer.Get<AlertHandler>();
         await cluster.PinAsync([1, 2]);
         cluster.Kill(1, alerts: false);
         foreach (var (metric, holders) in new[] { ("freespace", "1 2"), ("ping", "2 3") })

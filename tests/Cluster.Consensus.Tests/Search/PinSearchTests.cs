@@ -217,7 +217,7 @@ public sealed class PinSearchTests : IAsyncLifetime
     private async Task<V1.SearchPinsResponse> SearchAsync(V1.SearchPinsRequest request, ByteString? token = null)
     {
         using var snapshot = _peer.Consensus.State.CreateSnapshot();
-        var census = new CopyCensus(_peer.Consensus, _reports, _peer.Placement.Members, _peer.Metrics, _peer.Settings, _peer.Clock);
+        var census = _peer.Create<CopyCensus>(_reports);
         request.PageToken = token ?? ByteString.Empty;
         return await new PinSearch(snapshot, request, census, _timeProvider).RunAsync(default);
     }

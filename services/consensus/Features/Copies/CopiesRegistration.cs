@@ -23,6 +23,7 @@ internal static class CopiesRegistration
         services.AddSingleton<LegacyCopyReporter>();
         services.AddSingleton<ICopyReportSource, CopyReportClient>();
         services.AddSingleton<ICopyCensus, CopyCensus>();
+        services.AddSingleton<StopCheckFactory>();
         services.AddSingleton<CopyReportHandler>();
         services.AddPeerStreamHandler(
             CopyReportHandler.Method, static provider => provider.GetRequiredService<CopyReportHandler>().HandleAsync);

@@ -1,9 +1,9 @@
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Peerset;
-using Cluster.Consensus.Placement;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
+using Cluster.Pinset;
 using Libp2p;
 
 namespace Cluster.Consensus.Events;
@@ -17,25 +17,26 @@ internal static class EventsRegistration
         services.AddSingleton<EventFeed>();
         services.AddSingleton<WatchRunner>();
         services.AddWorker<CopyObserver>();
-        services.AddSingleton(static provider => new HealingObserver(
-            provider.GetRequiredService<PlacementContext>(),
-            provider.GetRequiredService<CopyDemand>(),
-            provider.GetRequiredService<ClusterScrubApiService>().ScrubAsync));
+        services.AddSingleton(static provider =>
+        {
+            var scrub = provider.GetRequiredService<ClusterScrubApiService>().ScrubAsync;
+            return ActivatorUtilities.CreateInstance<HealingObserver>(provider, scrub);
+        });
         services.AddWorker<HealingObserver>();
         services.AddWorker(static provider =>
         {
-            var peers = new PeerObserver(provider.GetRequiredService<PlacementContext>());
+            var peers = ActivatorUtilities.CreateInstance<PeerObserver>(provider);
             provider.GetRequiredService<AlertHandler>().Alerted += peers.OnAlert;
             return peers;
         });
         services.AddWorker(static provider =>
         {
             var scrubs = provider.GetRequiredService<ClusterScrubApiService>();
-            var healings = provider.GetRequiredService<HealingObserver>();
-            var jobs = new JobObserver(provider.GetRequiredService<PlacementContext>(), healings.FollowScrubAsync);
+            var followScrub = provider.GetRequiredService<HealingObserver>().FollowScrubAsync;
+            var jobs = ActivatorUtilities.CreateInstance<JobObserver>(provider, followScrub);
             scrubs.Started += jobs.OnScrubStarted;
             provider.GetRequiredService<JobRunner>().Completed += jobs.OnCompleted;
-            provider.GetRequiredService<PlacementContext>().Jobs.Removed += jobs.OnJobRemoved;
+            provider.GetRequiredService<PinStore>().Jobs.Removed += jobs.OnJobRemoved;
             return jobs;
         });
         services.AddSingleton(provider => new WebhookSender(identity.Key, provider.GetRequiredService<TimeProvider>()));

@@ -2,6 +2,7 @@ using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
 using Grpc.Core;
@@ -12,16 +13,16 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>The contract <c>FiguresService</c>.</summary>
 public sealed class FiguresApiService(
-    PlacementContext placement, PeerFiguresReader reader, PinPlanner planner, PinOperations pins, PeersetService peerset,
-    ExpiryDiagnosis expiry) : V1.FiguresService.FiguresServiceBase
+    IConsensus consensus, IPinAllocator allocator, PlacementReader placement, PeerFiguresReader reader, PinPlanner planner,
+    PinOperations pins, PeersetService peerset, ExpiryDiagnosis expiry) : V1.FiguresService.FiguresServiceBase
 {
     /// <inheritdoc/>
     public override async Task<V1.GetFiguresResponse> GetFigures(V1.GetFiguresRequest request, ServerCallContext context) =>
         new V1.GetFiguresResponse
         {
             Peers = { await reader.ReadAsync(context.CancellationToken) },
-            Pins = placement.Consensus.State.Totals.Count,
-            Consensus = placement.Consensus.Kind,
+            Pins = consensus.State.Totals.Count,
+            Consensus = consensus.Kind,
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(context.CancellationToken) },
             ExpiryObstacle = await expiry.RunAsync(context.CancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
         };
@@ -41,7 +42,7 @@ public sealed class FiguresApiService(
 
     private IReadOnlyList<PeerId> Allocate(PinOptions options)
     {
-        var (view, metrics) = (placement.CreateView(), placement.Allocator.GetMetrics());
+        var (view, metrics) = (placement.CreateView(), allocator.GetMetrics());
         PeerId[] candidates = [.. metrics.Peers.Where(view.CanReceive)];
         var request = new AllocationRequest(options.Replication) { Priority = options.UserAllocations ?? [], Eligible = view.CanReceive };
         return candidates.Length < options.Replication.Minimum ? candidates : Allocator.Allocate(request, metrics, Random.Shared);

@@ -1,6 +1,8 @@
 using Cluster.Consensus.Clients;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
@@ -11,7 +13,8 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>Collects space and counts of all peers. Thread-safe.</summary>
 public sealed class PeerFiguresReader(
-    PlacementContext placement, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote)
+    IConsensus consensus, KnownMembers knownMembers, MetricCache metrics, PlacementReader placement, ClusterOptions options,
+    TimeProvider timeProvider, LocalPeer local, IPeerCalls calls, IIpfsConnector ipfs, IRemotePeers remote)
 {
     private const string TagPrefix = "tag:";
     private const int MaxListedAddresses = 3;
@@ -20,19 +23,19 @@ public sealed class PeerFiguresReader(
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AbsenceTtl = TimeSpan.FromDays(1);
 
-    private readonly SlowPeers _slowPeers = new(placement.Time);
+    private readonly SlowPeers _slowPeers = new(timeProvider);
     private volatile Dictionary<PeerId, V1.RepoStatResponse> _lastSpace = [];
 
     /// <summary>Returns a peer with its last known name.</summary>
     public V1.NamedPeer GetName(PeerId peer) =>
-        new() { Id = peer.ToByteString(), Name = Cut(peer == local.Id ? local.Name : placement.Metrics.PingOf(peer).PeerName) };
+        new() { Id = peer.ToByteString(), Name = Cut(peer == local.Id ? local.Name : metrics.PingOf(peer).PeerName) };
 
     /// <summary>Returns the figures of the members, of allocated peers and of those that went away lately.</summary>
     public async Task<V1.PeerFigures[]> ReadAsync(CancellationToken cancellationToken)
     {
-        var (lastSeen, live) = (placement.Metrics.GetLastSeen(), placement.GetLivePeers());
-        var tags = placement.Options.AllocateBy.Where(name => name.StartsWith(TagPrefix, StringComparison.Ordinal))
-            .SelectMany(placement.Metrics.Latest).ToLookup(metric => metric.Peer);
+        var (lastSeen, live) = (metrics.GetLastSeen(), placement.GetLivePeers());
+        var tags = options.AllocateBy.Where(name => name.StartsWith(TagPrefix, StringComparison.Ordinal))
+            .SelectMany(metrics.Latest).ToLookup(metric => metric.Peer);
         var all = await Task.WhenAll((await GetPeersAsync(lastSeen, cancellationToken)).Select(async peer =>
         {
             var figures = new V1.PeerFigures
@@ -42,7 +45,7 @@ public sealed class PeerFiguresReader(
                 Error = "it sends no pings",
                 Local = peer == local.Id,
                 LastSeen = lastSeen.TryGetValue(peer, out var time) ? time.ToMessage() : null,
-                IpfsPeerId = Cut(placement.Metrics.PingOf(peer).IpfsId),
+                IpfsPeerId = Cut(metrics.PingOf(peer).IpfsId),
                 Space = _lastSpace.GetValueOrDefault(peer),
             };
             foreach (var tag in tags[peer])
@@ -58,9 +61,9 @@ public sealed class PeerFiguresReader(
     /// <summary>Returns some addresses of the cluster that the local peer was told to join, unless it has met another peer.</summary>
     public async Task<IEnumerable<string>> GetUnjoinedAddressesAsync(CancellationToken cancellationToken)
     {
-        var known = await placement.Members.GetQuorumAsync(cancellationToken);
-        var met = placement.Metrics.GetLastSeen().Keys.Concat(known.Members);
-        return met.Any(peer => peer != local.Id) ? [] : placement.Options.JoinAddresses.Take(MaxListedAddresses);
+        var known = await knownMembers.GetQuorumAsync(cancellationToken);
+        var met = metrics.GetLastSeen().Keys.Concat(known.Members);
+        return met.Any(peer => peer != local.Id) ? [] : options.JoinAddresses.Take(MaxListedAddresses);
     }
 
     // The texts of one peer must not make the response too large for all.
@@ -68,13 +71,11 @@ public sealed class PeerFiguresReader(
 
     private async Task<HashSet<PeerId>> GetPeersAsync(Dictionary<PeerId, DateTimeOffset> lastSeen, CancellationToken cancellationToken)
     {
-        var consensus = placement.Consensus;
-
         // In CRDT mode a dead peer drops out of the peerset, and pins on all peers name no allocations.
-        var recent = lastSeen.Where(seen => placement.Time.GetUtcNow() - seen.Value < AbsenceTtl).Select(seen => seen.Key)
+        var recent = lastSeen.Where(seen => timeProvider.GetUtcNow() - seen.Value < AbsenceTtl).Select(seen => seen.Key)
             .Where(peer => consensus.IsMember(peer) && consensus.IsTrusted(peer) && placement.FindJob(ClusterJobType.Drain, peer) is null);
         var members = await consensus.PeersAsync(cancellationToken);
-        var known = await placement.Members.GetQuorumAsync(cancellationToken);
+        var known = await knownMembers.GetQuorumAsync(cancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
         return [local.Id, .. members, .. known.Members, .. snapshot.GetAllocatedPeers(), .. recent];
     }
@@ -85,7 +86,7 @@ public sealed class PeerFiguresReader(
         var errors = await Task.WhenAll(
             CallAsync(async ended => figures.Counts = await RequestCountsAsync(peer, ended), cancellationToken),
             CallAsync(async ended => figures.Space = await daemon.RepoStatAsync(ended), cancellationToken));
-        var ping = placement.Metrics.PingOf(peer);
+        var ping = metrics.PingOf(peer);
         var (presence, error) = PresenceRule.Apply(errors[0], errors[1], ping.IsDaemonDown || ping.HasNoDaemon);
         var hasTimedOut = presence == PeerPresence.Unreachable && (errors[0] ?? errors[1]) is { InnerException: TimeoutException };
         if (_slowPeers.IsExcused(peer, hasTimedOut && placement.GetLivePeers().Contains(peer)))
@@ -100,7 +101,7 @@ public sealed class PeerFiguresReader(
 
     private async Task<ClusterException?> CallAsync(Func<CancellationToken, Task> call, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(PeerTimeout, placement.Time, cancellationToken);
+        using var deadline = new Deadline(PeerTimeout, timeProvider, cancellationToken);
         try
         {
             await call(deadline.Token);

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -9,7 +10,8 @@ namespace Cluster.Consensus.Peerset;
 /// Records alerts, and reports a peer whose pings stopped as dead. Every alert is handled, whatever happened to earlier ones; v1.1.6's handler ends with the
 /// first alert while repinning is disabled. The metrics of a peer that was removed from the peerset end, too, but that is no reason for an alert.
 /// </summary>
-public sealed class AlertHandler(PlacementContext context, AlertList alerts, FaultClock faults)
+public sealed class AlertHandler(
+    IConsensus consensus, PlacementReader placement, ClusterOptions options, ILogger logger, AlertList alerts, FaultClock faults)
 {
     /// <summary>Occurs for each alert about a member, also on a follower.</summary>
     public event Action<PeerId>? Alerted;
@@ -17,22 +19,22 @@ public sealed class AlertHandler(PlacementContext context, AlertList alerts, Fau
     /// <summary>Handles one alert. Repinning runs in the background.</summary>
     public void Handle(V1.Alert alert)
     {
-        if (!PeerId.TryFromBytes(alert.Metric.Peer.Span, out var peer, out _) || !context.Consensus.IsMember(peer))
+        if (!PeerId.TryFromBytes(alert.Metric.Peer.Span, out var peer, out _) || !consensus.IsMember(peer))
             return;
         Alerted?.Invoke(peer);
-        if (context.Options.FollowerMode)
+        if (options.FollowerMode)
             return;
 
         // A draining peer withholds metrics on purpose.
         var isPing = alert.Metric.Name == "ping";
-        if (!isPing && context.FindJob(ClusterJobType.Drain, peer) is not null)
+        if (!isPing && placement.FindJob(ClusterJobType.Drain, peer) is not null)
             return;
-        ClusterLog.MetricAlert(context.Logger, alert.Metric.Name, peer);
+        ClusterLog.MetricAlert(logger, alert.Metric.Name, peer);
         alerts.Add(alert);
         if (!isPing)
             return;
         faults.OnAlert(peer);
-        if (context.Options.DisableRepinning)
-            ClusterLog.RepinningDisabled(context.Logger, peer);
+        if (options.DisableRepinning)
+            ClusterLog.RepinningDisabled(logger, peer);
     }
 }

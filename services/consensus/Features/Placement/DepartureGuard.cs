@@ -1,4 +1,6 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Replication;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
@@ -7,7 +9,9 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Keeps a peer from taking the last copy of a pin out of the cluster. Thread-safe.</summary>
-public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
+public sealed class DepartureGuard(
+    PeerId localPeer, IConsensus consensus, MetricCache metrics, StopCheckFactory stopChecks, PlacementReader placement,
+    ClusterJobWriter jobWriter, ClusterOptions options, TimeProvider timeProvider, ILogger logger, MoveSurvey survey)
 {
     /// <summary>Time for the drain at shutdown.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(30);
@@ -17,24 +21,23 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
     /// <summary>Time for which a removal waits although no further copy gets verified.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
 
-    private bool Drains => context.Options is { DisableRepinning: false, FollowerMode: false };
+    private bool Drains => options is { DisableRepinning: false, FollowerMode: false };
 
     /// <summary>Drains a live member if repinning is on. If that cannot save every last copy, nothing is moved.</summary>
     /// <exception cref="ClusterException">The peer holds a last copy, or its drain was cancelled.</exception>
     public async Task PrepareRemovalAsync(PeerId peer, CancellationToken cancellationToken)
     {
         // The consensus has its own response to these.
-        var consensus = context.Consensus;
         if (!consensus.HasExplicitPeerset || !consensus.IsMember(peer) || (await consensus.PeersAsync(cancellationToken)).Count == 1)
             return;
         await consensus.SynchronizeAsync(cancellationToken);
-        if (Drains && context.Metrics.IsServing(peer))
+        if (Drains && metrics.IsServing(peer))
         {
             var report = await survey.SurveyDepartureAsync(peer, cancellationToken);
             ThrowIfAny(peer, report.BlockedLastCopies);
             if (!IsMoved(report))
             {
-                await context.SetJobAsync(ClusterJobType.Drain, peer, null, cancellationToken);
+                await jobWriter.SetAsync(ClusterJobType.Drain, peer, null, cancellationToken);
                 await consensus.SynchronizeAsync(cancellationToken);
                 if (!(await WaitAsync(peer, static report => !report.Ordered || IsMoved(report), cancellationToken)).Ordered)
                     throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"{peer} stays a member: its drain was cancelled");
@@ -50,29 +53,29 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
     public async Task<long> PrepareLeaveAsync(CancellationToken cancellationToken)
     {
         // The others do not report their copies to a follower.
-        if (context.Options.FollowerMode)
+        if (options.FollowerMode)
             return 0;
-        var local = context.LocalPeer;
-        using var deadline = new Deadline(LeaveTimeout, context.Time, cancellationToken);
+        var local = localPeer;
+        using var deadline = new Deadline(LeaveTimeout, timeProvider, cancellationToken);
         try
         {
-            await context.Consensus.SynchronizeAsync(deadline.Token);
+            await consensus.SynchronizeAsync(deadline.Token);
             if (Drains && !IsFetched(await survey.SurveyDepartureAsync(local, deadline.Token)))
             {
                 // It expires, so that a peer that is killed now does not come back drained.
-                if (context.FindJob(ClusterJobType.Drain, local) is null)
-                    await context.SetJobAsync(ClusterJobType.Drain, local, LeaveTimeout, deadline.Token);
+                if (placement.FindJob(ClusterJobType.Drain, local) is null)
+                    await jobWriter.SetAsync(ClusterJobType.Drain, local, LeaveTimeout, deadline.Token);
                 await WaitAsync(local, IsFetched, deadline.Token);
             }
         }
         catch (OperationCanceledException) when (deadline.HasExpired)
         {
-            PlacementLog.DrainIncomplete(context.Logger, LeaveTimeout.TotalSeconds);
+            PlacementLog.DrainIncomplete(logger, LeaveTimeout.TotalSeconds);
         }
 
         var lastCopies = (await CheckStopAsync(local, TimeSpan.Zero, cancellationToken)).LastCopies;
-        if (context.Jobs.All.Any(job => job is { Type: ClusterJobType.Drain, Until: not null } && job.Peer == local))
-            await context.RemoveJobAsync(ClusterJobType.Drain, local, cancellationToken);
+        if (consensus.State.Jobs.All.Any(job => job is { Type: ClusterJobType.Drain, Until: not null } && job.Peer == local))
+            await jobWriter.RemoveAsync(ClusterJobType.Drain, local, cancellationToken);
         return lastCopies;
 
         // Confirmations take release_delay, which is longer than a shutdown. The others make the second writes.
@@ -82,8 +85,8 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
     /// <summary>Removes the jobs of a departed peer, so that it takes copies if it joins again.</summary>
     public async Task ForgetAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        await context.RemoveJobAsync(ClusterJobType.Drain, peer, cancellationToken);
-        await context.RemoveJobAsync(ClusterJobType.Maintenance, peer, cancellationToken);
+        await jobWriter.RemoveAsync(ClusterJobType.Drain, peer, cancellationToken);
+        await jobWriter.RemoveAsync(ClusterJobType.Maintenance, peer, cancellationToken);
     }
 
     private static void ThrowIfAny(PeerId peer, long lastCopies)
@@ -98,23 +101,23 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
 
     /// <summary>A departure ends the cluster peer, but not an IPFS daemon that it shares with another one.</summary>
     private Task<CensusSummary> CheckStopAsync(PeerId peer, TimeSpan waited, CancellationToken cancellationToken) =>
-        context.CreateStopCheck(new StopCheckOptions { Waited = waited })
+        stopChecks.Create(new StopCheckOptions { Waited = waited })
             .CountAsync(new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false, Refresh = true }, cancellationToken);
 
     /// <summary>Waits until every pin of the peer has a confirmed copy elsewhere, for as long as the others make progress.</summary>
     private async Task VerifyOtherCopiesAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var began = context.Time.GetTimestamp();
+        var began = timeProvider.GetTimestamp();
         var (fewest, progressAt) = (long.MaxValue, began);
         while (true)
         {
-            var check = await CheckStopAsync(peer, context.Time.GetElapsedTime(began), cancellationToken);
+            var check = await CheckStopAsync(peer, timeProvider.GetElapsedTime(began), cancellationToken);
             ThrowIfAny(peer, check.LastCopies - check.Verifying);
             if (check.Verifying == 0)
                 return;
             if (check.Verifying < fewest)
-                (fewest, progressAt) = (check.Verifying, context.Time.GetTimestamp());
-            if (context.Time.GetElapsedTime(progressAt) >= StallTimeout)
+                (fewest, progressAt) = (check.Verifying, timeProvider.GetTimestamp());
+            if (timeProvider.GetElapsedTime(progressAt) >= StallTimeout)
             {
                 throw new ClusterException(
                     ClusterErrorKind.FailedPrecondition,
@@ -128,11 +131,11 @@ public sealed class DepartureGuard(PlacementContext context, MoveSurvey survey)
     {
         while (true)
         {
-            var started = context.Time.GetTimestamp();
+            var started = timeProvider.GetTimestamp();
             var report = await survey.SurveyDepartureAsync(peer, cancellationToken);
             if (isEnough(report))
                 return report;
-            await Task.Delay(MinPollInterval + (context.Time.GetElapsedTime(started) * 4), context.Time, cancellationToken);
+            await Task.Delay(MinPollInterval + (timeProvider.GetElapsedTime(started) * 4), timeProvider, cancellationToken);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
@@ -8,7 +9,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>The contract <c>PlacementService</c>, whose released messages call a job an order.</summary>
-public sealed class PlacementApiService(PlacementContext placement, PlacementCommands commands, MoveSurvey survey)
+public sealed class PlacementApiService(
+    IConsensus consensus, TimeProvider timeProvider, PlacementCommands commands, MoveSurvey survey)
     : V1.PlacementService.PlacementServiceBase
 {
     /// <inheritdoc/>
@@ -34,8 +36,8 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
     public override async Task<V1.ListOrdersResponse> ListOrders(V1.ListOrdersRequest request, ServerCallContext context)
     {
         if (!request.Local)
-            await placement.Consensus.SynchronizeAsync(context.CancellationToken);
-        var entries = placement.Jobs.All.Where(job => job.IsActive(placement.Time.GetUtcNow()))
+            await consensus.SynchronizeAsync(context.CancellationToken);
+        var entries = consensus.State.Jobs.All.Where(job => job.IsActive(timeProvider.GetUtcNow()))
             .Select(static job => new V1.ListOrdersResponse.Types.Entry
             {
                 Order = new V1.PlacementOrder { Type = (V1.OrderType)job.Type, Peer = job.Peer.ToByteString() },
@@ -56,7 +58,7 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
     /// <inheritdoc/>
     public override async Task<V1.SurveyMovesResponse> SurveyMoves(V1.SurveyMovesRequest request, ServerCallContext context)
     {
-        await placement.Consensus.SynchronizeAsync(context.CancellationToken);
+        await consensus.SynchronizeAsync(context.CancellationToken);
         return new V1.SurveyMovesResponse { Report = await SurveyAsync(request, context.CancellationToken) };
     }
 
@@ -72,7 +74,7 @@ public sealed class PlacementApiService(PlacementContext placement, PlacementCom
     {
         if (!request.Cid.IsEmpty)
         {
-            return placement.Consensus.State.Contains(request.Cid.ToCid())
+            return consensus.State.Contains(request.Cid.ToCid())
                 ? survey.SurveyPinAsync(request.Cid.ToCid(), cancellationToken)
                 : throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
         }

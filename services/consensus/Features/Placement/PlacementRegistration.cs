@@ -11,7 +11,12 @@ internal static class PlacementRegistration
     public static void AddPlacement(this IServiceCollection services)
     {
         services.AddSingleton<IMovePeers, MovePeers>();
-        services.AddSingleton<PlacementContext>();
+        services.AddSingleton<PlacementReader>();
+        services.AddSingleton<ClusterJobWriter>();
+        services.AddSingleton<MoveCommitter>();
+
+        // A rebalancer holds the queue of the starter that owns it.
+        services.AddTransient<Rebalancer>();
         services.AddSingleton<FaultClock>();
         services.AddSingleton<MoveCoordinator>();
         services.AddSingleton<MoveStarter>();

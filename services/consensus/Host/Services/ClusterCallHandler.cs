@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Status;
 using Cluster.Contracts;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Telemetry;
@@ -13,7 +14,7 @@ namespace Cluster.Consensus.Services;
 /// <summary>
 /// Handles batches of calls. The writes of a batch are one commit, and commits of all streams that are waiting share an fsync.
 /// </summary>
-internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Caller? streamCaller, ILogger logger)
+internal sealed class ClusterCallHandler(PinOperations operations, GlobalStatus statuses, V1.Caller? streamCaller, ILogger logger)
 {
     /// <summary>
     /// Number of calls of a stream without a result from which on no further batch is read. Results count until they are sent, so that
@@ -29,7 +30,7 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Ca
     /// <summary>Handles the calls of a batch. Each gets one result, which may be an error.</summary>
     public async Task HandleAsync(RepeatedField<V1.Call> calls, BatchResultQueue<V1.CallResult> results, CancellationToken cancellationToken)
     {
-        var writes = parts.Operations.BeginBatch();
+        var writes = operations.BeginBatch();
         var written = new List<V1.CallResult>();
         List<Activity>? spans = null;
         List<Task>? others = null;
@@ -45,8 +46,8 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Ca
                     case V1.Call.CallOneofCase.Pin or V1.Call.CallOneofCase.Unpin:
                         var span = StartWrite(call, ref spans);
                         var planning = call.CallCase == V1.Call.CallOneofCase.Pin
-                            ? PlanPinAsync(parts.Operations, scope, call.Pin, cancellationToken)
-                            : parts.Operations.PlanUnpinAsync(scope, call.Unpin.Cid.ToCid(), cancellationToken);
+                            ? PlanPinAsync(operations, scope, call.Pin, cancellationToken)
+                            : operations.PlanUnpinAsync(scope, call.Unpin.Cid.ToCid(), cancellationToken);
                         if (planning.IsCompletedSuccessfully)
                             written.Add(AddWrite(writes, scope, call.Id, planning.Result, span));
                         else
@@ -54,8 +55,8 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Ca
                         break;
                     case V1.Call.CallOneofCase.Allocation:
                         var finding = call.Allocation.OwnClaim
-                            ? parts.Operations.FindClaimAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken)
-                            : parts.Operations.FindAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken);
+                            ? operations.FindClaimAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken)
+                            : operations.FindAsync(scope, call.Allocation.Cid.ToCid(), cancellationToken);
                         if (finding.IsCompletedSuccessfully)
                             results.Add(CreateAllocation(call.Id, finding.Result));
                         else
@@ -124,7 +125,7 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Ca
     private async Task<V1.CallResult> WriteAsync(
         PinScope scope, ValueTask<PlannedWrite> planning, string? span, CancellationToken cancellationToken)
     {
-        var batch = parts.Operations.BeginBatch();
+        var batch = operations.BeginBatch();
         var result = AddWrite(batch, scope, 0, await planning, span);
         await batch.CommitAsync(cancellationToken);
         return result;
@@ -141,13 +142,13 @@ internal sealed class ClusterCallHandler(ClusterServiceDependencies parts, V1.Ca
     private async Task<V1.CallResult> StatusAsync(PinScope scope, V1.Call call, CancellationToken cancellationToken)
     {
         using var span = Tracing.Continue("cluster/Status", call.TraceParent);
-        return new() { Status = await parts.Status.StatusAsync(scope, call.Status.Cid.ToCid(), call.Status.Local, cancellationToken) };
+        return new() { Status = await statuses.StatusAsync(scope, call.Status.Cid.ToCid(), call.Status.Local, cancellationToken) };
     }
 
     private async Task<V1.CallResult> RecoverAsync(PinScope scope, V1.Call call, CancellationToken cancellationToken)
     {
         using var span = Tracing.Continue("cluster/Recover", call.TraceParent);
-        return new() { Status = await parts.Status.RecoverAsync(scope, call.Recover.Cid.ToCid(), call.Recover.Local, cancellationToken) };
+        return new() { Status = await statuses.RecoverAsync(scope, call.Recover.Cid.ToCid(), call.Recover.Local, cancellationToken) };
     }
 
     /// <summary>Starts the span of a write, which ends when the writes of the batch are committed. Returns its context.</summary>

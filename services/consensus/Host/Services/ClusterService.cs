@@ -16,30 +16,29 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Services;
 
-/// <summary>Dependencies of the cluster service.</summary>
-public sealed record ClusterServiceDependencies(
-    IConsensus Consensus,
-    PinOperations Operations,
-    PinPlanner Planner,
-    GlobalStatus Status,
-    GlobalStatusListing Listing,
-    PeersetService Membership,
-    LocalPeer Self,
-    AlertList Alerts,
-    Readiness Readiness,
-    ClusterOptions Settings);
-
 /// <summary>Implements <c>ipfscluster.v1.Cluster</c>.</summary>
 [BindServiceMethod(typeof(ClusterBinding), nameof(ClusterBinding.BindService))]
-public class ClusterService(ClusterServiceDependencies parts, PeeringManager peering, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
+public class ClusterService(
+    IConsensus consensus,
+    PinOperations operations,
+    PinPlanner planner,
+    GlobalStatus statuses,
+    GlobalStatusListing listing,
+    PeersetService membership,
+    LocalPeer self,
+    AlertList alerts,
+    Readiness readiness,
+    PeeringManager peering,
+    IHostApplicationLifetime lifetime,
+    ILoggerFactory loggers)
     : V1.Cluster.ClusterBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
-    private readonly PinEditor _editor = new(parts.Operations);
+    private readonly PinEditor _editor = new(operations);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
-        parts.Self.DescribeAsync(context.CancellationToken).AsTask();
+        self.DescribeAsync(context.CancellationToken).AsTask();
 
     /// <summary>See the contract.</summary>
     public override Task<V1.VersionResponse> Version(V1.Empty request, ServerCallContext context) =>
@@ -53,7 +52,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
             try
             {
                 using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
-                await parts.Readiness.WhenReady.WaitAsync(ending.Token);
+                await readiness.WhenReady.WaitAsync(ending.Token);
             }
             catch (OperationCanceledException)
             {
@@ -61,25 +60,25 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
             }
         }
 
-        return new V1.ReadyResponse { Ready = parts.Readiness.IsReady, WaitingFor = parts.Readiness.WaitingFor };
+        return new V1.ReadyResponse { Ready = readiness.IsReady, WaitingFor = readiness.WaitingFor };
     }
 
     /// <summary>See the contract.</summary>
     public override async Task Peers(
         V1.PeersRequest request, IServerStreamWriter<V1.PeersResponse> responseStream, ServerCallContext context)
     {
-        await foreach (var peer in parts.Membership.DescribeAllAsync(context.CancellationToken))
+        await foreach (var peer in membership.DescribeAllAsync(context.CancellationToken))
             await responseStream.WriteAsync(new V1.PeersResponse { Peers = { peer } }, context.CancellationToken);
     }
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> PeerAdd(V1.PeerAddRequest request, ServerCallContext context) =>
-        parts.Membership.AddAsync(request.Peer.ToPeerId(), context.CancellationToken);
+        membership.AddAsync(request.Peer.ToPeerId(), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Empty> PeerRemove(V1.PeerRemoveRequest request, ServerCallContext context)
     {
-        await parts.Membership.RemoveAsync(request.Peer.ToPeerId(), context.CancellationToken, request.Force);
+        await membership.RemoveAsync(request.Peer.ToPeerId(), context.CancellationToken, request.Force);
         return new V1.Empty();
     }
 
@@ -94,8 +93,8 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     public override async Task<V1.Pin> Pin(V1.PinRequest request, ServerCallContext context)
     {
         var scope = context.GetScope();
-        var write = await ClusterCallHandler.PlanPinAsync(parts.Operations, scope, request, context.CancellationToken);
-        return (await parts.Operations.WriteAsync(scope, write, context.CancellationToken)).ToMessage();
+        var write = await ClusterCallHandler.PlanPinAsync(operations, scope, request, context.CancellationToken);
+        return (await operations.WriteAsync(scope, write, context.CancellationToken)).ToMessage();
     }
 
     /// <summary>See the contract.</summary>
@@ -107,13 +106,13 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
             PeerId[] allocations = [.. (root.Allocations.Count > 0 ? root.Allocations : request.Allocations).Select(IdentifierMapper.ToPeerId)];
             return (Model.Pin.WithOptions(root.Cid.ToCid(), options) with { Allocations = allocations }, root.Size);
         });
-        await parts.Operations.PinRootsAsync(context.GetScope(), [.. roots], context.CancellationToken);
+        await operations.PinRootsAsync(context.GetScope(), [.. roots], context.CancellationToken);
         return new V1.Empty();
     }
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) =>
-        (await parts.Operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage();
+        (await operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage();
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) =>
@@ -122,30 +121,30 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context)
     {
-        var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
-        return (await parts.Operations.PinAsync(context.GetScope(), Model.Pin.WithOptions(cid, request.Options.ToModel()), context.CancellationToken)).ToMessage();
+        var cid = await operations.ResolveAsync(request.Path, context.CancellationToken);
+        return (await operations.PinAsync(context.GetScope(), Model.Pin.WithOptions(cid, request.Options.ToModel()), context.CancellationToken)).ToMessage();
     }
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context)
     {
-        var cid = await parts.Operations.ResolveAsync(request.Path, context.CancellationToken);
-        return (await parts.Operations.UnpinAsync(context.GetScope(), cid, context.CancellationToken)).ToMessage();
+        var cid = await operations.ResolveAsync(request.Path, context.CancellationToken);
+        return (await operations.UnpinAsync(context.GetScope(), cid, context.CancellationToken)).ToMessage();
     }
 
     /// <summary>See the contract.</summary>
     public override Task Calls(
         IAsyncStreamReader<V1.CallBatch> requestStream, IServerStreamWriter<V1.CallResultBatch> responseStream, ServerCallContext context) =>
         BatchServer.ServeBatchesAsync(
-            BatchAdapters.Cluster, requestStream, responseStream, new ClusterCallHandler(parts, context.GetCaller(), _logger).HandleAsync,
+            BatchAdapters.Cluster, requestStream, responseStream, new ClusterCallHandler(operations, statuses, context.GetCaller(), _logger).HandleAsync,
             ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> Allocation(V1.AllocationRequest request, ServerCallContext context)
     {
         var finding = request.OwnClaim
-            ? parts.Operations.FindClaimAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
-            : parts.Operations.FindAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken);
+            ? operations.FindClaimAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
+            : operations.FindAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken);
         var pin = await finding
             ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
         return pin.ToMessage();
@@ -156,40 +155,40 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
     {
         if (context.GetScope() is { Owner: not null } scope)
         {
-            await new OwnedPinStreamer(parts.Consensus.State, scope, responseStream).WritePinsAsync(StateService.TypesOf(request.Types_), context.CancellationToken);
+            await new OwnedPinStreamer(consensus.State, scope, responseStream).WritePinsAsync(StateService.TypesOf(request.Types_), context.CancellationToken);
             return;
         }
 
-        using var snapshot = parts.Consensus.State.CreateSnapshot();
+        using var snapshot = consensus.State.CreateSnapshot();
         var filter = new PinFilter { Types = StateService.TypesOf(request.Types_) };
         await PinRecordStreamer.WriteAsync(snapshot, filter, (message, _) => { }, responseStream, context.CancellationToken);
     }
 
     /// <summary>See the contract.</summary>
     public override Task<V1.GlobalPinInfo> Status(V1.StatusRequest request, ServerCallContext context) =>
-        parts.Status.StatusAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask();
+        statuses.StatusAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask();
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
     public Task StatusAll(V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
         request.Cids.Count > 0
             ? StatusOfAsync(context.GetScope(), request, responseStream, context.CancellationToken)
             : context.GetScope() is { Owner: not null } scope
-            ? new OwnedPinStreamer(parts.Consensus.State, scope, responseStream).WriteStatusesAsync(parts.Status, request, context.CancellationToken)
-            : parts.Listing.StatusAllAsync(
+            ? new OwnedPinStreamer(consensus.State, scope, responseStream).WriteStatusesAsync(statuses, request, context.CancellationToken)
+            : listing.StatusAllAsync(
                 request.StatusMask, request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.GlobalPinInfo> Recover(V1.RecoverRequest request, ServerCallContext context) =>
-        parts.Status.RecoverAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask();
+        statuses.RecoverAsync(context.GetScope(), request.Cid.ToCid(), request.Local, context.CancellationToken).AsTask();
 
     /// <summary>Forwards the messages undecoded; see <see cref="ClusterBinding"/>.</summary>
     public Task RecoverAll(V1.RecoverAllRequest request, IServerStreamWriter<RawMessage> responseStream, ServerCallContext context) =>
-        parts.Listing.RecoverAllAsync(
+        listing.RecoverAllAsync(
             request.Local, message => responseStream.WriteAsync(message, context.CancellationToken), context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.ClusterRepoGcResponse> RepoGc(V1.ClusterRepoGcRequest request, ServerCallContext context) =>
-        parts.Membership.CollectGarbageAsync(request.Local, context.CancellationToken);
+        membership.CollectGarbageAsync(request.Local, context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override async Task StreamRepoGc(
@@ -205,13 +204,13 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
 
     /// <summary>See the contract.</summary>
     public override Task<V1.ConnectGraphResponse> ConnectGraph(V1.Empty request, ServerCallContext context) =>
-        parts.Membership.ConnectGraphAsync(context.CancellationToken);
+        membership.ConnectGraphAsync(context.CancellationToken);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.AlertsResponse> Alerts(V1.Empty request, ServerCallContext context)
     {
         var response = new V1.AlertsResponse();
-        response.Alerts.Add(parts.Alerts.NewestFirst());
+        response.Alerts.Add(alerts.NewestFirst());
         return Task.FromResult(response);
     }
 
@@ -239,12 +238,12 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
         long? remainingBytes = null;
         if (context.GetScope().Owner is { } owner)
-            (pin, remainingBytes) = parts.Operations.Owned.PlanUpload(owner, pin);
-        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = parts.Planner.GetMinCopies(pin) };
+            (pin, remainingBytes) = operations.Owned.PlanUpload(owner, pin);
+        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(pin) };
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;
         var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
-        foreach (var peer in parts.Planner.PlanBlocks(pin, parts.Membership.ReachablePeers, excluded, Math.Min(request.Size, remainingBytes ?? long.MaxValue)))
+        foreach (var peer in planner.PlanBlocks(pin, membership.ReachablePeers, excluded, Math.Min(request.Size, remainingBytes ?? long.MaxValue)))
             response.Peers.Add(peer.ToByteString());
         return Task.FromResult(response);
     }
@@ -255,7 +254,7 @@ public class ClusterService(ClusterServiceDependencies parts, PeeringManager pee
         using var message = new RawMessage(64 << 10);
         foreach (var chunk in request.Cids.Chunk(256))
         {
-            var asked = chunk.Select(cid => parts.Status.StatusAsync(scope, cid.ToCid(), request.Local, cancellationToken).AsTask()).ToList();
+            var asked = chunk.Select(cid => statuses.StatusAsync(scope, cid.ToCid(), request.Local, cancellationToken).AsTask()).ToList();
             var batch = new V1.GlobalPinInfoBatch();
             for (var i = 0; i < asked.Count; i++)
             {

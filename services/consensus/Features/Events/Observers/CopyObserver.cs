@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset;
@@ -16,7 +18,8 @@ namespace Cluster.Consensus.Events;
 /// Records that pins reach, miss and lose their copies. New pins and those below their minimum are counted page by page; a census of all
 /// finds those that fall below it. Only pins below their minimum have a row. Not thread-safe.
 /// </summary>
-internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) : IWorker
+internal sealed class CopyObserver(
+    IConsensus consensus, MetricCache metrics, ICopyCensus census, TimeProvider timeProvider, ILogger logger, CopyDemand demand) : IWorker
 {
     /// <summary>Ratio of a delay to the work before it, which leaves the processor to the users.</summary>
     private const int DelayFactor = 19;
@@ -32,8 +35,8 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
     /// <summary>After a longer time without readers, the pins that were added meanwhile get no events.</summary>
     private static readonly TimeSpan ProgressTtl = TimeSpan.FromDays(1);
 
-    private readonly PinStore _state = context.Consensus.State;
-    private DateTimeOffset _scanAt = context.Time.GetUtcNow() + MoveStarter.StartDelay;
+    private readonly PinStore _state = consensus.State;
+    private DateTimeOffset _scanAt = timeProvider.GetUtcNow() + MoveStarter.StartDelay;
     private JournalPosition? _position;
     private ulong _countedSequence;
     private Cid _recountAfter;
@@ -47,13 +50,13 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
         _position = demand.Start is { } start ? _position ?? ReadProgress() ?? start : null;
         if (_position is not { } position)
             return Pace.Idle;
-        using var deadline = new Deadline(StepTimeout, context.Time, cancellationToken);
-        var began = context.Time.GetTimestamp();
+        using var deadline = new Deadline(StepTimeout, timeProvider, cancellationToken);
+        var began = timeProvider.GetTimestamp();
         _backoff = Min(_backoff * 1.5, MaxDelay);
         await CountNewAsync(position, deadline.Token);
         await RecountAsync(deadline.Token);
-        var pause = Min(context.Time.GetElapsedTime(began) * DelayFactor, MaxDelay / 2) + TimeSpan.FromMilliseconds(1);
-        if (context.Time.GetUtcNow() >= _scanAt)
+        var pause = Min(timeProvider.GetElapsedTime(began) * DelayFactor, MaxDelay / 2) + TimeSpan.FromMilliseconds(1);
+        if (timeProvider.GetUtcNow() >= _scanAt)
             await ScanAsync(deadline.Token);
         return _recountAfter.IsDefined ? Pace.After(pause) : Pace.IdleFor(pause + _backoff).NotBefore(pause);
     }
@@ -74,7 +77,7 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
         var (sequence, end) = (_state.Totals.Sequence, _state.Journal.End);
         var isKnown = _state.Journal.TryReadAfter(position, out var entries);
         if (!isKnown && entries.Count > 0)
-            EventsLog.CopiesSkipped(context.Logger);
+            EventsLog.CopiesSkipped(logger);
         if (entries.Count == 0)
         {
             (_position, _countedSequence) = (isKnown ? position : end, sequence);
@@ -82,7 +85,7 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
         }
 
         var puts = entries.Where(IsPut).ToLookup(entry => Cid.FromBytes(new PinRecordView(entry.Body.Span).Cid));
-        var pins = await context.CountAsync(puts.Select(put => put.Key), cancellationToken);
+        var pins = await census.CountAsync(puts.Select(put => put.Key), cancellationToken);
         using var batch = new WriteBatch();
         var events = new List<JournalEntry>();
         foreach (var (cid, pin) in pins)
@@ -105,7 +108,7 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
     {
         var rows = _state.Database.ReadRows(ObserverKeys.ShortPins, CopyLimits.MaxCids, _recountAfter.Bytes)
             .ConvertAll(row => (Cid: Cid.FromBytes(row.Key), Stored: CopyRow.Parse(row.Value)));
-        var pins = await context.CountAsync(rows.Select(row => row.Cid), cancellationToken);
+        var pins = await census.CountAsync(rows.Select(row => row.Cid), cancellationToken);
         using var batch = new WriteBatch();
         var events = new List<JournalEntry>();
         foreach (var (cid, stored) in rows)
@@ -123,12 +126,12 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
 
     private async Task ScanAsync(CancellationToken cancellationToken)
     {
-        var began = context.Time.GetTimestamp();
+        var began = timeProvider.GetTimestamp();
         using var batch = new WriteBatch();
         var events = new List<JournalEntry>();
-        await context.Census.TakeAsync(new CensusQuery { Filter = count => count.Good < count.Needed }, VisitAsync, cancellationToken);
+        await census.TakeAsync(new CensusQuery { Filter = count => count.Good < count.Needed }, VisitAsync, cancellationToken);
         Commit(batch, events);
-        _scanAt = context.Time.GetUtcNow() + ScanInterval + (context.Time.GetElapsedTime(began) * DelayFactor);
+        _scanAt = timeProvider.GetUtcNow() + ScanInterval + (timeProvider.GetElapsedTime(began) * DelayFactor);
 
         ValueTask<bool> VisitAsync(PinCensus pin)
         {
@@ -164,14 +167,14 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
         var message = new Event { Type = type, GoodCopies = pin.Count.Good, NeededCopies = pin.Count.Needed }.WithPin(pin.Pin);
         var faulty = pin.Copies.Where(copy => copy.State is CopyState.Failed or CopyState.Damaged or CopyState.Absent);
         if (type != EventTypes.PinReplicated && faulty.MinBy(copy => copy.State) is { Peer: var peer, Error: var error })
-            (message.Peer, message.PeerName, message.Reason) = (peer.ToString(), context.Metrics.PingOf(peer).PeerName, error);
+            (message.Peer, message.PeerName, message.Reason) = (peer.ToString(), metrics.PingOf(peer).PeerName, error);
         return message.ToEntry();
     }
 
     private CopyRow ReadRow(Cid cid) => _state.Database.GetBytes(GetKey(cid)) is { } row ? CopyRow.Parse(row) : CopyRow.Replicated;
 
     private JournalPosition? ReadProgress() => _state.Database.GetBytes(ObserverKeys.CopyProgress) is { } row
-        && BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(16)) > (context.Time.GetUtcNow() - ProgressTtl).UtcTicks
+        && BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(16)) > (timeProvider.GetUtcNow() - ProgressTtl).UtcTicks
             ? new(BinaryPrimitives.ReadUInt64LittleEndian(row), BinaryPrimitives.ReadUInt64LittleEndian(row.AsSpan(8)))
             : null;
 
@@ -182,7 +185,7 @@ internal sealed class CopyObserver(PlacementContext context, CopyDemand demand) 
         Span<byte> row = stackalloc byte[24];
         BinaryPrimitives.WriteUInt64LittleEndian(row, position.Offset);
         BinaryPrimitives.WriteUInt64LittleEndian(row[8..], position.Run);
-        BinaryPrimitives.WriteInt64LittleEndian(row[16..], context.Time.GetUtcNow().UtcTicks);
+        BinaryPrimitives.WriteInt64LittleEndian(row[16..], timeProvider.GetUtcNow().UtcTicks);
         batch.Put(ObserverKeys.CopyProgress, row);
         _state.Journal.Append(batch, [.. events]);
         _position = position;

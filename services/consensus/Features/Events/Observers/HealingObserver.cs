@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset.Journal;
@@ -15,11 +17,13 @@ namespace Cluster.Consensus.Events;
 /// Records an event for each copy that a peer has healed. Healing often takes less than a second, so a count of copies would miss it.
 /// Instead each tracker keeps a numbered list, and the last recorded number of each peer is stored. Thread-safe.
 /// </summary>
-/// <param name="context">The cluster.</param>
-/// <param name="demand">The readers, without whom the peers are not asked.</param>
-/// <param name="scrub">Calls the scrub service of a peer. A failure is a response without healings.</param>
+/// <remarks>
+/// The peers are asked only while there is <c>demand</c>. The delegate <c>scrub</c> calls the scrub service of a peer, and returns a
+/// response without healings if that fails.
+/// </remarks>
 internal sealed class HealingObserver(
-    PlacementContext context, CopyDemand demand, Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub) : IWorker
+    IConsensus consensus, MetricCache metrics, PlacementReader placement, CopyDemand demand,
+    Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub) : IWorker
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
@@ -31,7 +35,7 @@ internal sealed class HealingObserver(
     {
         if (demand.Start is not null)
         {
-            var peers = context.GetLivePeers().Where(context.CreateView().IsReliable);
+            var peers = placement.GetLivePeers().Where(placement.CreateView().IsReliable);
             await Task.WhenAll(peers.Select(peer => RecordAsync(peer, cancellationToken)));
         }
 
@@ -61,22 +65,22 @@ internal sealed class HealingObserver(
             BinaryPrimitives.WriteInt64LittleEndian(number, healings.Max(static healing => healing.Number));
             using var batch = new WriteBatch();
             batch.Put(GetKey(peer), number);
-            context.Consensus.State.Journal.Append(batch, [.. Describe(peer, healings)]);
+            consensus.State.Journal.Append(batch, [.. Describe(peer, healings)]);
         }
     }
 
     private static byte[] GetKey(PeerId peer) => [.. ObserverKeys.Healings, .. peer.Bytes];
 
     private long ReadLastNumber(PeerId peer) =>
-        context.Consensus.State.Database.GetBytes(GetKey(peer)) is { } row ? BinaryPrimitives.ReadInt64LittleEndian(row) : 0;
+        consensus.State.Database.GetBytes(GetKey(peer)) is { } row ? BinaryPrimitives.ReadInt64LittleEndian(row) : 0;
 
     private IEnumerable<JournalEntry> Describe(PeerId peer, List<V1.Healing> healings)
     {
-        var name = context.Metrics.PingOf(peer).PeerName;
+        var name = metrics.PingOf(peer).PeerName;
         foreach (var healing in healings)
         {
             var message = new Event { Type = EventTypes.PinHealed, Peer = peer.ToString(), PeerName = name, Reason = healing.Damage };
-            if (Cid.TryFromBytes(healing.Cid.Span, out var cid, out _) && context.Consensus.State.Find(cid) is { } pin)
+            if (Cid.TryFromBytes(healing.Cid.Span, out var cid, out _) && consensus.State.Find(cid) is { } pin)
                 yield return message.WithPin(pin).ToEntry();
         }
     }

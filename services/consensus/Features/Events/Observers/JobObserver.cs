@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.Text;
 using Cluster.Consensus.Jobs;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset;
@@ -15,8 +17,9 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Events;
 
 /// <summary>Records the ends of replicated jobs, of those of the local runner, and of the scrubs that were requested through it.</summary>
-internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub)
-    : IWorker
+internal sealed class JobObserver(
+    IConsensus consensus, MetricCache metrics, MoveSurvey survey, ClusterOptions options, TimeProvider timeProvider, ILogger logger,
+    Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub) : IWorker
 {
     private const string Drain = "drain";
     private const string Repair = "repair";
@@ -28,7 +31,7 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
 
-    private readonly PinStore _state = context.Consensus.State;
+    private readonly PinStore _state = consensus.State;
     private readonly Signal _signal = new();
     private ImmutableHashSet<ObservedJob> _removed = [];
     private Task _jobsChanged = Task.CompletedTask;
@@ -59,14 +62,14 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(StepTimeout, context.Time, cancellationToken);
+        using var deadline = new Deadline(StepTimeout, timeProvider, cancellationToken);
         _signal.Reset();
-        _jobsChanged = context.Jobs.WhenChanged;
-        var inForce = context.Jobs.All.Select(ObservedJob.FromStored).OfType<ObservedJob>().ToHashSet();
+        _jobsChanged = consensus.State.Jobs.WhenChanged;
+        var inForce = consensus.State.Jobs.All.Select(ObservedJob.FromStored).OfType<ObservedJob>().ToHashSet();
         foreach (var job in inForce.Union(Interlocked.Exchange(ref _removed, [])).Where(job => !_state.Database.Contains(job.Key)))
             _state.Database.Put(job.Key, [0], Durability.Buffered);
 
-        var began = context.Time.GetTimestamp();
+        var began = timeProvider.GetTimestamp();
         var rows = _state.Database.ReadRows(ObserverKeys.Jobs, MaxJobsPerStep);
         var isRunning = rows.Count == MaxJobsPerStep;
         foreach (var (key, value) in rows)
@@ -83,7 +86,7 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
                 isRunning = true;
         }
 
-        return isRunning ? Pace.IdleFor(MinDelay + (context.Time.GetElapsedTime(began) * DelayFactor)) : Pace.Idle;
+        return isRunning ? Pace.IdleFor(MinDelay + (timeProvider.GetElapsedTime(began) * DelayFactor)) : Pace.Idle;
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(_jobsChanged, cancellationToken);
@@ -107,9 +110,8 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
             return null;
 
         // Other peers report no copies to a follower.
-        if (job.Name == Rebalance || context.Options.FollowerMode)
+        if (job.Name == Rebalance || options.FollowerMode)
             return string.Empty;
-        var survey = new MoveSurvey(context);
         var report = job.Name == Repair
             ? await survey.SurveyRepairAsync(cancellationToken)
             : await survey.SurveyDrainAsync(job.Peer, cancellationToken);
@@ -137,7 +139,7 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
             Type = EventTypes.JobEnded,
             Job = job.Name,
             Peer = job.PeerText,
-            PeerName = context.Metrics.PingOf(job.Peer).PeerName,
+            PeerName = metrics.PingOf(job.Peer).PeerName,
             Cid = job.CidText,
             Reason = reason ?? string.Empty,
         };
@@ -153,7 +155,7 @@ internal sealed class JobObserver(PlacementContext context, Func<PeerId, V1.Scru
         }
         catch (StorageException error)
         {
-            EventsLog.EventLost(context.Logger, EventTypes.JobEnded, error.Message);
+            EventsLog.EventLost(logger, EventTypes.JobEnded, error.Message);
         }
     }
 

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Cluster.Storage;
@@ -9,7 +11,8 @@ using Event = Cluster.Contracts.Api.V1.Event;
 namespace Cluster.Consensus.Events;
 
 /// <summary>Records that peers go away and come back. It looks at a peer from an alert until the peer serves its copies again.</summary>
-internal sealed class PeerObserver(PlacementContext context) : IWorker
+internal sealed class PeerObserver(
+    IConsensus consensus, MetricCache metrics, PlacementReader placement, TimeProvider timeProvider) : IWorker
 {
     /// <summary>Followers come and go for good. The return of further ones is not recorded.</summary>
     private const int MaxAwayPeers = 4096;
@@ -28,16 +31,16 @@ internal sealed class PeerObserver(PlacementContext context) : IWorker
     /// <summary>Notes that a metric of a peer has expired. Thread-safe.</summary>
     public void OnAlert(PeerId peer)
     {
-        _suspects[peer] = context.Time.GetUtcNow() + SuspicionTtl;
+        _suspects[peer] = timeProvider.GetUtcNow() + SuspicionTtl;
         _signal.Set();
     }
 
     public Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         _signal.Reset();
-        var database = context.Consensus.State.Database;
+        var database = consensus.State.Database;
         _away ??= [.. database.ReadRows(ObserverKeys.AwayPeers, MaxAwayPeers).Select(row => PeerId.FromBytes(row.Key))];
-        foreach (var peer in _away.Where(context.Metrics.IsServing).ToList())
+        foreach (var peer in _away.Where(metrics.IsServing).ToList())
         {
             Record(EventTypes.PeerBack, peer, string.Empty, isAwaited: false);
             _away.Remove(peer);
@@ -45,17 +48,17 @@ internal sealed class PeerObserver(PlacementContext context) : IWorker
 
         foreach (var suspect in _suspects)
         {
-            var (peer, isServing) = (suspect.Key, context.Metrics.IsServing(suspect.Key));
+            var (peer, isServing) = (suspect.Key, metrics.IsServing(suspect.Key));
             if (!isServing && !_away.Contains(peer))
             {
-                var reason = context.GetLivePeers().Contains(peer) ? "its IPFS daemon does not respond" : "its pings have stopped";
+                var reason = placement.GetLivePeers().Contains(peer) ? "its IPFS daemon does not respond" : "its pings have stopped";
                 var isAwaited = _away.Count < MaxAwayPeers;
                 Record(EventTypes.PeerAway, peer, reason, isAwaited);
                 if (isAwaited)
                     _away.Add(peer);
             }
 
-            if (!isServing || suspect.Value < context.Time.GetUtcNow())
+            if (!isServing || suspect.Value < timeProvider.GetUtcNow())
                 _suspects.TryRemove(suspect);
         }
 
@@ -72,7 +75,7 @@ internal sealed class PeerObserver(PlacementContext context) : IWorker
             batch.Put(key, default);
         else
             batch.Delete(key);
-        var message = new Event { Type = type, Peer = peer.ToString(), PeerName = context.Metrics.PingOf(peer).PeerName, Reason = reason };
-        context.Consensus.State.Journal.Append(batch, message.ToEntry());
+        var message = new Event { Type = type, Peer = peer.ToString(), PeerName = metrics.PingOf(peer).PeerName, Reason = reason };
+        consensus.State.Journal.Append(batch, message.ToEntry());
     }
 }

@@ -7,7 +7,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Sums the stages of any number of pins in bounded memory. Not thread-safe.</summary>
-internal sealed class MoveReportBuilder(PlacementContext context, bool isInForce)
+internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
 {
     private const int MaxListedPerStage = 100;
 
@@ -61,7 +61,7 @@ internal sealed class MoveReportBuilder(PlacementContext context, bool isInForce
     /// <param name="cancellationToken">Cancels the request for sizes.</param>
     public async Task<V1.MoveReport> BuildAsync(bool isOpen, CancellationToken cancellationToken)
     {
-        var pins = await context.CountAsync(_sample.Select(static each => each.Cid), cancellationToken);
+        var pins = await census.CountAsync(_sample.Select(static each => each.Cid), cancellationToken);
         var sampled = _sample.Sum(each => (double)(pins.GetValueOrDefault(each.Cid)?.GetSize() ?? 0) * each.Transfers);
         _report.Bytes += (long)(sampled * _unsizedTransfers / Math.Max(1, _sample.Sum(static each => each.Transfers)));
         _report.Bytes = Math.Max(0, _report.Bytes);

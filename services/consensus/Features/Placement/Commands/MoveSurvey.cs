@@ -1,5 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Jobs;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
@@ -10,7 +12,9 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Reports the work that is left of a drain, a repair, a rebalance or one move. It moves nothing. Thread-safe.</summary>
-public sealed class MoveSurvey(PlacementContext context)
+public sealed class MoveSurvey(
+    IConsensus consensus, MetricCache metrics, ICopyCensus census, StopCheckFactory stopChecks, PlacementReader placement,
+    IMovePeers movePeers, TimeProvider timeProvider)
 {
     /// <summary>Time for the hashes of the newest pins, without which a drain would never be complete under steady ingest.</summary>
     private static readonly TimeSpan HashTimeout = TimeSpan.FromSeconds(1);
@@ -21,14 +25,14 @@ public sealed class MoveSurvey(PlacementContext context)
     /// </summary>
     public Task<V1.MoveReport> SurveyDrainAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var job = context.FindJob(ClusterJobType.Drain, peer);
-        var since = job?.Since ?? context.Time.GetUtcNow();
+        var job = placement.FindJob(ClusterJobType.Drain, peer);
+        var since = job?.Since ?? timeProvider.GetUtcNow();
         var options = new StopCheckOptions
         {
             NeedsHash = NeedsHash,
             RequestsHashes = job is not null,
             NeedsReleaseDelay = pin => !IsLater(pin, since),
-            Waited = context.Time.GetUtcNow() - since,
+            Waited = timeProvider.GetUtcNow() - since,
             HashTimeout = HashTimeout,
         };
         return SurveyDrainAsync(new CensusQuery { Leaving = [peer] }, options, since, cancellationToken);
@@ -43,15 +47,15 @@ public sealed class MoveSurvey(PlacementContext context)
     public Task<V1.MoveReport> SurveyDepartureAsync(PeerId peer, CancellationToken cancellationToken) => SurveyDrainAsync(
         new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false },
         new StopCheckOptions { NeedsHash = static _ => false },
-        context.FindJob(ClusterJobType.Drain, peer)?.Since ?? context.Time.GetUtcNow(),
+        placement.FindJob(ClusterJobType.Drain, peer)?.Since ?? timeProvider.GetUtcNow(),
         cancellationToken);
 
     /// <summary>Reports the moves that a repair would make now, and the copies that are still missing.</summary>
     public async Task<V1.MoveReport> SurveyRepairAsync(CancellationToken cancellationToken)
     {
-        var view = context.CreateView() with { Repairs = true };
-        var isInForce = context.FindJob(ClusterJobType.Repair) is not null;
-        var report = new MoveReportBuilder(context, isInForce);
+        var view = placement.CreateView() with { Repairs = true };
+        var isInForce = placement.FindJob(ClusterJobType.Repair) is not null;
+        var report = new MoveReportBuilder(census, isInForce);
         var query = new CensusQuery { Filter = static count => count.HasFault || count.Good < count.Needed };
         await WalkAsync(query, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
         return await report.BuildAsync(isInForce, cancellationToken);
@@ -60,10 +64,10 @@ public sealed class MoveSurvey(PlacementContext context)
     /// <summary>Reports the moves of one pass of a rebalance, and all moves in progress.</summary>
     public async Task<V1.MoveReport> SurveyRebalanceAsync(CancellationToken cancellationToken)
     {
-        var view = context.CreateView();
-        var isInForce = context.FindJob(ClusterJobType.Rebalance) is not null;
-        var report = new MoveReportBuilder(context, isInForce);
-        var pass = new RebalancePass(context);
+        var view = placement.CreateView();
+        var isInForce = placement.FindJob(ClusterJobType.Rebalance) is not null;
+        var report = new MoveReportBuilder(census, isInForce);
+        var pass = new RebalancePass(consensus, census, placement, movePeers);
         while (!pass.IsCompleted)
         {
             foreach (var move in await pass.ReadAsync(view, cancellationToken))
@@ -74,10 +78,10 @@ public sealed class MoveSurvey(PlacementContext context)
         do
         {
             IndexPage page;
-            using (var snapshot = context.Consensus.State.CreateSnapshot())
+            using (var snapshot = consensus.State.CreateSnapshot())
             using (var moving = snapshot.Moving(cursor))
                 page = IndexPage.Read(moving, static _ => true);
-            foreach (var pin in (await context.CountAsync(page.Cids, cancellationToken)).Values)
+            foreach (var pin in (await census.CountAsync(page.Cids, cancellationToken)).Values)
                 report.Add(pin, MoveStatus.FromMove(pin, view));
             cursor = page.Cursor;
         }
@@ -97,8 +101,8 @@ public sealed class MoveSurvey(PlacementContext context)
     /// <summary>Reports on the move of one pin.</summary>
     public async Task<V1.MoveReport> SurveyPinAsync(Cid cid, CancellationToken cancellationToken)
     {
-        var view = context.CreateView();
-        var report = new MoveReportBuilder(context, isInForce: true);
+        var view = placement.CreateView();
+        var report = new MoveReportBuilder(census, isInForce: true);
         await WalkAsync(new CensusQuery { Cids = [cid] }, report, pin => MoveStatus.FromMove(pin, view), cancellationToken);
         return await report.BuildAsync(isOpen: false, cancellationToken);
     }
@@ -109,11 +113,11 @@ public sealed class MoveSurvey(PlacementContext context)
         CensusQuery query, StopCheckOptions options, DateTimeOffset since, CancellationToken cancellationToken)
     {
         var peer = query.Leaving.Single();
-        var present = context.CreateView();
+        var present = placement.CreateView();
         var view = present with { Draining = [.. present.Draining, peer] };
-        var isSilent = !context.Metrics.IsServing(peer);
-        var report = new MoveReportBuilder(context, present.Draining.Contains(peer));
-        var summary = await context.CreateStopCheck(options).WalkAsync(query, Visit, cancellationToken);
+        var isSilent = !metrics.IsServing(peer);
+        var report = new MoveReportBuilder(census, present.Draining.Contains(peer));
+        var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
 
         // A peer that lags may retain copies that it has not reported.
         var isLagging = summary.Peers.Any(each => each.Peer == peer && each.Presence == PeerPresence.Lagging);
@@ -145,7 +149,7 @@ public sealed class MoveSurvey(PlacementContext context)
     private Task<CensusSummary> WalkAsync(
         CensusQuery query, MoveReportBuilder report, Func<PinCensus, MoveStatus> getStatus, CancellationToken cancellationToken)
     {
-        return context.Census.TakeAsync(query, Visit, cancellationToken);
+        return census.TakeAsync(query, Visit, cancellationToken);
 
         ValueTask<bool> Visit(PinCensus pin)
         {

@@ -1,4 +1,6 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -7,7 +9,9 @@ using Libp2p;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Checks and stores the jobs of operators. They work whatever <c>disable_repinning</c> says. Thread-safe.</summary>
-public sealed class PlacementCommands(PlacementContext context)
+public sealed class PlacementCommands(
+    IConsensus consensus, KnownMembers knownMembers, StopCheckFactory stopChecks, Reallocator reallocator, PlacementReader placement,
+    ClusterJobWriter jobWriter, ClusterOptions options, TimeProvider timeProvider)
 {
     private static readonly TimeSpan MaxMaintenance = TimeSpan.FromDays(365);
 
@@ -17,14 +21,14 @@ public sealed class PlacementCommands(PlacementContext context)
         await PrepareAsync(cancellationToken);
         if (type == ClusterJobType.Drain)
             await ThrowIfUnknownAsync(peer, cancellationToken);
-        await context.SetJobAsync(type, peer, null, cancellationToken);
+        await jobWriter.SetAsync(type, peer, null, cancellationToken);
     }
 
     /// <summary>Cancels a job. Moves that have started are completed.</summary>
     public async Task CancelAsync(ClusterJobType type, PeerId peer, CancellationToken cancellationToken)
     {
         await PrepareAsync(cancellationToken);
-        await context.RemoveJobAsync(type, peer, cancellationToken);
+        await jobWriter.RemoveAsync(type, peer, cancellationToken);
     }
 
     /// <summary>Starts or extends the maintenance of a peer, if every pin has a good copy outside all peers in maintenance.</summary>
@@ -34,10 +38,10 @@ public sealed class PlacementCommands(PlacementContext context)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "a maintenance lasts more than 0s and at most 8760h");
         await PrepareAsync(cancellationToken);
         await ThrowIfUnknownAsync(peer, cancellationToken);
-        PeerId[] away = [.. context.Jobs.GetPeers(ClusterJobType.Maintenance, context.Time.GetUtcNow()).Union([peer])];
+        PeerId[] away = [.. consensus.State.Jobs.GetPeers(ClusterJobType.Maintenance, timeProvider.GetUtcNow()).Union([peer])];
 
         // The peer comes back with its disk, so a reboot need not wait for the others to hash all that it holds.
-        var check = context.CreateStopCheck(new StopCheckOptions { NeedsHash = static _ => false });
+        var check = stopChecks.Create(new StopCheckOptions { NeedsHash = static _ => false });
         var query = new CensusQuery { Leaving = away, Refresh = true, Filter = static pin => pin.GoodElsewhere == 0 };
         if ((await check.CountAsync(query, cancellationToken)).LastCopies is > 0 and var count)
         {
@@ -45,14 +49,14 @@ public sealed class PlacementCommands(PlacementContext context)
             throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"");
         }
 
-        await context.SetJobAsync(ClusterJobType.Maintenance, peer, duration, cancellationToken);
+        await jobWriter.SetAsync(ClusterJobType.Maintenance, peer, duration, cancellationToken);
     }
 
     /// <summary>Starts to move a pin to exactly the given peers, where a rebalance leaves it.</summary>
     public async Task MoveAsync(Cid cid, IReadOnlyList<PeerId> peers, CancellationToken cancellationToken)
     {
         await PrepareAsync(cancellationToken);
-        var pin = context.Consensus.State.Find(cid) ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+        var pin = consensus.State.Find(cid) ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
         if (pin.Type == PinType.Meta)
             throw Reject("the pin is sharded; move its shards");
         if (pin.IsOnAllPeers)
@@ -61,7 +65,7 @@ public sealed class PlacementCommands(PlacementContext context)
         var (minimum, maximum) = pin.Options.Replication;
         if (targets.Length < Math.Max(1, minimum) || targets.Length > maximum)
             throw Reject($"name all peers that are to hold the pin: at least {minimum} and at most {maximum}, not {targets.Length}");
-        var view = context.CreateView();
+        var view = placement.CreateView();
         foreach (var peer in targets)
         {
             if (view.Draining.Contains(peer) || !(pin.IsAllocatedTo(peer) || view.CanReceive(peer)))
@@ -69,8 +73,8 @@ public sealed class PlacementCommands(PlacementContext context)
         }
 
         var write = ReplicaPlanner.PlanMove(pin, targets) with { HasUserAllocations = true };
-        if ((await context.Reallocator.CommitAsync([write], cancellationToken)).Count == 0
-            && context.Consensus.State.Find(cid)?.GetStayingPeers().ToHashSet().SetEquals(targets) != true)
+        if ((await reallocator.CommitAsync([write], cancellationToken)).Count == 0
+            && consensus.State.Find(cid)?.GetStayingPeers().ToHashSet().SetEquals(targets) != true)
         {
             throw Reject("the pin has changed meanwhile; try again");
         }
@@ -80,17 +84,17 @@ public sealed class PlacementCommands(PlacementContext context)
 
     private async Task PrepareAsync(CancellationToken cancellationToken)
     {
-        if (context.Options.FollowerMode)
+        if (options.FollowerMode)
             throw Reject(PinValidation.FollowerMode);
-        await context.Consensus.SynchronizeAsync(cancellationToken);
+        await consensus.SynchronizeAsync(cancellationToken);
     }
 
     private async Task ThrowIfUnknownAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        var known = await context.Members.GetQuorumAsync(cancellationToken);
-        var members = known.Members.Union(await context.Consensus.PeersAsync(cancellationToken));
-        using var snapshot = context.Consensus.State.CreateSnapshot();
-        if (!members.Concat(snapshot.GetAllocatedPeers()).Concat(context.Jobs.All.Select(static job => job.Peer)).Contains(peer))
+        var known = await knownMembers.GetQuorumAsync(cancellationToken);
+        var members = known.Members.Union(await consensus.PeersAsync(cancellationToken));
+        using var snapshot = consensus.State.CreateSnapshot();
+        if (!members.Concat(snapshot.GetAllocatedPeers()).Concat(consensus.State.Jobs.All.Select(static job => job.Peer)).Contains(peer))
             throw Reject($"{peer} is neither a member nor allocated any pin; see \"peers ls\"");
     }
 }

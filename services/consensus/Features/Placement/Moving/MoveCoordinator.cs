@@ -1,3 +1,4 @@
+using Cluster.Consensus.Replication;
 using Libp2p;
 
 namespace Cluster.Consensus.Placement;
@@ -6,7 +7,9 @@ namespace Cluster.Consensus.Placement;
 /// Selects the one peer that plans moves, so that the limit for each receiver and the sums of a rebalance hold for the whole cluster.
 /// The highest rank wins, then the Raft leader, then the lowest ID. Two coordinators only waste transfers. Thread-safe.
 /// </summary>
-public sealed class MoveCoordinator(PlacementContext context, Readiness readiness)
+public sealed class MoveCoordinator(
+    PeerId localPeer, IConsensus consensus, PlacementReader placement, IMovePeers movePeers, ClusterOptions options,
+    TimeProvider timeProvider, Readiness readiness)
 {
     // The ranks are sent to other peers. A peer ranks higher for each kind of move that it makes unasked.
     private const byte CannotAct = 0;
@@ -24,10 +27,9 @@ public sealed class MoveCoordinator(PlacementContext context, Readiness readines
     /// <summary>Returns the rank of the local peer, as it is told to a caller.</summary>
     public byte GetRank(PeerId caller)
     {
-        var options = context.Options;
         if (options.FollowerMode || !readiness.IsReady)
             return CannotAct;
-        if (caller != context.LocalPeer && !context.Consensus.IsTrusted(caller))
+        if (caller != localPeer && !consensus.IsTrusted(caller))
             return Veto;
         return (byte)(BaseRank + (options.DisableRepinning ? 0 : RepairBonus) + (options.AutoRebalance ? RebalanceBonus : 0));
     }
@@ -35,26 +37,25 @@ public sealed class MoveCoordinator(PlacementContext context, Readiness readines
     /// <summary>Returns whether the local peer coordinates.</summary>
     public async Task<bool> IsLocalAsync(CancellationToken cancellationToken)
     {
-        var rank = GetRank(context.LocalPeer);
-        if (rank == CannotAct || !context.Consensus.IsMember(context.LocalPeer))
+        var rank = GetRank(localPeer);
+        if (rank == CannotAct || !consensus.IsMember(localPeer))
             return false;
         var candidates = GetCandidates();
-        if (_last is { } last && last.Candidates.SequenceEqual(candidates) && context.Time.GetElapsedTime(last.HeldAt) < ResultTtl)
+        if (_last is { } last && last.Candidates.SequenceEqual(candidates) && timeProvider.GetElapsedTime(last.HeldAt) < ResultTtl)
             return last.IsWon;
 
         var isWon = await WinsAsync(candidates, rank, cancellationToken);
-        _last = new Election(candidates, context.Time.GetTimestamp(), isWon);
+        _last = new Election(candidates, timeProvider.GetTimestamp(), isWon);
         return isWon;
     }
 
     /// <summary>Returns the peers that could coordinate, in the order in which they win at equal rank.</summary>
     private PeerId[] GetCandidates()
     {
-        var consensus = context.Consensus;
         var leader = consensus.Leader;
         return
         [
-            .. context.GetLivePeers().Where(peer => peer == context.LocalPeer || (consensus.IsTrusted(peer) && consensus.IsMember(peer)))
+            .. placement.GetLivePeers().Where(peer => peer == localPeer || (consensus.IsTrusted(peer) && consensus.IsMember(peer)))
                 .OrderByDescending(peer => peer == leader).ThenBy(static peer => peer),
         ];
     }
@@ -69,10 +70,10 @@ public sealed class MoveCoordinator(PlacementContext context, Readiness readines
 
         async Task<bool> BeatsLocalPeerAsync(PeerId rival)
         {
-            if (rival == context.LocalPeer)
+            if (rival == localPeer)
                 return false;
-            var rank = await context.Peers.GetRankAsync(rival, cancellationToken);
-            var winsTies = Array.IndexOf(candidates, rival) < Array.IndexOf(candidates, context.LocalPeer);
+            var rank = await movePeers.GetRankAsync(rival, cancellationToken);
+            var winsTies = Array.IndexOf(candidates, rival) < Array.IndexOf(candidates, localPeer);
             return rank > localRank || (rank == localRank && winsTies);
         }
     }

@@ -1,3 +1,5 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -9,7 +11,9 @@ using Libp2p;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Makes the second write of every move in the pinset, whichever peer or command made the first. Not thread-safe.</summary>
-public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coordinator)
+public sealed class MoveFinisher(
+    PeerId localPeer, IConsensus consensus, MetricCache metrics, ICopyConfirmer confirmer, Reallocator reallocator,
+    PlacementReader placement, IMovePeers movePeers, TimeProvider timeProvider, MoveCoordinator coordinator)
 {
     private byte[] _cursor = [];
 
@@ -21,26 +25,26 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
     {
         HasMore = false;
         var pins = ReadPage();
-        var local = context.LocalPeer;
+        var local = localPeer;
         foreach (var peer in pins.Where(pin => pin.LeavingPeers.Contains(local)).SelectMany(CopyFacts.GetStayingPeers).Distinct())
-            context.Peers.Link(peer);
+            movePeers.Link(peer);
         if (pins.Count == 0 || !await coordinator.IsLocalAsync(cancellationToken))
             return false;
-        if (await context.GetStandingAsync(cancellationToken) != Standing.Majority)
+        if (await placement.GetStandingAsync(cancellationToken) != Standing.Majority)
             return false;
 
         HasMore = _cursor.Length > 0;
 
         // The newest holder goes first. The others would hash while they serve its fetch, and be asked again in each round until it ends.
         var confirmed = await ConfirmAsync(
-            pins.Where(pin => pin.GetStayingPeers().All(context.Metrics.IsServing)), static peers => peers.TakeLast(1), cancellationToken);
+            pins.Where(pin => pin.GetStayingPeers().All(metrics.IsServing)), static peers => peers.TakeLast(1), cancellationToken);
         var fetched = pins.IntersectBy(confirmed.Select(static copy => copy.Cid), static pin => pin.Cid);
         confirmed.UnionWith(await ConfirmAsync(fetched, static peers => peers.SkipLast(1), cancellationToken));
         var writes = pins.Select(pin => ReplicaPlanner.PlanFinish(pin, peer => confirmed.Contains((pin.Cid, peer))))
             .OfType<Reallocation>().ToList();
         var unfinished = pins.ExceptBy(writes.Select(static write => write.Stored.Cid), static pin => pin.Cid).ToList();
         writes.AddRange(await DropEmptyHoldersAsync(unfinished, cancellationToken));
-        return (await context.Reallocator.CommitAsync(writes, cancellationToken)).Count > 0;
+        return (await reallocator.CommitAsync(writes, cancellationToken)).Count > 0;
     }
 
     /// <summary>
@@ -50,12 +54,12 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
     private async Task<IEnumerable<Reallocation>> DropEmptyHoldersAsync(List<Pin> pins, CancellationToken cancellationToken)
     {
         var writes = new Dictionary<Cid, Reallocation>();
-        foreach (var peer in context.Jobs.GetPeers(ClusterJobType.Drain, context.Time.GetUtcNow()).Where(context.Metrics.IsServing))
+        foreach (var peer in consensus.State.Jobs.GetPeers(ClusterJobType.Drain, timeProvider.GetUtcNow()).Where(metrics.IsServing))
         {
             var leaving = pins.FindAll(pin => pin.LeavingPeers.Contains(peer) && pin.GetStayingPeers().Length > 0);
             if (leaving.Count == 0)
                 continue;
-            var isPinned = await context.Confirmer.ProbeAsync(peer, leaving, cancellationToken);
+            var isPinned = await confirmer.ProbeAsync(peer, leaving, cancellationToken);
             foreach (var pin in leaving.Where((_, i) => isPinned[i] == false))
             {
                 PeerId[] others = [.. pin.Allocations!.Except([peer])];
@@ -69,7 +73,7 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
     private List<Pin> ReadPage()
     {
         var pins = new List<Pin>();
-        using var snapshot = context.Consensus.State.CreateSnapshot();
+        using var snapshot = consensus.State.CreateSnapshot();
         using var moving = snapshot.Moving(_cursor);
         while (pins.Count < CopyLimits.MaxCids && moving.MoveNext())
             pins.Add(snapshot.Find(moving.Cid)!);
@@ -88,7 +92,7 @@ public sealed class MoveFinisher(PlacementContext context, MoveCoordinator coord
 
     private async Task<IEnumerable<(Cid, PeerId)>> ConfirmAsync(PeerId peer, Pin[] pins, CancellationToken cancellationToken)
     {
-        var confirmations = await context.Peers.ConfirmAsync(peer, pins, cancellationToken);
+        var confirmations = await movePeers.ConfirmAsync(peer, pins, cancellationToken);
         return pins.Where((_, i) => confirmations[i]).Select(pin => (pin.Cid, peer));
     }
 }

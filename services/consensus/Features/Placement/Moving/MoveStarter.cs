@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
@@ -10,7 +11,10 @@ namespace Cluster.Consensus.Placement;
 /// Starts moves as their receivers have slots: repairs first, then drains, then a rebalance. Its queue is only a cache of the jobs, the
 /// records and the census, so any peer can take over at any time. Not thread-safe, except for <see cref="GetPending"/>.
 /// </summary>
-public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordinator, FaultClock faults)
+public sealed class MoveStarter(
+    IConsensus consensus, MetricCache metrics, ICopyCensus census, PlacementReader placement, ClusterJobWriter jobWriter,
+    MoveCommitter committer, Rebalancer rebalancer, ClusterOptions options, TimeProvider timeProvider, ILogger logger,
+    MoveCoordinator coordinator, FaultClock faults)
 {
     /// <summary>Time for the metrics of the other peers to arrive after a start. Without them every holder would look dead.</summary>
     public static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(30);
@@ -23,8 +27,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     private static readonly TimeSpan MinScanInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxJobScanInterval = TimeSpan.FromSeconds(10);
 
-    private readonly MoveWindow _window = new(context.Options.ConcurrentMoves, context.Time);
-    private readonly Rebalancer _rebalancer = new(context);
+    private readonly MoveWindow _window = new(options.ConcurrentMoves, timeProvider);
     private readonly List<Move> _queue = [];
     private volatile Dictionary<MoveReason, int> _pending = [];
     private HashSet<PeerId> _ipfsDown = [];
@@ -40,7 +43,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     /// <summary>Whether so many moves have started that receivers have more than they fetch at a time.</summary>
     public bool HasReserve => _window.Moves.Count() >= MinMovesForReserve;
 
-    private bool IsStarting => context.Time.GetUtcNow() - _startedAt < StartDelay;
+    private bool IsStarting => timeProvider.GetUtcNow() - _startedAt < StartDelay;
 
     /// <summary>Returns the number of moves that are queued or being fetched.</summary>
     public int GetPending(MoveReason reason) => _pending.GetValueOrDefault(reason);
@@ -48,16 +51,16 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     /// <summary>Does the work that is possible now, up to one commit; returns whether it got further.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellationToken)
     {
-        _startedAt ??= context.Time.GetUtcNow();
+        _startedAt ??= timeProvider.GetUtcNow();
         var keepsPlans = false;
         try
         {
             // This is also what keeps the known members up to date on every peer.
-            var standing = await context.GetStandingAsync(cancellationToken);
+            var standing = await placement.GetStandingAsync(cancellationToken);
             if (Observe(standing) is not { } situation || !await coordinator.IsLocalAsync(cancellationToken))
                 return false;
             var progressed = await AdvanceAsync(situation, cancellationToken);
-            _pending = _queue.Concat(_rebalancer.Queue).Concat(_window.Moves).CountBy(static move => move.Reason).ToDictionary();
+            _pending = _queue.Concat(rebalancer.Queue).Concat(_window.Moves).CountBy(static move => move.Reason).ToDictionary();
             keepsPlans = true;
             return progressed;
         }
@@ -67,7 +70,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
             {
                 (_scan, _pending, _ipfsDown) = (null, [], []);
                 _queue.Clear();
-                _rebalancer.Interrupt();
+                rebalancer.Interrupt();
             }
         }
     }
@@ -83,21 +86,21 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     /// <summary>Times the faults of peers. Returns null if no allocation may change now.</summary>
     private Situation? Observe(Standing standing)
     {
-        using var snapshot = context.Consensus.State.CreateSnapshot();
+        using var snapshot = consensus.State.CreateSnapshot();
         using var moving = snapshot.Moving();
-        var now = context.Time.GetUtcNow();
-        ClusterJob[] jobs = [.. context.Jobs.All.Where(job => job.IsActive(now))];
-        if (context.Options is { DisableRepinning: true, AutoRebalance: false } && jobs.Length == 0 && !moving.MoveNext())
+        var now = timeProvider.GetUtcNow();
+        ClusterJob[] jobs = [.. consensus.State.Jobs.All.Where(job => job.IsActive(now))];
+        if (options is { DisableRepinning: true, AutoRebalance: false } && jobs.Length == 0 && !moving.MoveNext())
         {
             faults.Observe([], []);
             return null;
         }
 
-        var (holders, live) = (snapshot.GetAllocatedPeers(), context.GetLivePeers());
+        var (holders, live) = (snapshot.GetAllocatedPeers(), placement.GetLivePeers());
         var missing = holders.Except(live).ToList();
-        var ipfsDown = holders.Intersect(live).Where(peer => !context.Metrics.IsServing(peer) || _ipfsDown.Contains(peer));
+        var ipfsDown = holders.Intersect(live).Where(peer => !metrics.IsServing(peer) || _ipfsDown.Contains(peer));
         faults.Observe(missing, ipfsDown, hasMajority: standing == Standing.Majority);
-        var present = context.CreateView() with { Standing = standing };
+        var present = placement.CreateView() with { Standing = standing };
         PeerId[] lost = [.. holders.Where(peer => faults.IsOverdue(peer) || present.IsRemoved(peer))];
         if (IsStarting && missing.Except(lost).Any())
             return null;
@@ -111,66 +114,66 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
     {
         var view = situation.View;
         await ScanAsync(situation, cancellationToken);
-        var freed = _window.Update(await context.CountAsync(_window.Moves.Select(static move => move.Cid), cancellationToken));
+        var freed = _window.Update(await census.CountAsync(_window.Moves.Select(static move => move.Cid), cancellationToken));
         if (_queue.Count > 0 || !_scan!.IsCompleted)
             return await StartQueuedAsync(view, cancellationToken) || freed;
 
-        if (context.FindJob(ClusterJobType.Repair) is { } job && situation.Jobs.Contains(job) && MayEnd(job) && !NeedsRescan(job))
-            await context.RemoveJobAsync(ClusterJobType.Repair, default, cancellationToken);
+        if (placement.FindJob(ClusterJobType.Repair) is { } job && situation.Jobs.Contains(job) && MayEnd(job) && !NeedsRescan(job))
+            await jobWriter.RemoveAsync(ClusterJobType.Repair, default, cancellationToken);
         if (view.Standing != Standing.Majority || _window.Moves.Any(static move => move.Reason != MoveReason.Rebalance))
             return freed;
-        var planned = await _rebalancer.PlanAsync(view, MayEnd, cancellationToken);
-        var fitting = _window.SelectFitting(_rebalancer.Queue);
-        _rebalancer.Queue.RemoveAll(fitting.Contains);
-        (await context.StartAsync(fitting, cancellationToken)).ForEach(_window.Add);
+        var planned = await rebalancer.PlanAsync(view, MayEnd, cancellationToken);
+        var fitting = _window.SelectFitting(rebalancer.Queue);
+        rebalancer.Queue.RemoveAll(fitting.Contains);
+        (await committer.StartAsync(fitting, cancellationToken)).ForEach(_window.Add);
         return freed || planned || fitting.Count > 0;
     }
 
     /// <summary>Keeps the queue filled. The scan starts again when more urgent pins may have appeared.</summary>
     private async Task ScanAsync(Situation situation, CancellationToken cancellationToken)
     {
-        var regular = Min(context.Options.StateSyncInterval, context.Options.RepairDelay);
+        var regular = Min(options.StateSyncInterval, options.RepairDelay);
 
         // A peer that had not heard of the drain yet may have allocated more.
         var isOpen = situation.IsDraining || situation.Jobs.Any(NeedsRescan);
         var interval = isOpen && _queue.Count == 0 ? Min(regular, MaxJobScanInterval) : regular;
-        var elapsed = context.Time.GetElapsedTime(_scannedAt);
+        var elapsed = timeProvider.GetElapsedTime(_scannedAt);
         if (_scan is null || !situation.IsLike(_scanned!) || (elapsed >= interval && elapsed >= MinScanInterval))
         {
-            (_scan, _scanned, _scannedAt) = (new RepairScan(context.Census), situation, context.Time.GetTimestamp());
+            (_scan, _scanned, _scannedAt) = (new RepairScan(census), situation, timeProvider.GetTimestamp());
             _queue.Clear();
             faults.ForgetCopies((regular + MinScanInterval) * 4);
         }
 
         if (_scan.IsCompleted || _queue.Count > MaxQueued / 2)
             return;
-        var began = context.Time.GetTimestamp();
+        var began = timeProvider.GetTimestamp();
         var cids = await _scan.ReadAsync(MaxQueued - _queue.Count, situation.View, cancellationToken);
 
         // The pings of older versions do not tell of a dead IPFS daemon.
         var down = _scan.Peers.Where(static peer => peer.Presence == PeerPresence.IpfsDown).Select(static peer => peer.Peer);
-        _ipfsDown = [.. down.Where(context.Metrics.IsServing)];
-        var pins = await context.CountAsync(cids.Except(_queue.Select(static move => move.Cid)), cancellationToken);
+        _ipfsDown = [.. down.Where(metrics.IsServing)];
+        var pins = await census.CountAsync(cids.Except(_queue.Select(static move => move.Cid)), cancellationToken);
         _queue.AddRange(Plan(pins.Values, situation.View));
 
         // The interval lies between scans, however long they take.
-        _scannedAt += context.Time.GetTimestamp() - began;
+        _scannedAt += timeProvider.GetTimestamp() - began;
         if (_scan.IsCompleted && _scan.Unrepairable != _unrepairable && (_unrepairable = _scan.Unrepairable) > 0)
-            PlacementLog.NoRoom(context.Logger, _unrepairable);
+            PlacementLog.NoRoom(logger, _unrepairable);
     }
 
     private async Task<bool> StartQueuedAsync(PlacementView view, CancellationToken cancellationToken)
     {
         // A plan may have waited long, and the copy that it relied on may be gone.
         var due = _window.SelectFitting(_queue).Take(CopyLimits.MaxCids).Select(static move => move.Cid).ToHashSet();
-        var moves = Plan((await context.CountAsync(due, cancellationToken)).Values, view);
+        var moves = Plan((await census.CountAsync(due, cancellationToken)).Values, view);
         var fitting = _window.SelectFitting(moves);
-        foreach (var move in await context.StartAsync(fitting, cancellationToken))
+        foreach (var move in await committer.StartAsync(fitting, cancellationToken))
         {
             _window.Add(move);
-            _rebalancer.Interrupt();
+            rebalancer.Interrupt();
             if (move.Reason == MoveReason.Repair)
-                _rebalancer.OnRepaired(move);
+                rebalancer.OnRepaired(move);
         }
 
         var waiting = moves.Except<Move>(fitting, ReferenceEqualityComparer.Instance).ToDictionary(static move => move.Cid);
@@ -185,7 +188,7 @@ public sealed class MoveStarter(PlacementContext context, MoveCoordinator coordi
 
     /// <summary>Keeps a repair job while a peer lags, but not for ever: it replaces faulty holders without delay.</summary>
     private bool NeedsRescan(ClusterJob job) => job.Type == ClusterJobType.Repair
-        && _scan is { HasGaps: true } && context.Time.GetUtcNow() - job.Since < context.Options.RepairDelay;
+        && _scan is { HasGaps: true } && timeProvider.GetUtcNow() - job.Since < options.RepairDelay;
 
     private sealed record Situation(PlacementView View, ClusterJob[] Jobs, PeerId[] Lost, PeerId[] Receivers, bool IsDraining)
     {

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Pinset;
 using Ipld;
@@ -7,7 +8,7 @@ using Libp2p;
 namespace Cluster.Consensus.Placement;
 
 /// <summary>One pass of a rebalance, page by page: it sums the sizes, mends regions, then evens the shares. Not thread-safe.</summary>
-internal sealed class RebalancePass(PlacementContext context)
+internal sealed class RebalancePass(IConsensus consensus, ICopyCensus census, PlacementReader placement, IMovePeers movePeers)
 {
     private readonly Dictionary<PeerId, (long Bytes, long Unsized)> _allocated = [];
     private (long Bytes, long Count) _sized;
@@ -37,7 +38,7 @@ internal sealed class RebalancePass(PlacementContext context)
     {
         var cids = ReadPage();
         var moves = new List<Move>();
-        foreach (var pin in (await context.CountAsync(cids, cancellationToken)).Values)
+        foreach (var pin in (await census.CountAsync(cids, cancellationToken)).Values)
         {
             if (_phase == Phase.Measuring)
                 Measure(pin);
@@ -65,7 +66,7 @@ internal sealed class RebalancePass(PlacementContext context)
     private List<Cid> ReadPage()
     {
         var cids = new List<Cid>();
-        using var snapshot = context.Consensus.State.CreateSnapshot();
+        using var snapshot = consensus.State.CreateSnapshot();
         using var pins = snapshot.List(new PinFilter { After = _after });
         while (cids.Count < CopyLimits.MaxCids && pins.MoveNext())
             cids.Add(_after = pins.Current.Cid);
@@ -88,10 +89,10 @@ internal sealed class RebalancePass(PlacementContext context)
 
     private async Task CreatePlannerAsync(PlacementView view, CancellationToken cancellationToken)
     {
-        var peers = context.GetLivePeers().Except(view.Draining).Except(view.InMaintenance)
+        var peers = placement.GetLivePeers().Except(view.Draining).Except(view.InMaintenance)
             .Where(peer => !view.IsRemoved(peer) && (_allocated.ContainsKey(peer) || (view.CanReceive(peer) && view.IsReliable(peer))))
             .Order().ToArray();
-        var stats = await Task.WhenAll(peers.Select(peer => context.Peers.GetRepoStatAsync(peer, cancellationToken)));
+        var stats = await Task.WhenAll(peers.Select(peer => movePeers.GetRepoStatAsync(peer, cancellationToken)));
         var repositories = peers
             .Zip(stats, static (peer, stat) => (Peer: peer, Max: ToBytes(stat?.StorageMax), Size: ToBytes(stat?.RepoSize)))
             .Where(static repository => repository.Max > 0).ToList();

@@ -1,10 +1,14 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
 namespace Cluster.Consensus.Placement;
 
 /// <summary>Repeats passes while a rebalance is in force, and ends the job when one finds nothing. Not thread-safe.</summary>
-internal sealed class Rebalancer(PlacementContext context)
+public sealed class Rebalancer(
+    IConsensus consensus, ICopyCensus census, PlacementReader placement, ClusterJobWriter jobWriter, IMovePeers movePeers,
+    ClusterOptions options, TimeProvider timeProvider)
 {
     private static readonly TimeSpan PassDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AutomaticInterval = TimeSpan.FromHours(1);
@@ -36,7 +40,7 @@ internal sealed class Rebalancer(PlacementContext context)
     /// <param name="cancellationToken">Cancels the step.</param>
     public async Task<bool> PlanAsync(PlacementView view, Func<ClusterJob, bool> mayEnd, CancellationToken cancellationToken)
     {
-        var job = context.FindJob(ClusterJobType.Rebalance);
+        var job = placement.FindJob(ClusterJobType.Rebalance);
         PeerId[] receivers = [.. view.Metrics.Peers.Where(view.CanReceive).Order()];
         if (job != _job || !receivers.SequenceEqual(_receivers))
         {
@@ -46,10 +50,10 @@ internal sealed class Rebalancer(PlacementContext context)
             (_job, _receivers, _nextPassAt) = (job, receivers, default);
         }
 
-        var now = context.Time.GetUtcNow();
-        if ((job is null && !context.Options.AutoRebalance) || Queue.Count > 0 || now < _nextPassAt)
+        var now = timeProvider.GetUtcNow();
+        if ((job is null && !options.AutoRebalance) || Queue.Count > 0 || now < _nextPassAt)
             return false;
-        _pass ??= new RebalancePass(context);
+        _pass ??= new RebalancePass(consensus, census, placement, movePeers);
         if (!_pass.IsCompleted)
         {
             var usable = view with { IsEligible = peer => view.IsEligible(peer) && !_failed.Contains(peer) };
@@ -59,7 +63,7 @@ internal sealed class Rebalancer(PlacementContext context)
 
         var ends = !_pass.NeedsRepetition && (job is null || mayEnd(job));
         if (ends && job is not null)
-            await context.RemoveJobAsync(ClusterJobType.Rebalance, default, cancellationToken);
+            await jobWriter.RemoveAsync(ClusterJobType.Rebalance, default, cancellationToken);
         if (ends)
             _failed.Clear();
         (_pass, _nextPassAt) = (null, now + (ends ? AutomaticInterval : PassDelay));

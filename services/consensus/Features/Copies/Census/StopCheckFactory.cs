@@ -1,0 +1,7 @@
+namespace Cluster.Consensus.Census;
+
+/// <summary>Creates checks of what the stop of some peers would lose. Thread-safe.</summary>
+public sealed class StopCheckFactory(ICopyCensus census, ICopyConfirmer confirmer, TimeProvider timeProvider)
+{
+    public StopCheck Create(StopCheckOptions options) => new(census, confirmer, options, timeProvider);
+}
