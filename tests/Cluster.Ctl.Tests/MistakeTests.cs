@@ -86,6 +86,18 @@ public sealed class MistakeTests
     }
 
     [Theory]
+    [InlineData(1, "note: the pin keeps 2 to 2 copies, more than you asked for, because users have requested this content")]
+    [InlineData(2, "")]
+    public async Task A_pin_that_requests_keep_stronger_gets_a_note(int copies, string note)
+    {
+        await using var peer = new StubPeer(Json(Pin[..^1] + ""","replication_factor_min":2,"replication_factor_max":2}"""));
+
+        var run = await TerminalRun.InProcessAsync(peer, $"pin add --ns -r {copies} {Cid}", width: null);
+
+        Assert.Equal(note, run.Error.Split('.')[0]);
+    }
+
+    [Theory]
     [InlineData($"pin add --ns -r 1 --allocations one {Cid}", $"user-allocations={Id}")]
     [InlineData("add --rmin 1 --rmax 1 --allocations one -", $"user-allocations={Id}")]
     [InlineData("peers rm one", $"DELETE /peers/{Id} ")]
