@@ -144,8 +144,13 @@ internal sealed class ClaimScenario
 
         // An upload for an existing claim may acknowledge more than it has asked for.
         var isUpload = _random.Next(2) == 0 && await calls.FindAsync(user, content) is null;
+
+        // Concurrent pins of one user can be separate requests. A further pin changes only the newest, and an unpin removes all.
+        var isAmbiguous = _oracle.GetWishes(peer.Replica.Known)
+            .Exists(wish => wish.First.Owner == user && wish.First.Content == content && wish.Versions.Length > 1);
         return step switch
         {
+            Step.UserPin when isAmbiguous => await calls.UnpinAsync(user, content),
             Step.Pin => await calls.PinAsync("", content, copies, isDirect: _random.Next(2) == 0, until, isUpload: false),
             Step.Unpin => await calls.UnpinAsync("", content),
             Step.Update => await calls.UpdateAsync(content, GetOther(content)),
