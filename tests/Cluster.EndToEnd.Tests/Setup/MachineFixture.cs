@@ -11,8 +11,9 @@ internal sealed class MachineFixture(Network network, string name, string progra
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     private readonly ConcurrentQueue<string> _log = new();
-    private readonly string _home = Directory.CreateTempSubdirectory("machine-").FullName;
     private Process? _daemon;
+
+    public string Home { get; } = Directory.CreateTempSubdirectory("machine-").FullName;
 
     public string Log => string.Join('\n', _log);
 
@@ -27,7 +28,7 @@ internal sealed class MachineFixture(Network network, string name, string progra
     {
         _daemon?.Dispose();
         _log.Clear();
-        _daemon = PublishedPrograms.Start("setsid", Wrap("sh", "-c", "exec env " + command), _log.Enqueue, _log.Enqueue, _home);
+        _daemon = PublishedPrograms.Start("setsid", Wrap("sh", "-c", "exec env " + command), _log.Enqueue, _log.Enqueue, Home);
         await Eventually.HoldsAsync(Timeout, () => Task.FromResult(_daemon.HasExited || Log.Contains(ready) ? null : Log));
         Assert.False(_daemon.HasExited, Log);
     }
@@ -64,16 +65,23 @@ internal sealed class MachineFixture(Network network, string name, string progra
             await daemon.WaitForExitAsync().WaitAsync(Timeout);
         }
 
-        if (Directory.Exists(_home))
-            Directory.Delete(_home, recursive: true);
+        if (Directory.Exists(Home))
+            Directory.Delete(Home, recursive: true);
+    }
+
+    /// <summary>Runs commands on a terminal, and returns their exit code and the text that stays after progress lines are erased.</summary>
+    public Task<(int ExitCode, string Output)> TypeAsync(string commands)
+    {
+        const string Script = """script -qec "$0" /dev/null | sed 's/\r*$//; s/.*\r//'""";
+        return PublishedPrograms.RunAsync("env", Wrap("bash", "-o", "pipefail", "-c", Script, commands), Home);
     }
 
     private Task<(int ExitCode, string Output)> TryRunAsync(string commands) =>
-        PublishedPrograms.RunAsync("env", Wrap("script", "-qec", "set -e\n" + commands, "/dev/null"), _home);
+        PublishedPrograms.RunAsync("env", Wrap("script", "-qec", "set -e\n" + commands, "/dev/null"), Home);
 
     private string[] Wrap(params string[] command) =>
     [
-        .. network.CommandOn(name), "unshare", "--uts", "env", "--default-signal=INT", "-i", $"HOME={_home}", "SHELL=/bin/bash",
+        .. network.CommandOn(name), "unshare", "--uts", "env", "--default-signal=INT", "-i", $"HOME={Home}", "SHELL=/bin/bash",
         $"PATH={programs}:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:{Path.GetDirectoryName(KuboCommand.Executable)}",
         "sh", "-c", "hostname \"$0\" && exec \"$@\"", name, .. command,
     ];

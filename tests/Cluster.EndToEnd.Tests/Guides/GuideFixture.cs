@@ -1,0 +1,155 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Cluster.EndToEnd.Tests.Setup;
+using Libp2p.Tests.Networks;
+
+namespace Cluster.EndToEnd.Tests.Guides;
+
+/// <summary>Four empty machines on which a reader follows one guide.</summary>
+internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
+{
+    private const string Daemon = "ipfs-cluster-service daemon --init --with-ipfs";
+    private static readonly string[] Names = ["one", "two", "three", "four"];
+
+    private readonly Dictionary<string, MachineFixture> _machines =
+        Names.ToDictionary(static name => name, name => new MachineFixture(network, name, PublishedPrograms.Out));
+
+    private readonly HashSet<string> _running = [];
+    private readonly StringBuilder _transcript = new();
+
+    /// <summary>The commands so far with their output, in the notation of the pages.</summary>
+    public string Transcript => _transcript.ToString();
+
+    /// <summary>The commands whose output or exit code is not that of the page.</summary>
+    public List<string> Differences { get; } = [];
+
+    public static async Task<GuideFixture> CreateAsync()
+    {
+        var network = await MachineFixture.CreateNetworkAsync(Names);
+
+        // Machines in different places do not find each other by multicast.
+        await network.ChangeAsync($"for m in {string.Join(' ', Names)}; do ip -n $p$m link set eth0 multicast off; done");
+        return new GuideFixture(network);
+    }
+
+    public Task TakeAsync(Guide.Step step) => step switch
+    {
+        Guide.Command command => TypeAsync(command),
+        Guide.Settings settings => ConfigureAsync(settings),
+        Guide.Instruction { Verb: "slow" or "fails" } => Task.CompletedTask,
+        Guide.Instruction { Verb: "cluster" } cluster => StartClusterAsync(cluster.Arguments.Split(' ')),
+        Guide.Instruction { Verb: "start" } start => StartAsync(start.Arguments, Daemon),
+        Guide.Instruction { Verb: "stop" } stop => StopAsync(stop.Arguments),
+        Guide.Instruction { Verb: "destroy" } destroy => _machines[destroy.Arguments].DisposeAsync().AsTask(),
+        Guide.Instruction { Verb: "run" } run when run.Arguments.Split(' ', 2) is [var name, var command] =>
+            _machines[name].RunAsync(InShell(command)),
+        Guide.Instruction { Verb: "wait" } wait when wait.Arguments.Split(' ', 2) is [var name, var command] =>
+            _machines[name].ObserveAsync(InShell(command), static _ => true),
+        _ => throw new InvalidOperationException($"The guide has a step that the test does not know: {step}"),
+    };
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var machine in _machines.Values)
+            await machine.DisposeAsync();
+        await network.DisposeAsync();
+    }
+
+    /// <summary>Wraps a command so that variables last from one command to the next, as in the reader's shell.</summary>
+    private static string InShell(string command) =>
+        $"set +e -a; stty cols 140; [ ! -e ~/.variables ] || . ~/.variables\n{command}\ncode=$?; export -p >~/.variables; exit $code";
+
+    [GeneratedRegex(@"(?<beginning>[\w-]+)\.\.\.")]
+    private static partial Regex Abbreviation();
+
+    private async Task TypeAsync(Guide.Command command)
+    {
+        var machine = _machines[command.Machine];
+        var text = Abbreviation().Replace(command.Text, match => Complete(match.Groups["beginning"].Value));
+        var (exitCode, output) = (0, "");
+        if (text.Contains("ipfs-cluster-service daemon"))
+        {
+            await StartAsync(command.Machine, text);
+            output = machine.Log;
+        }
+        else
+        {
+            (exitCode, output) = await machine.TypeAsync(InShell(text));
+        }
+
+        output = Screen.Render(output).Replace(machine.Home, "/home/you");
+        _transcript.Append($"{command.Machine}$ {command.Text}\n{output}");
+        if (exitCode != 0 != command.Fails || !Screen.Matches(command.Output, output))
+            Differences.Add($"$ {command.Text}\nThe page shows:\n{command.Output}It exited with {exitCode} and printed:\n{output}");
+    }
+
+    /// <summary>Returns the last word of the earlier output that has this beginning, which the reader would copy.</summary>
+    private string Complete(string beginning)
+    {
+        var word = Regex.Match(Transcript, Regex.Escape(beginning) + @"[\w-]+", RegexOptions.RightToLeft);
+        Assert.True(word.Success, $"no earlier output has a word that begins with {beginning}");
+        return word.Value;
+    }
+
+    private async Task StartClusterAsync(string[] names)
+    {
+        await StartAsync(names[0], $"{Daemon} --ipfs-network private");
+        foreach (var name in names[1..])
+        {
+            var invite = await _machines[names[0]].RunAsync("ipfs-cluster-service invite 2>/dev/null");
+            await StartAsync(name, invite.Trim());
+        }
+
+        await WaitForPeersAsync();
+    }
+
+    private async Task ConfigureAsync(Guide.Settings settings)
+    {
+        foreach (var name in settings.Machines)
+        {
+            await StopAsync(name);
+            var file = Path.Combine(_machines[name].Home, ".ipfs-cluster", "service.json");
+            var configuration = JsonNode.Parse(await File.ReadAllTextAsync(file))!.AsObject();
+            Merge(configuration, JsonNode.Parse(settings.Json)!.AsObject());
+            await File.WriteAllTextAsync(file, configuration.ToJsonString());
+            await StartAsync(name, Daemon);
+        }
+
+        if (_running.Count > 1)
+            await WaitForPeersAsync();
+
+        static void Merge(JsonObject target, JsonObject addition)
+        {
+            foreach (var (key, value) in addition)
+            {
+                if (target[key] is JsonObject section && value is JsonObject values)
+                    Merge(section, values);
+                else
+                    target[key] = value?.DeepClone();
+            }
+        }
+    }
+
+    /// <summary>Waits until every peer can allocate pins to all others. A reader types more slowly than that takes.</summary>
+    private async Task WaitForPeersAsync()
+    {
+        foreach (var name in _running)
+        {
+            await _machines[name].ObserveAsync(
+                "ipfs-cluster-ctl health metrics freespace | grep -c freespace", count => count.Trim() == $"{_running.Count}");
+        }
+    }
+
+    private async Task StartAsync(string name, string command)
+    {
+        Assert.True(_running.Add(name), $"the peer on {name} is running already");
+        await _machines[name].StartAsync(command);
+    }
+
+    private async Task StopAsync(string name)
+    {
+        _running.Remove(name);
+        Assert.Equal(0, await _machines[name].SignalAsync("INT"));
+    }
+}
