@@ -55,9 +55,6 @@ internal static partial class GatewayLog
     [LoggerMessage(5006, LogLevel.Error, "cannot write the access log {Path}: {Reason}", EventName = "AccessLogFailed")]
     public static partial void AccessLogFailed(ILogger logger, string path, string reason);
 
-    [LoggerMessage(5015, LogLevel.Warning, "sharded add: Kubo does not support max-depth, so it pins each shard with everything below its blocks", EventName = "ShardDepthIgnored")]
-    public static partial void ShardDepthIgnored(ILogger logger);
-
     /// <param name="logger">Facility ipfsproxy.</param>
     /// <param name="address">Multiaddress that the proxy listens on.</param>
     /// <param name="node">Multiaddress of the IPFS daemon.</param>

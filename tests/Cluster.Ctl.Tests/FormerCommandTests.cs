@@ -13,7 +13,6 @@ public sealed class FormerCommandTests
     [InlineData("peers add /ip4/127.0.0.1/tcp/9096", "ipfs-cluster-service daemon --bootstrap")]
     [InlineData("pin ls --enc=json", "ipfs-cluster-ctl --enc=json pin ls")]
     [InlineData("status " + Cid + " --enc json", "ipfs-cluster-ctl --enc json status " + Cid)]
-    [InlineData("add --shard file", "not supported")]
     [InlineData("--host 127.0.0.1:9094 id", "Use --host /ip4/127.0.0.1/tcp/9094")]
     [InlineData("--host https://example.org:9094 id", "Use --host /dns/example.org/tcp/9094 --https")]
     public async Task A_former_command_is_answered_with_the_one_of_today(string arguments, string advice)

@@ -2,6 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Ctl.Output;
 using Cluster.Model;
 using Cluster.RestClient;
+using Ipld;
 
 namespace Cluster.Ctl.Commands;
 
@@ -10,8 +11,8 @@ internal static class AddCommand
 {
     private const string DefaultHash = "sha2-256";
 
-    // v1.1.6's client always sends this value, although no option sets it, and pins show it.
-    private const ulong ShardSize = 100 * 1024 * 1024;
+    // v1.1.6's client sends this value with every add, and pins show it.
+    private const ulong DefaultShardSize = 100 * 1024 * 1024;
 
     public static Command Create() => new("add", "Upload files and pin them")
     {
@@ -30,6 +31,8 @@ internal static class AddCommand
             Option.Text("Remove the pin after this time, such as 72h", "expire-in"),
             Option.Texts("Attach KEY=VALUE to the pin; repeat for more", "metadata"),
             Option.Text("Names or IDs of the peers to prefer, with commas", "allocations", "allocs"),
+            Option.Boolean("Split the content into shards, so that no peer has to hold all of it", "shard"),
+            Option.Text("With --shard, the size of a shard, such as 1GB", "shard-size") with { Default = "100MiB" },
             Option.Boolean("Store the blocks without a pin; garbage collection can remove them", "no-pin"),
             Option.Boolean("Return only when enough peers have completed the change", "wait"),
             Option.Duration("End --wait with exit code 62 after this time, such as 90 or 5m; 0: never", "wait-timeout", "wt") with { DefaultsToSeconds = true },
@@ -53,6 +56,9 @@ internal static class AddCommand
         var wrap = invocation.Boolean("wrap-with-directory") || invocation.Arguments.Count > 1;
         if (invocation.Text("format") == "car" && wrap)
             throw new CommandException(string.Empty, "--format car takes one file, and no --wrap-with-directory. Add each CAR by itself.");
+        var isSharded = invocation.Boolean("shard");
+        if (isSharded && invocation.Boolean("no-pin"))
+            throw new CommandException(string.Empty, "--shard makes a pin of each shard, so it does not work with --no-pin.");
         var options = await ParseOptionsAsync(invocation, session, cancel);
         var (recursive, hidden) = (invocation.Boolean("recursive"), invocation.Boolean("hidden"));
         var input = invocation.Arguments.Contains("-") ? await invocation.OpenInputAsync() : Stream.Null;
@@ -67,12 +73,21 @@ internal static class AddCommand
         var upload = new MultipartUpload(sources.PartsAsync(cancel)) { Progress = progress is null ? null : progress.Report };
         var collected = new List<AddedOutput>();
         AddedOutput? last = null;
+        var hasShardList = false;
         try
         {
             await foreach (var added in session.Client.AddAsync(parameters, upload, cancel))
             {
                 if (!added.Cid.IsDefined)
                     continue; // progress of the peer
+
+                // The peer also reports the shards, which are no files, and ends with their list.
+                if (isSharded && IsPartOfSharding(added, options))
+                {
+                    hasShardList = added.Name == $"{options.Name}-clusterDAG";
+                    continue;
+                }
+
                 last = added;
                 if (quieter)
                     continue;
@@ -96,7 +111,7 @@ internal static class AddCommand
         }
 
         // The root comes last. A relay that drops trailers can turn a failed add into a response that just ends early.
-        if (last is null || (wrap ? last.Name.Length > 0 : last.Name.Contains('/', StringComparison.Ordinal)))
+        if (last is null || isSharded != hasShardList || (wrap ? last.Name.Length > 0 : last.Name.Contains('/', StringComparison.Ordinal)))
         {
             const string Text = "the response ended before the CID of the root, so the content may not be pinned. "
                 + "A proxy in between may have dropped the error; see the log of the peer.";
@@ -130,6 +145,9 @@ internal static class AddCommand
             await invocation.Error.WriteAsync(await ContentLink.DescribeAsync(session.Client, last.Cid, cancel) + "\n");
     }
 
+    private static bool IsPartOfSharding(AddedOutput added, PinOptions options) => added.Cid.Codec == Multicodec.DagCbor
+        && (added.Name.StartsWith("shard-", StringComparison.Ordinal) || added.Name == $"{options.Name}-clusterDAG");
+
     private static async Task<PinOptions> ParseOptionsAsync(Invocation invocation, CtlContext session, CancellationToken cancel) => new()
     {
         Name = invocation.Text("name"),
@@ -138,8 +156,17 @@ internal static class AddCommand
         UserAllocations = await PinOptionArguments.ResolveAllocationsAsync(invocation, session, cancel),
         Replication = await PinOptionArguments.CompleteFactorsAsync(
             new(invocation.Integer("replication-min"), invocation.Integer("replication-max")), session, cancel),
-        ShardSize = ShardSize,
+        ShardSize = invocation.IsGiven("shard-size") ? ParseShardSize(invocation) : DefaultShardSize,
     };
+
+    private static ulong ParseShardSize(Invocation invocation)
+    {
+        if (!invocation.Boolean("shard"))
+            throw new CommandException(string.Empty, "--shard-size has no effect without --shard. Add that option.");
+        return ByteSize.TryParse(invocation.Text("shard-size"), out var bytes) && bytes > 0
+            ? (ulong)bytes
+            : throw new CommandException("parsing shard-size", "give a size such as 500000, 100MB or 1GiB");
+    }
 
     private static GoQuery Parameters(Invocation invocation, PinOptions options, bool wrap)
     {
@@ -148,7 +175,7 @@ internal static class AddCommand
         var nocopy = invocation.Boolean("nocopy");
         var rawLeaves = invocation.Boolean("raw-leaves") || nocopy || hash != DefaultHash || invocation.Integer("cid-version") > 0;
         return PinOptionsQuery.ToValues(options)
-            .Set("shard", "false")
+            .Set("shard", Text(invocation.Boolean("shard")))
             .Set("local", Text(invocation.Boolean("local")))
             .Set("recursive", Text(invocation.Boolean("recursive")))
             .Set("layout", invocation.Text("layout"))

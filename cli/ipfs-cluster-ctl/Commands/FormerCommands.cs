@@ -26,7 +26,6 @@ internal static class FormerCommands
         ["ls" or "list" or "pins", ..] => "use \"ipfs-cluster-ctl pin ls\"",
         ["rm" or "unpin", ..] => "use \"ipfs-cluster-ctl pin rm <CID>\"",
         ["gc" or "repo", ..] => "use \"ipfs-cluster-ctl ipfs gc\"",
-        ["add", "shard" or "shard-size"] => "adding in shards is not supported: leave the option out",
         ["add", "progress" or "p"] => "the progress is shown by itself on a terminal: leave the option out",
         ["pin", "add", "replication-factor" or "rf"] => "use --replication",
         ["pin", var target] when target.StartsWith('/') || Cid.TryParse(target, out _, out _) => $"use \"ipfs-cluster-ctl pin add {target}\", or \"pin rm\" to unpin it",

@@ -2,6 +2,7 @@ using Cluster.Ctl.Output;
 using Cluster.Model;
 using Cluster.RestClient;
 using Ipld;
+using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Ctl.Commands;
 
@@ -35,7 +36,9 @@ internal static class PinStatusWaiter
             {
                 await timer.WaitForNextTickAsync(limited.Token);
                 status = await session.Client.StatusAsync(cid, local: false, limited.Token);
-                if (HasReachedStatus(status, target, limit))
+                var isSharded = target == TrackerStatus.Pinned
+                    && (status.PeerMap ?? []).Any(peer => peer.Value.Status == TrackerStatus.Sharded);
+                if (isSharded ? await HasAllShardsAsync(session, cid, limit, limited.Token) : HasReachedStatus(status, target, limit))
                     return status;
             }
         }
@@ -49,6 +52,13 @@ internal static class PinStatusWaiter
         {
             throw new CommandException(doing, $"{PeerErrors.Describe(e.Error)}. {PeerErrors.Advise(e.Error)}".TrimEnd());
         }
+    }
+
+    /// <summary>The root of sharded content never has the status pinned, so its copies are counted: those of its worst shard.</summary>
+    private static async Task<bool> HasAllShardsAsync(CtlContext session, Cid root, int limit, CancellationToken cancel)
+    {
+        var pin = await session.Client.CallAsync<Api.CountedPin>(new Api.GetCopiesRequest { Cid = root.ToString() }, cancel);
+        return pin.Good > 0 && pin.Good >= (limit > 0 ? Math.Min(limit, pin.Needed) : pin.Needed);
     }
 
     private static bool HasReachedStatus(GlobalPinInfo status, TrackerStatus target, int limit)

@@ -14,7 +14,7 @@ internal sealed class InterruptedCallInterceptor : Interceptor
     {
         var call = continuation(request, context);
         return new(
-            GuardAsync(call.ResponseAsync, context.Method),
+            GuardAsync(call.ResponseAsync, context.Method.FullName),
             _ => call.ResponseHeadersAsync, _ => call.GetStatus(), _ => call.GetTrailers(), _ => call.Dispose(), call);
     }
 
@@ -23,21 +23,22 @@ internal sealed class InterruptedCallInterceptor : Interceptor
     {
         var call = continuation(request, context);
         return IdempotentMethods.Contains(context.Method.FullName) ? call : new(
-            new Reader<TOut>(call.ResponseStream, context.Method),
+            new Reader<TOut>(call.ResponseStream, context.Method.FullName),
             _ => call.ResponseHeadersAsync, _ => call.GetStatus(), _ => call.GetTrailers(), _ => call.Dispose(), call);
     }
 
-    private static async Task<T> GuardAsync<T>(Task<T> response, IMethod method)
+    private static async Task<T> GuardAsync<T>(Task<T> response, string method)
     {
         try
         {
             return await response;
         }
-        catch (RpcException error) when (MayHaveArrived(error) && !IdempotentMethods.Contains(method.FullName))
+        catch (RpcException error) when (MayHaveArrived(error) && !IdempotentMethods.Contains(method))
         {
+            var name = method[(method.LastIndexOf('/') + 1)..];
             throw new RpcException(new Status(
                 StatusCode.Unknown,
-                $"a service of this peer restarted during {method.Name}, which may have taken effect. Check that before you repeat it"));
+                $"a service of this peer restarted during {name}, which may have taken effect. Check that before you repeat it"));
         }
     }
 
@@ -50,7 +51,7 @@ internal sealed class InterruptedCallInterceptor : Interceptor
         _ => true,
     };
 
-    private sealed class Reader<T>(IAsyncStreamReader<T> inner, IMethod method) : IAsyncStreamReader<T>
+    private sealed class Reader<T>(IAsyncStreamReader<T> inner, string method) : IAsyncStreamReader<T>
     {
         public T Current => inner.Current;
 

@@ -48,7 +48,8 @@ public static class PinValidation
             case PinType.Data:
                 return pin.Reference.IsDefined ? "data pins should not reference other pins" : null;
             case PinType.Shard:
-                return pin.MaxDepth != 1 ? "must pin shards go depth 1" : null;
+                // A shard with thousands of blocks has a second level of nodes.
+                return pin.MaxDepth is not (1 or 2) ? "must pin shards go depth 1" : null;
             case PinType.ClusterDag:
                 if (pin.MaxDepth != 0)
                     return "must pin roots directly";

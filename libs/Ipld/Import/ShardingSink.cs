@@ -40,6 +40,12 @@ public sealed class ShardingSink(ulong shardSize, IShardStore store) : IBlockSin
     private ulong _totalSize;
     private bool _open;
 
+    /// <summary>
+    /// Whether a shard links its blocks as raw. IPFS daemons ignore the depth of a pin and follow every link that they can decode, so
+    /// without this the shard that has a file's root also holds the whole file. v1.1.6 does not do it, and so gives its shards other CIDs.
+    /// </summary>
+    public bool LinksAsRaw { get; init; }
+
     /// <inheritdoc/>
     /// <exception cref="ImportException">The block is larger than a shard may be.</exception>
     public async ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
@@ -60,7 +66,7 @@ public sealed class ShardingSink(ulong shardSize, IShardStore store) : IBlockSin
 
             if (_size + length < shardSize)
             {
-                _links.Add(block.Cid);
+                _links.Add(LinksAsRaw ? Cid.CreateV1(Multicodec.Raw, block.Cid.Multihash) : block.Cid);
                 _size += length;
                 await store.WriteAsync(block, cancellationToken).ConfigureAwait(false);
                 return;

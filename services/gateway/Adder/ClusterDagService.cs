@@ -190,9 +190,8 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
         : base(peer, parameters, logger)
     {
         _output = output;
-        _sharding = new ShardingSink(parameters.Options.ShardSize, this);
+        _sharding = new ShardingSink(parameters.Options.ShardSize, this) { LinksAsRaw = true };
         _journal = new ShardJournal(peer, logger);
-        GatewayLog.ShardDepthIgnored(logger);
     }
 
     public override ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken) => _sharding.WriteAsync(block, cancellationToken);

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Clients;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -14,7 +15,7 @@ namespace Cluster.Consensus.Copies;
 /// <summary>The contract <c>CensusService</c>.</summary>
 public sealed class CensusApiService(
     ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
-    TimeProvider timeProvider) : V1.CensusService.CensusServiceBase
+    IClusterDagReader dags, TimeProvider timeProvider) : V1.CensusService.CensusServiceBase
 {
     private const int MaxPageBytes = 64 << 10;
 
@@ -70,15 +71,19 @@ public sealed class CensusApiService(
     public override async Task<V1.GetCopiesResponse> GetCopies(V1.GetCopiesRequest request, ServerCallContext context)
     {
         var cid = request.Cid.ToCid();
-        if (consensus.State.Find(cid) is { Type: PinType.Meta })
-            throw new ClusterException(ClusterErrorKind.InvalidArgument, "the content is sharded: only its shards have copies");
-        var response = new V1.GetCopiesResponse();
-        await census.TakeAsync(new CensusQuery { Cids = [cid], Refresh = true }, SetAsync, context.CancellationToken);
-        return response.Pin is null ? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset) : response;
+        var stored = await dags.GetStoredCidsAsync(consensus.State, cid, context.CancellationToken);
+        List<V1.CountedPin> counts = [];
+        foreach (var chunk in stored.Distinct().Chunk(CopyLimits.MaxCids))
+            await census.TakeAsync(new CensusQuery { Cids = chunk, Refresh = true }, AddAsync, context.CancellationToken);
+        if (consensus.State.Find(cid) is { Type: PinType.Meta } root)
+            return new() { Pin = ShardedCopies.Count(root, stored, counts) };
+        return counts is [var count]
+            ? new() { Pin = count }
+            : throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
 
-        ValueTask<bool> SetAsync(PinCensus pin)
+        ValueTask<bool> AddAsync(PinCensus pin)
         {
-            response.Pin = ToMessage(pin);
+            counts.Add(ToMessage(pin));
             return new(true);
         }
     }

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Clients;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -8,7 +9,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>ClusterScrubService</c>.</summary>
-public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensus, BlockFetcher blocks)
+public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensus, BlockFetcher blocks, IClusterDagReader dags)
     : V1.ClusterScrubService.ClusterScrubServiceBase
 {
     /// <summary>Occurs for each peer that has queued requested checks. The CID is undefined for all copies.</summary>
@@ -20,8 +21,6 @@ public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensu
         var scrub = request.Scrub ?? new V1.ScrubRequest();
         var pin = scrub.Cid.IsEmpty ? null : consensus.State.Find(scrub.Cid.ToCid())
             ?? throw new RpcException(new(StatusCode.NotFound, $"{scrub.Cid.ToCid()} is not part of the pinset"));
-        if (pin is { Type: Model.PinType.Meta })
-            throw new RpcException(new(StatusCode.InvalidArgument, $"{pin.Cid} is sharded; scrub its shards, or all pins"));
         IReadOnlyList<PeerId> peers = !request.Peer.IsEmpty ? [request.Peer.ToPeerId()]
             : pin?.Allocations is { Count: > 0 } allocations ? allocations
             : await consensus.PeersAsync(context.CancellationToken);
@@ -42,6 +41,22 @@ public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensu
             : new V1.FetchBlockResponse();
 
     internal async Task<V1.ScrubResponse> ScrubAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Cid.IsEmpty || consensus.State.Find(request.Cid.ToCid()) is not { Type: Model.PinType.Meta } root)
+            return await CallAsync(peer, request, cancellationToken);
+        var sum = new V1.ScrubResponse();
+        foreach (var shard in await dags.ReadShardsAsync(consensus.State, root.Reference, cancellationToken))
+        {
+            if (sum.Error.Length > 0 || consensus.State.Find(shard) is not { } pin || !(pin.IsOnAllPeers || pin.IsAllocatedTo(peer)))
+                continue;
+            var progress = await CallAsync(peer, new() { Cid = shard.ToByteString(), Start = request.Start }, cancellationToken);
+            sum = ShardedCopies.Add(sum, progress);
+        }
+
+        return sum;
+    }
+
+    private async Task<V1.ScrubResponse> CallAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
     {
         var result = await calls.CallAsync(peer, ScrubHandler.Method, request, cancellationToken);
         return result.Succeeded

@@ -69,6 +69,8 @@ public sealed class PinOperations
         var plan = _pins.PlanClaim(requested, isUpload: uploadedBytes is not null);
         if (scope.Author is { } author)
             plan = plan with { Claim = plan.Claim with { Author = author } };
+        if (plan.Claim.Type == PinType.Meta && _consensus.State.Find(requested.Cid) is { } before && ChangesShards(before, plan.Claim))
+            return PlanShardedAsync(scope, CreatePut(plan), cancellationToken);
         return plan.Lowered is null ? new(CreatePut(plan)) : PlanLoweringAsync(plan, cancellationToken);
     }
 
@@ -139,6 +141,22 @@ public sealed class PinOperations
         TryImmutable(path, out var cid) ? new(cid) : _daemon.ResolveAsync(path, cancellationToken);
 
     private static PlannedWrite CreatePut(in ClaimPlan plan) => new(plan.Shown, [StateOperation.Put(plan.Claim)]);
+
+    private static bool ChangesShards(Pin before, Pin root) => before.Reference != root.Reference
+        || before.Options.Replication != root.Options.Replication || before.Options.ExpireAt != root.Options.ExpireAt;
+
+    /// <summary>Adds the writes that give the shards of a root its replication factors and its expiry.</summary>
+    private async ValueTask<PlannedWrite> PlanShardedAsync(PinScope scope, PlannedWrite root, CancellationToken cancellationToken)
+    {
+        List<StateOperation> operations = [];
+        foreach (var (part, isShared) in await _unpins.ListPartsAsync(root.Pin, cancellationToken))
+        {
+            if (ShardRule.Follow(part, root.Pin.Options, isShared) is { } changed)
+                operations.AddRange((await PlanPinAsync(scope, changed, uploadedBytes: null, cancellationToken)).Operations);
+        }
+
+        return root with { Operations = [.. operations, .. root.Operations] };
+    }
 
     private async ValueTask<PlannedWrite> PlanLoweringAsync(ClaimPlan plan, CancellationToken cancellationToken)
     {

@@ -31,6 +31,9 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var existing = state.Find(requested.Cid);
         var requests = existing is null && state.Requests.Totals.Unpinned == 0 ? RequestTally.Empty : state.Requests.GetTally(requested.Cid);
 
+        if (existing is { Type: PinType.Meta } && requested is { Type: PinType.Data, Options.PinUpdate.IsDefined: false } && !isUpload)
+            requested = ShardRule.Repin(existing, requested.Options);
+
         // An update to the same CID changes the name and the expiry; v1.1.6 resets all other options.
         var isUpdate = requested.Options.PinUpdate.IsDefined && (requested.Options.PinUpdate != requested.Cid || existing is { Type: PinType.Data });
         if (isUpload && !isUpdate && existing is not null)

@@ -45,15 +45,7 @@ internal sealed class ShardUsage(PinStore state, IClusterDagReader dags, ILogger
     {
         if (_links.TryGetValue(clusterDag, out var cached))
             return cached;
-        List<Cid> links = [.. await dags.ReadLinksAsync(clusterDag, cancellationToken)];
-
-        // With thousands of shards, the root links nodes that are no pins, and those link the shards.
-        if (links.Count > 1 && links.All(link => state.Find(link) is null))
-        {
-            foreach (var node in links.ToArray())
-                links.AddRange(await dags.ReadLinksAsync(node, cancellationToken));
-        }
-
+        var links = await dags.ReadShardsAsync(state, clusterDag, cancellationToken);
         if (Interlocked.Add(ref _cachedLinks, links.Count + 1) > MaxCachedLinks)
         {
             _links.Clear();

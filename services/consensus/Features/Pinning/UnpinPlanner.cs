@@ -35,11 +35,24 @@ public sealed class UnpinPlanner(PinStore state, IClusterDagReader dags, PinPlan
         }
     }
 
+    /// <summary>Returns the pins of the shards and the cluster DAG of a meta pin, each with whether another root needs it too.</summary>
+    internal async Task<IReadOnlyList<(Pin Part, bool IsShared)>> ListPartsAsync(Pin meta, CancellationToken cancellationToken)
+    {
+        var parts = await GetPartsAsync(meta, cancellationToken);
+        var own = (await _usage.SelectUnusedAsync(parts, meta.Cid, cancellationToken)).ToHashSet();
+        return [.. parts.Select(state.Find).OfType<Pin>().Select(part => (part, !own.Contains(part.Cid)))];
+    }
+
+    private async Task<Cid[]> GetPartsAsync(Pin meta, CancellationToken cancellationToken)
+    {
+        var links = await dags.ReadShardsAsync(state, meta.Reference, cancellationToken);
+        return [.. links.Where(link => state.Find(link) is { Type: PinType.Shard }), meta.Reference];
+    }
+
     /// <summary>Plans the unpin of a meta pin with its cluster DAG and the shards that no other one shares.</summary>
     private async ValueTask<PlannedWrite> PlanMetaAsync(Pin meta, CancellationToken cancellationToken)
     {
-        var links = await dags.ReadLinksAsync(meta.Reference, cancellationToken);
-        Cid[] parts = [.. links.Where(link => state.Find(link) is { Type: PinType.Shard }), meta.Reference];
+        var parts = await GetPartsAsync(meta, cancellationToken);
         var unused = await _usage.SelectUnusedAsync(parts, meta.Cid, cancellationToken);
         return new PlannedWrite(meta, [.. unused.Append(meta.Cid).Select(static cid => StateOperation.Remove(cid))]);
     }

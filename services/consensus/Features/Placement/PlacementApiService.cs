@@ -1,6 +1,6 @@
+using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
-using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Grpc.Core;
 using Libp2p;
@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Placement;
 
 /// <summary>The contract <c>PlacementService</c>, whose released messages call a job an order.</summary>
 public sealed class PlacementApiService(
-    IConsensus consensus, TimeProvider timeProvider, PlacementCommands commands, MoveSurvey survey)
+    IConsensus consensus, TimeProvider timeProvider, PlacementCommands commands, MoveSurvey survey, IClusterDagReader dags)
     : V1.PlacementService.PlacementServiceBase
 {
     /// <inheritdoc/>
@@ -51,7 +51,9 @@ public sealed class PlacementApiService(
     public override async Task<V1.MovePinResponse> MovePin(V1.MovePinRequest request, ServerCallContext context)
     {
         PeerId[] peers = [.. request.Peers.Select(static peer => peer.ToPeerId())];
-        await commands.MoveAsync(request.Cid.ToCid(), peers, context.CancellationToken);
+        await consensus.SynchronizeAsync(context.CancellationToken);
+        foreach (var cid in await dags.GetStoredCidsAsync(consensus.State, request.Cid.ToCid(), context.CancellationToken))
+            await commands.MoveAsync(cid, peers, context.CancellationToken);
         return new V1.MovePinResponse();
     }
 
@@ -70,21 +72,20 @@ public sealed class PlacementApiService(
             ClusterErrorKind.InvalidArgument, "a job is a drain or maintenance with a peer, or a rebalance or repair without one"),
     };
 
-    private Task<V1.MoveReport> SurveyAsync(V1.SurveyMovesRequest request, CancellationToken cancellationToken)
+    private async Task<V1.MoveReport> SurveyAsync(V1.SurveyMovesRequest request, CancellationToken cancellationToken)
     {
         if (!request.Cid.IsEmpty)
         {
-            return consensus.State.Contains(request.Cid.ToCid())
-                ? survey.SurveyPinAsync(request.Cid.ToCid(), cancellationToken)
-                : throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+            var cids = await dags.GetStoredCidsAsync(consensus.State, request.Cid.ToCid(), cancellationToken);
+            return await survey.SurveyPinsAsync(cids, cancellationToken);
         }
 
-        return Read(request.Order) switch
+        return await (Read(request.Order) switch
         {
             (ClusterJobType.Drain, var peer) => survey.SurveyDrainAsync(peer, cancellationToken),
             (ClusterJobType.Repair, _) => survey.SurveyRepairAsync(cancellationToken),
             (ClusterJobType.Rebalance, _) => survey.SurveyRebalanceAsync(cancellationToken),
             _ => throw new ClusterException(ClusterErrorKind.InvalidArgument, "a maintenance moves nothing; name another job or a CID"),
-        };
+        });
     }
 }

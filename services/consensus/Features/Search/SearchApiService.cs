@@ -114,7 +114,7 @@ public sealed class SearchApiService(
         IReadOnlyList<Cid> shards;
         try
         {
-            shards = await dags.ReadLinksAsync(pin.Reference, deadline.Token);
+            shards = await dags.ReadShardsAsync(consensus.State, pin.Reference, deadline.Token);
         }
         catch (Exception error) when (error is ClusterException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

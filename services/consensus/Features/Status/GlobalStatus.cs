@@ -74,7 +74,8 @@ public sealed class GlobalStatus(
     {
         // First the cluster DAG: it names the shards.
         await GetAsync(clusterDag, local, recover: true, cancellationToken);
-        var shards = (await dags.ReadLinksAsync(clusterDag, cancellationToken)).Where(link => consensus.State.Find(link) is { Type: PinType.Shard });
+        var shards = (await dags.ReadShardsAsync(consensus.State, clusterDag, cancellationToken))
+            .Where(link => consensus.State.Find(link) is { Type: PinType.Shard });
         await Parallel.ForEachAsync(
             shards, new ParallelOptions { MaxDegreeOfParallelism = ConcurrentShards, CancellationToken = cancellationToken },
             async (shard, token) => await GetAsync(shard, local, recover: true, token));

@@ -99,11 +99,12 @@ public sealed class MoveSurvey(
     }
 
     /// <summary>Reports on the move of one pin.</summary>
-    public async Task<V1.MoveReport> SurveyPinAsync(Cid cid, CancellationToken cancellationToken)
+    public async Task<V1.MoveReport> SurveyPinsAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
     {
         var view = placement.CreateView();
         var report = new MoveReportBuilder(census, isInForce: true);
-        await WalkAsync(new CensusQuery { Cids = [cid] }, report, pin => MoveStatus.FromMove(pin, view), cancellationToken);
+        foreach (var chunk in cids.Chunk(Contracts.CopyLimits.MaxCids))
+            await WalkAsync(new CensusQuery { Cids = chunk }, report, pin => MoveStatus.FromMove(pin, view), cancellationToken);
         return await report.BuildAsync(isOpen: false, cancellationToken);
     }
 

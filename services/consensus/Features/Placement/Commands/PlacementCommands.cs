@@ -57,8 +57,6 @@ public sealed class PlacementCommands(
     {
         await PrepareAsync(cancellationToken);
         var pin = consensus.State.Find(cid) ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
-        if (pin.Type == PinType.Meta)
-            throw Reject("the pin is sharded; move its shards");
         if (pin.IsOnAllPeers)
             throw Reject("the pin is on all peers; give it a replication factor with \"pin add\" first");
         PeerId[] targets = [.. peers.Distinct()];

@@ -1,0 +1,94 @@
+using Cluster.EndToEnd.Tests.Clusters;
+
+namespace Cluster.EndToEnd.Tests.Content;
+
+/// <summary>Sharded files on real peers, judged by the bytes that the IPFS daemons hold after a garbage collection.</summary>
+[Trait("Category", "Slow")]
+public sealed class ShardedFileTests : IDisposable
+{
+    private const int Megabyte = 1_000_000;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("shards-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [KuboFact]
+    public async Task A_file_larger_than_any_peer_is_read_whole_after_a_peer_has_died()
+    {
+        await using var cluster = await LocalCluster.StartAsync(4, static json =>
+        {
+            LocalCluster.DisableRepinning(json);
+            json["informer"]!["disk"]!["metric_ttl"] = "10s";
+        });
+        var first = cluster.Members[0];
+        await Task.WhenAll(cluster.Members.Select(static member => member.Ipfs.CallAsync("config?arg=Datastore.StorageMax&arg=18MB")));
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
+        {
+            var metrics = await RunAsync(first, "health metrics freespace");
+            return metrics.Split("18 MB").Length == 5 ? null : metrics;
+        }, cluster.Logs);
+        var file = IpfsContent.CreateFile(20 * Megabyte);
+
+        var root = await AddAsync(first, file, "--shard-size 1MB --rmin 2 --rmax 2");
+
+        var stored = await CollectAndMeasureAsync(cluster);
+        Assert.All(stored, static bytes => Assert.InRange(bytes, 1, 18 * Megabyte));
+        Assert.InRange(stored.Sum(), 40 * Megabyte, 41 * Megabyte);
+        await cluster.RemoveAsync(cluster.Members[1]);
+        await RunAsync(first, $"get -o {_folder}/read {root}");
+        Assert.Equal(file, await File.ReadAllBytesAsync(Path.Combine(_folder, "read")));
+    }
+
+    [KuboFact]
+    public async Task Commands_on_the_root_reach_all_shards_and_weaken_none_that_is_shared()
+    {
+        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        var (first, daemons) = (cluster.Members[0], cluster.Members.Select(static member => member.Ipfs).ToArray());
+        var file = IpfsContent.CreateFile(2 * Megabyte);
+        var root = await AddAsync(first, file, "--shard-size 600kB --rmin 1 --rmax 1");
+
+        await RunAsync(first, $"pin move --wait --to peer2 {root}");
+        Assert.True(await daemons[1].HasFileAsync(root, file));
+        await RunAsync(first, $"pin add --wait -r 2 {root}");
+        Assert.Contains("2 of 2 copies", await RunAsync(first, $"health copies {root}"));
+        Assert.Equal(2, await daemons.CountCopiesAsync(root, file));
+
+        // The second file begins as the first does, so they share shards.
+        var other = await AddAsync(first, [.. file[..(6 * 262_144)], 1], "--shard-size 600kB --rmin 1 --rmax 1");
+        await RunAsync(first, $"pin add --wait -r 1 {other}");
+        await RunAsync(first, $"pin rm {other}");
+        Assert.Contains("2 of 2 copies", await RunAsync(first, $"health copies {root}"));
+
+        var block = await daemons[0].AddFileAsync(file[..262_144], "only-hash=true");
+        await File.WriteAllTextAsync(daemons[0].GetBlockFile(block), "rotten");
+        Assert.Contains("1 healed", await RunAsync(first, $"scrub {root}"));
+        Assert.Equal(2, await daemons.CountCopiesAsync(root, file));
+
+        // A shard of more than 5,984 blocks has two levels.
+        var small = IpfsContent.CreateFile(60_000);
+        Assert.Equal(await AddAsync(first, small, "--chunker size-10 --rmin 1"), await AddAsync(first, small, "--chunker size-10 --rmin 1"));
+    }
+
+    private static async Task<long[]> CollectAndMeasureAsync(LocalCluster cluster) =>
+        await Task.WhenAll(cluster.Members.Select(static async member =>
+        {
+            await member.Ipfs.CallAsync("repo/gc");
+            var blocks = new DirectoryInfo(Path.Combine(member.Ipfs.Repository, "blocks"));
+            return blocks.EnumerateFiles("*.data", SearchOption.AllDirectories).Sum(static block => block.Length);
+        }));
+
+    private static async Task<string> RunAsync(ClusterMember member, string command)
+    {
+        var (exitCode, output) = await PublishedPrograms.RunAsync(
+            PublishedPrograms.Ctl, ["--host", $"/ip4/127.0.0.1/tcp/{member.Peer.RestPort}", .. command.Split(' ')]);
+        Assert.True(exitCode == 0, $"{command}: {output}\n{member.Peer.Log}");
+        return output;
+    }
+
+    private async Task<string> AddAsync(ClusterMember member, byte[] file, string options)
+    {
+        var path = Path.Combine(_folder, "file");
+        await File.WriteAllBytesAsync(path, file);
+        return (await RunAsync(member, $"add -Q --wait --shard {options} {path}")).Trim();
+    }
+}
