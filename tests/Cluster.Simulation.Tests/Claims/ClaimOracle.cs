@@ -86,7 +86,9 @@ internal sealed class ClaimOracle(Cid unavailable, TimeProvider clock)
             || (versions.Contains(key) && versions[key].All(next => next.Content == unavailable && next.Successor is null)));
 
         bool MayLast(Told version) => version.Until > now && (version.Successor is not { } key
-            || versions[key].Any(next => next.Successor is null ? next.Content == unavailable : MayLast(next)));
+            || versions[key].Any(next => next.Successor is null ? MayLackCopies(next) : MayLast(next)));
+
+        bool MayLackCopies(Told version) => version.Content == unavailable || IsUnpinned(version, version.Content);
     }
 
     /// <summary>Checks that a peer shows the content of every binding wish that it knows, with at least its copies and depth.</summary>
