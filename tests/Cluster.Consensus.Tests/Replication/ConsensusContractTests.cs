@@ -48,10 +48,21 @@ public abstract class ConsensusContractTests : IAsyncLifetime
     public async Task Every_kind_of_operation_has_its_own_effect_on_all_peers()
     {
         var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(6), Owner = "ben" };
+        var expiring = TestPeer.Request(7, new PinOptions { ExpireAt = GoTime.FromUnix(1_700_000_000) });
         (StateOperation Operation, string? Name)[] cases =
-            [(Put(0, "new"), "new"), (Remove(1), null), (Settle(2), "old"), (Reallocate(3, holder: 7), "old"), (Hold(4), "old")];
-        Assert.Equal(Enum.GetValues<StateOperationKind>(), cases.Select(static each => each.Operation.Kind));
-        await peers[0].CommitAsync([.. Enumerable.Range(0, cases.Length).Select(static i => Put(i, "old"))], Timeout);
+        [
+            (Put(0, "new"), "new"), (Remove(1), null), (Settle(2), "old"), (Reallocate(3, holder: 7), "old"), (Hold(4), "old"),
+            (StateOperation.Recompute(Reallocate(5, holder: 8).Change!), "old"),
+            (StateOperation.FailRequest((request with { Failure = "given up" }).ToPin()), null),
+            (StateOperation.Expire(expiring.Cid, GoTime.FromUnix(1_800_000_000)), null),
+        ];
+
+        // Raft mode writes the switch to claims by itself, and the operations above depend on it there.
+        var kinds = Enum.GetValues<StateOperationKind>().Except([StateOperationKind.UseClaims]);
+        Assert.Equal(kinds, cases.Select(static each => each.Operation.Kind));
+        var old = Enumerable.Range(0, 7).Select(static i => Put(i, "old"));
+        await peers[0].CommitAsync([.. old, StateOperation.Put(request.ToPin()), StateOperation.Put(expiring)], Timeout);
         await WaitAsync(peers[1], () => peers[1].State.Totals.Count == (ulong)cases.Length);
 
         await peers[1].CommitAsync([.. cases.Select(static each => each.Operation), Put(9)], Timeout);
@@ -60,7 +71,10 @@ public abstract class ConsensusContractTests : IAsyncLifetime
             await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)));
             await WaitAsync(peer, () => cases.All(each => peer.State.Find(each.Operation.Cid)?.Options.Name == each.Name));
             await WaitAsync(peer, () => peer.State.Find(TestPeer.Cid(3))!.IsAllocatedTo(TestPeer.Id(7)));
+            await WaitAsync(peer, () => peer.State.Find(TestPeer.Cid(5))!.IsAllocatedTo(TestPeer.Id(8)));
             Assert.True(peer.State.Find(TestPeer.Cid(4))!.IsOnAllPeers);
+            using var snapshot = peer.State.CreateSnapshot();
+            Assert.Equal("given up", snapshot.Requests.FindRequest(request.Id)!.Failure);
         }
     }
 

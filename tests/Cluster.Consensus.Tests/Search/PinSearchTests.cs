@@ -59,11 +59,13 @@ public sealed class PinSearchTests : IAsyncLifetime
             (new() { Fetching = true }, i => i == 35),
             (new() { Query = TestPeer.Cid(7).ToString()[..^2] }, i => HasStart(i, TestPeer.Cid(7).ToString()[..^2])),
         ];
-        await RequestAllAsync();
         var owned = filters.Where(filter => filter.Item1.Author == "")
             .Select(filter => (new V1.SearchPinsRequest(filter.Item1) { Owner = "ben" }, filter.Item2)).ToList();
         foreach (var (request, matches) in filters.Concat(owned))
         {
+            // The requests come only now, because they put off the expiries that an administrator sees.
+            if (ReferenceEquals(request, owned[0].Item1))
+                await RequestAllAsync();
             (request.Order, request.PageSize) = ((int)order, 2);
             var expected = Sort(Pins.Where((_, index) => matches(index + 1)), order).Select(pin => pin.Cid);
             List<V1.SearchPinsResponse> pages = [await SearchAsync(request)];
