@@ -30,6 +30,14 @@ public sealed class DeferredRemovals
         _end = cursor.MovePrevious() ? GetNumber(cursor) + 1 : 0;
     }
 
+    /// <summary>Returns whether the pinset still has pins whose removal is merged. Thread-safe.</summary>
+    public static bool AreQueued(PinStore store)
+    {
+        var prefix = new KeyBuilder().Begin(store.Totals.Generation, StateKeys.DeferredRemovals);
+        using var cursor = store.Database.CreateCursor(CursorRange.Prefix(prefix.Span), fillCache: false);
+        return cursor.MoveNext();
+    }
+
     /// <summary>Takes removals out of merged changes while ancestors are being fetched, and adds the queued ones afterwards.</summary>
     /// <param name="core">The replica. When it has given up on a block, removals wait no longer: the block may never come.</param>
     /// <param name="set">The transaction in which the nodes were merged.</param>

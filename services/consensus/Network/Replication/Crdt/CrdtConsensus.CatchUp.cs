@@ -1,4 +1,5 @@
 using Cluster.Consensus.Replication;
+using Cluster.Pinset.CrdtStore;
 using Crdt;
 
 namespace Cluster.Consensus.CrdtReplication;
@@ -33,7 +34,9 @@ public sealed partial class CrdtConsensus
     private async Task<bool> TryMergeAsync(IReadOnlyList<byte[]> broadcasts, CancellationToken cancellationToken)
     {
         var started = _clock.GetTimestamp();
-        while (!broadcasts.All(heads => Includes(ReplicaPosition.FromHeads(heads))))
+
+        // The removals of a merged state, such as revoked keys, reach the pinset only in a later write.
+        while (!broadcasts.All(heads => Includes(ReplicaPosition.FromHeads(heads))) || DeferredRemovals.AreQueued(State))
         {
             if (_clock.GetElapsedTime(started) >= MissingBlockTimeout && !_writer.CatchUp.IsFetching && _writer.WhenStateMerged.IsCompleted)
                 return broadcasts.All(heads => Includes(ReplicaPosition.FromHeads(heads, ReplicaPosition.ReadMissing(_reader))));
