@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Users;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Upgrades;
 
