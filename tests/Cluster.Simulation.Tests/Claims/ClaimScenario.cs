@@ -98,6 +98,8 @@ internal sealed class ClaimScenario
 
     private async Task RunAsync(Step step, ClaimPeer peer)
     {
+        // A restore tells one removal from another by its time.
+        _world.Now += TimeSpan.FromMilliseconds(1);
         var content = _contents[_random.Next(4) / 3];
         _trace.Add($"{step} at {_world.Peers.IndexOf(peer)}, content {Array.IndexOf(_contents, content)}");
         switch (step)
