@@ -5,9 +5,9 @@ namespace Cluster.EndToEnd.Tests.Guides;
 /// <summary>Types the commands of each guide as they stand, beside real Kubo, and compares their output with the page.</summary>
 public sealed class GuideTests
 {
-    public static TheoryData<string> QuickGuides => [.. Guide.ReadAll().Where(static guide => !guide.IsSlow).Select(static guide => guide.Name)];
+    public static TheoryData<string> QuickGuides => ListGuides(isSlow: false);
 
-    public static TheoryData<string> SlowGuides => [.. Guide.ReadAll().Where(static guide => guide.IsSlow).Select(static guide => guide.Name)];
+    public static TheoryData<string> SlowGuides => ListGuides(isSlow: true);
 
     [MachineTheory]
     [MemberData(nameof(QuickGuides))]
@@ -20,13 +20,16 @@ public sealed class GuideTests
 
     [Theory]
     [InlineData("a  12D3KooWabc 2026-01-02 03:04:05\nb", "b\na 12D3KooWxyz 2027-11-12 13:14:15", true)]
-    [InlineData("free ... GB\n...", "free 12 GB\nmore", true)]
+    [InlineData("holder ...\n...", "holder two\nmore", true)]
     [InlineData("added Qmabc", "added Qmabd", false)]
     [InlineData("a", "a\nan error", false)]
     [InlineData("a\na", "a", false)]
     [InlineData("", "an error", false)]
     public void Output_may_differ_only_in_ids_times_order_and_marked_places(string shown, string actual, bool matches) =>
         Assert.Equal(matches, Screen.Matches(shown, actual));
+
+    private static TheoryData<string> ListGuides(bool isSlow) =>
+        [.. Guide.ReadAll().Where(guide => guide.IsSlow == isSlow).Select(static guide => guide.Name)];
 
     private static async Task FollowAsync(string page)
     {

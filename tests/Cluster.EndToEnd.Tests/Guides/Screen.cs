@@ -31,8 +31,10 @@ internal static partial class Screen
         return allowsMore || remaining.Count == 0;
     }
 
-    private static List<string> Normalize(string text) =>
-        [.. text.Split('\n').Select(static line => Spaces().Replace(IdOrTime().Replace(line, "#"), " ").Trim()).Where(static line => line != "")];
+    private static List<string> Normalize(string text) => text.Split('\n')
+        .Select(static line => Spaces().Replace(Varying().Replace(line, "#"), " ").Trim())
+        .Where(static line => line.Length > 0)
+        .ToList();
 
     [GeneratedRegex(@"\e\[[0-9;?]*[A-Za-z]")]
     private static partial Regex Escape();
@@ -40,7 +42,7 @@ internal static partial class Screen
     [GeneratedRegex(@"\s+")]
     private static partial Regex Spaces();
 
-    // Peer IDs, the IDs of keys, dates with times, and times of day.
-    [GeneratedRegex(@"12D3Koo\w+|\b[0-9a-f]{16}\b|\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?)?|\b\d\d:\d\d:\d\d\b")]
-    private static partial Regex IdOrTime();
+    // The IDs of peers and keys, times and ages, and the rounded sizes of disks.
+    [GeneratedRegex(@"12D3Koo\w+|\b[0-9a-f]{16}\b|\d{4}-\d\d-\d\d[T ][\d:.]+Z?|\b\d+[sm] ago\b|\b[\d.]+ [kMGT]B\b")]
+    private static partial Regex Varying();
 }

@@ -42,15 +42,6 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         return write with { Operations = [.. write.Operations, .. ending] };
     }
 
-    /// <summary>Plans a hidden request that keeps a pin, such as a shard, for as long as something else needs it.</summary>
-    /// <param name="content">The pin that the request would get alone, with valid factors.</param>
-    /// <param name="parent">The <see cref="PinningRequest.Parent"/>. Whoever removes the parent also removes its children.</param>
-    public PlannedWrite PlanHidden(Pin content, Cid parent)
-    {
-        var request = new PinningRequest { Id = CreateId(), Cid = content.Cid, Replication = content.Options.Replication, Parent = parent };
-        return CreateWrite(request, planner.PlanHold(ClaimRule.MarkAsRequested(content), state.Find(content.Cid)));
-    }
-
     /// <summary>Plans a request and its hold. The pin of the result is that of the hold.</summary>
     /// <param name="request">The request, with valid factors.</param>
     /// <param name="requested">The pin as the caller has sent it. An upload names the peers that have its blocks in it.</param>
