@@ -115,11 +115,12 @@ public sealed partial class OperationTracker
 
     /// <summary>
     /// Returns whether content that is to be fetched may have had a copy before. A peer with a replaced disk remembers nothing, and can
-    /// only tell that the pin was made before its start.
+    /// only tell that the pin was made before its start. The receiver of a move must assume it too, because a drain drops a holder
+    /// that has lost its copy, and with it the only peer that knew.
     /// </summary>
     private bool MayBeLost(PinsetEntry wanted, TrackedPin? before) => before is null
-        ? IsBeforeRestart(wanted.Created)
-        : before.MayBeLost || before.State == TrackedPinState.UnexpectedlyUnpinned;
+        ? wanted.IsMoving || IsBeforeRestart(wanted.Created)
+        : before.MayBeLost || before.State == TrackedPinState.UnexpectedlyUnpinned || (wanted.IsMoving && !before.HasCopy);
 
     /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
     private bool IsBeforeRestart(DateTimeOffset created) => _restartedAt - created >= TimeSpan.FromSeconds(1);

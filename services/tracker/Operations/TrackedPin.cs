@@ -107,6 +107,9 @@ public sealed record PinsetEntry
     /// <summary>Whether a listing that began during this snapshot of the pinset showed a sufficient pin in the IPFS daemon.</summary>
     public bool IsListed { get; init; }
 
+    /// <summary>Whether the pin is being moved off some of its holders.</summary>
+    public bool IsMoving { get; init; }
+
     /// <summary>Owner of the request, so that one with many pins does not delay the others; 0 if unknown.</summary>
     public ulong Source { get; init; }
 

@@ -26,6 +26,7 @@ internal static class PinsetEntryMapper
                 _ => PinsetEntryType.Data,
             },
             ShouldBePinnedHere = IsAllocated(pin, localPeer),
+            IsMoving = pin.LeavingPeers.Count > 0,
             MaxDepth = pin.MaxDepth,
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
             Created = pin.Timestamp.ToDateTimeOffset(),

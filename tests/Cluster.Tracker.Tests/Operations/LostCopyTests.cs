@@ -40,6 +40,16 @@ public sealed class LostCopyTests
     }
 
     [Fact]
+    public void The_receiver_of_a_move_assumes_a_loss_also_after_the_former_holder_has_gone()
+    {
+        _peer.Tracker.Track(Wanted(1, _peer.Now) with { IsMoving = true }, _peer.Now);
+        _peer.Track(1);
+        Assert.True(MayBeLost(1));
+        _peer.Complete(1);
+        Assert.False(MayBeLost(1));
+    }
+
+    [Fact]
     public void A_stop_needs_a_recent_hash_but_not_one_after_each_restart()
     {
         var stop = new StopTerms(AfterReleaseDelay: false, TimeSpan.Zero);
