@@ -48,7 +48,6 @@ internal static class Invariants
         }
 
         AnyOrderGivesTheSame(world, first);
-        PinsAreHeld(world, live);
     }
 
     /// <summary>The pinset is the one that follows from the merged nodes; equal heads mean equal pinsets; the heads are the tips.</summary>
@@ -120,33 +119,6 @@ internal static class Invariants
         }
 
         world.Require(ReferenceModel.Text(MerkleCrdt.All(disk.Seen)) == StateOf(peer), () => "another order of the same nodes gives another state");
-    }
-
-    /// <summary>Checks that each pin has at least its minimum number of copies, as far as there are enough peers.</summary>
-    private static void PinsAreHeld(SimulatedWorld world, SimPeer[] live)
-    {
-        var ids = live.ToDictionary(peer => peer.Id);
-        foreach (var peer in live)
-            world.Require(peer.Members.SequenceEqual(ids.Keys.Order()), () => $"peer {peer.Number} sees {peer.Members.Count} members of {live.Length}");
-        foreach (var pin in live[0].Pins.Values)
-        {
-            var minimum = pin.Options.Replication.Minimum;
-            var holders = pin.Allocations ?? [];
-            var held = holders.Count(ids.ContainsKey);
-            if (minimum < 0 || held >= minimum || live.Length < minimum)
-            {
-                world.Count(minimum > 0 && held >= minimum ? "pins held by enough" : "pins that cannot be held by enough, or are everywhere");
-                continue;
-            }
-
-            world.Count("pins of a dead peer that nobody who acts has heard of");
-
-            // The responsible peer must have received metrics of the failed one: a detector that started later knows nothing of it, as in v1.1.6.
-            var actor = live.Single(peer => new Cluster.Consensus.Allocation.DistanceChecker(peer.Id, ids.Keys).IsClosest(pin.Cid));
-            var gone = holders.Where(holder => !ids.ContainsKey(holder));
-            world.Require(
-                !gone.Any(actor.Remembers), () => $"{pin.Cid} is held by {held} of at least {minimum}; peer {actor.Number} should have acted, {live.Length} live");
-        }
     }
 
     private static List<(BlockId Id, MadeNode Made)> Merged(SimulatedWorld world, SimPeer peer) =>

@@ -7,20 +7,18 @@ using Libp2p;
 namespace Cluster.Simulation.Tests;
 
 /// <summary>
-/// One peer: the real cores of the replicated set, the failure detector, the allocator and the choice of the responsible peer, put
-/// together as the services do it, over a simulated disk and network.
+/// One peer: the real cores of the replicated set and the allocator, put together as the services do it,
+/// over a simulated disk and network.
 /// </summary>
 internal sealed partial class SimPeer
 {
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RebroadcastInterval = TimeSpan.FromMinutes(1);
 
     private readonly SimulatedWorld _world;
     private readonly List<Input> _inbox = [];
     private MerkleCrdt _core = null!;
     private MetricStore _metrics = new();
-    private FailureDetector _detector = new(new MetricStore());
     private Dictionary<string, Pin> _pins = [];
     private Action? _duringNextWrite;
     private bool _busy;
@@ -65,9 +63,6 @@ internal sealed partial class SimPeer
 
     public static Cid CidOf(int number) => Cid.FromBytes([1, 0x55, 0, 4, .. BitConverter.GetBytes(number)]);
 
-    /// <summary>Whether this peer would notice the failure of another one: it received its metrics since its start.</summary>
-    public bool Remembers(PeerId peer) => _metrics.Newest("ping", peer) is not null;
-
     /// <summary>Starts, or starts again after a crash.</summary>
     public void Start()
     {
@@ -78,14 +73,12 @@ internal sealed partial class SimPeer
         _inbox.Clear();
         _fetches.Clear();
         _metrics = new MetricStore();
-        _detector = new FailureDetector(_metrics);
         Open();
         foreach (var node in Acknowledged)
             _world.Require(MerkleCrdt.IsMerged(Disk.Seen, node), () => $"peer {Number} acknowledged node {node} and lost it");
         _world.Trace($"peer {Number} starts with {_pins.Count} pins, {_core.Heads.Count} heads, {_core.Missing.Count} missing");
         Enqueue(new Input.Repair());
         Later(_world.Between(0, 15), Ping);
-        Later(_world.Between(0, 15), Check);
         Later(NextRebroadcast(), Rebroadcast);
         ExchangeHeads();
     }
@@ -123,7 +116,7 @@ internal sealed partial class SimPeer
     public void Pin(int cid, ReplicationFactors factors, string name)
     {
         var existing = _pins.GetValueOrDefault(KeyOf(cid));
-        if (Allocate(factors, existing, []) is { } allocations)
+        if (Allocate(factors, existing) is { } allocations)
             Enqueue(new Input.Put(KeyOf(cid), NewPin(cid, factors, allocations, name)));
     }
 

@@ -41,8 +41,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
         string[] expected =
         [
             "allocations refused", "blocks not to be had", "crashes", "heads seen again", "looks at several heads", "messages lost",
-            "messages that met a crash or a partition", "nodes acknowledged", "nodes of others merged", "partitions", "pins held by enough",
-            "pins re-allocated", "unsynced writes lost", "writes failed",
+            "messages that met a crash or a partition", "nodes acknowledged", "nodes of others merged", "partitions",
+            "unsynced writes lost", "writes failed",
         ];
         Assert.All(expected, what => Assert.True(tally.GetValueOrDefault(what) > 0, what));
     }

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Runs the real features of three to seven peers through random operations and faults, and checks them as a user would.</summary>
+/// <remarks>
+/// Check 1: acknowledged content that is still wanted can be read, as long as the faults have left one good copy.
+/// Check 2: a machine that <c>ok-to-stop</c> or a drain calls safe can be destroyed.
+/// Check 3: when <c>health copies</c> passes, the bytes are there.
+/// Check 4: after the faults end, the cluster reaches its factors, frees unwanted content and stops writing.
+/// </remarks>
+public sealed class ClusterSimulationTests
+{
+    private const int UsualSeeds = 300;
+    private const int SeedsPerProcess = 500;
+    private const int MaxShownLines = 150;
+
+    // A run that no longer does one of these would pass without showing anything.
+    private static readonly string[] ExpectedKinds =
+    [
+        "adds", "pins by CID", "unpins by CID", "updates", "restores", "requests", "removals of requests", "replacements",
+        "moves", "scrubs", "maintenances", "orders of a Rebalance", "orders of a Repair", "health checks passed",
+        "machines destroyed after a drain", "machines destroyed after ok-to-stop", "partitions", "kills", "outages of IPFS daemons",
+        "lost disks", "rotten blocks", "wrong clocks", "slow peers", "blocks healed", "states merged", "releases of wanted content",
+        "automatic collections",
+    ];
+
+    [Fact]
+    public async Task The_cluster_keeps_its_promises_and_a_seed_repeats_its_run()
+    {
+        var lines = await RunAsync(1, UsualSeeds);
+        Assert.All(ExpectedKinds, kind => Assert.Contains(lines, line => line.StartsWith($"counted {kind}:", StringComparison.Ordinal)));
+
+        // In another process, and without the seeds before them.
+        var repeated = (await RunAsync(UsualSeeds - 4, 5)).Where(line => line.StartsWith("ran ", StringComparison.Ordinal)).ToHashSet();
+        Assert.Equal(5, repeated.Count);
+        Assert.Subset(lines.ToHashSet(), repeated);
+    }
+
+    [Theory, Trait("Category", "Long")]
+    [InlineData(BrokenFeature.StopsWithoutHashing, "check 2")]
+    [InlineData(BrokenFeature.ExpiresByOwnClock, "check 1")]
+    [InlineData(BrokenFeature.RequestsOverwritePins, "check")]
+    [InlineData(BrokenFeature.NeedsNoMajority, "check 1")]
+    [InlineData(BrokenFeature.ForgetsLostCopies, "check 3")]
+    public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
+        Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
+
+    // In parts, because the test runner ends a test that takes longer than 15 minutes.
+    public static TheoryData<int> LongRanges => [.. Enumerable.Range(0, 20_000 / (2 * SeedsPerProcess)).Select(part => 1 + (part * 1000))];
+
+    [Theory, MemberData(nameof(LongRanges)), Trait("Category", "Long")]
+    public Task The_cluster_keeps_its_promises_for_many_seeds(int first) =>
+        Task.WhenAll(RunAsync(first, SeedsPerProcess), RunAsync(first + SeedsPerProcess, SeedsPerProcess));
+
+    private static async Task<string[]> RunAsync(int first, int count)
+    {
+        var (exitCode, lines) = await RunProgramAsync(first, count, BrokenFeature.None);
+        var ran = lines.Count(line => line.StartsWith("ran ", StringComparison.Ordinal));
+        var failures = lines.Where(line => line.Split(' ')[0] is not ("ran" or "counted")).Take(MaxShownLines);
+        Assert.True(exitCode == 0, $"exit code {exitCode} after {ran} seeds from {first}\n{string.Join('\n', failures)}");
+        return lines;
+    }
+
+    private static async Task<(int ExitCode, string[] Lines)> RunProgramAsync(int first, int count, BrokenFeature broken)
+    {
+        var start = new ProcessStartInfo("dotnet", [typeof(SimulationProgram).Assembly.Location, $"{first}", $"{count}", $"{broken}"])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var process = Process.Start(start)!;
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(14));
+        using var killing = timeout.Token.Register(process.Kill);
+        var outputs = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        return (process.ExitCode, string.Concat(outputs).Split('\n'));
+    }
+}

@@ -1,0 +1,35 @@
+using System.Text;
+using Cluster.Contracts;
+using Google.Protobuf;
+using Ipld;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>A block with its real hash, because the peers check the blocks with which they heal.</summary>
+internal sealed class SimBlock(string text)
+{
+    public ByteString Bytes { get; } = ByteString.CopyFromUtf8(text);
+
+    public Cid Cid { get; } = Cid.CreateV1(Multicodec.Raw, MultihashSum.Compute(MultihashCode.Sha2_256, Encoding.UTF8.GetBytes(text)));
+}
+
+/// <summary>A file of two blocks. Versions of one file share the leaf.</summary>
+internal sealed class Content(string name, SimBlock root, SimBlock leaf)
+{
+    /// <summary>The size that the IPFS daemons report for each block.</summary>
+    public const int BlockBytes = 8 << 20;
+
+    public SimBlock Root => root;
+
+    public SimBlock Leaf => leaf;
+
+    public SimBlock[] Blocks { get; } = [root, leaf];
+
+    /// <summary>The CID as gRPC messages carry it.</summary>
+    public ByteString Cid { get; } = root.Cid.ToByteString();
+
+    /// <summary>Whether a node outside the cluster offers the blocks.</summary>
+    public bool IsPublished { get; set; }
+
+    public override string ToString() => name;
+}

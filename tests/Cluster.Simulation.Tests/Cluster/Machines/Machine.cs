@@ -1,0 +1,92 @@
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Pinset;
+using Cluster.Storage;
+using Google.Protobuf;
+using Libp2p;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// A computer with a peer and an IPFS daemon. It holds what outlives the peer's processes: disks, clock and network link.
+/// </summary>
+internal sealed class Machine(SimCluster cluster, int number, Identity identity) : IDisposable
+{
+    /// <summary>Room for all contents, so that no disk fills, but little enough for a rebalance to have work.</summary>
+    public const long StorageMax = 30L * Content.BlockBytes;
+
+    private Database? _database;
+    private int _disks;
+
+    public SimCluster Cluster => cluster;
+
+    public Identity Identity => identity;
+
+    public PeerId Id { get; } = identity.Id;
+
+    /// <summary>The peer ID as gRPC messages carry it.</summary>
+    public ByteString Peer { get; } = identity.Id.ToByteString();
+
+    public string IpfsId => $"ipfs-{number}";
+
+    public string Region => $"region-{number % cluster.Settings.Regions}";
+
+    /// <summary>The running peer, or null.</summary>
+    public PeerProcess? Process { get; private set; }
+
+    /// <summary>The replica on the disk, which can be read while the peer is down too. Null if the disk is blank.</summary>
+    public IConsensus? Replica { get; private set; }
+
+    public SimRepo Repo { get; private set; } = new();
+
+    public bool IsIpfsUp { get; private set; }
+
+    /// <summary>Machines reach each other if they are on the same side of a partition.</summary>
+    public int Side { get; set; }
+
+    public bool IsSlow { get; set; }
+
+    public TimeSpan ClockError { get; set; }
+
+    /// <summary>Whether a fault or an operator is stopping and starting the machine, so that no other one may.</summary>
+    public bool IsClaimed { get; set; }
+
+    public string Folder => Path.Combine(cluster.Folder, $"{number}-{_disks}");
+
+    public void StartPeer()
+    {
+        // A killed process loses no write that it has made, so the database stays open. RocksDB preallocates a log of the buffer's size.
+        _database ??= Database.Open(
+            Path.Combine(Folder, PinStore.FolderName), new DatabaseOptions { Format = PinStore.Format, WriteBufferBytes = 1 << 20 });
+        Process = new PeerProcess(this, _database);
+        Replica = Process.Consensus;
+        Process.Start();
+    }
+
+    public void KillPeer()
+    {
+        Process?.Kill();
+        Process = null;
+    }
+
+    public void SetIpfs(bool isUp)
+    {
+        IsIpfsUp = isUp;
+        Process?.Connector.OnHealthChanged();
+    }
+
+    public void EraseIpfsDisk() => Repo = new();
+
+    /// <summary>Replaces the disk with the pinset and the tracker's index. The peer must be down, and keeps its identity.</summary>
+    public void ErasePeerDisk()
+    {
+        if (_database is { } database)
+            cluster.DisposeAtEnd(database);
+        (_database, Replica) = (null, null);
+        _disks++;
+    }
+
+    public void Dispose() => _database?.Dispose();
+
+    public override string ToString() => $"peer{number}";
+}

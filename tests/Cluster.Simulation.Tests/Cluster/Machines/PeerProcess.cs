@@ -1,0 +1,190 @@
+using Cluster.Consensus;
+using Cluster.Consensus.Clients;
+using Cluster.Consensus.CrdtReplication;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Peering;
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Services;
+using Cluster.Hosting.Workers;
+using Cluster.Pinset;
+using Cluster.Storage;
+using Cluster.Tracker;
+using Cluster.Tracker.Services;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// One life of a peer, from its start to its kill. The features, the pinset, the CRDT and the tracker are those of the product, and they
+/// talk through their gRPC contracts. The connector, the monitor and libp2p are simulated.
+/// </summary>
+internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
+{
+    private static readonly Type[] ClientTypes =
+        [.. typeof(Contracts.V1.Empty).Assembly.GetExportedTypes().Where(type => type.IsSubclassOf(typeof(ClientBase)))];
+
+    private readonly CancellationTokenSource _killed = new();
+    private readonly SimCluster _cluster;
+    private readonly SimLogger _logger;
+    private readonly ServiceProvider _services;
+    private readonly TrackerComponents _tracker;
+
+    public PeerProcess(Machine machine, Database database)
+    {
+        (Machine, _cluster) = (machine, machine.Cluster);
+        _cluster.DisposeAtEnd(this);
+        Clock = new SimClock(_cluster.Scheduler, () => machine.ClockError, Killed);
+        _logger = new SimLogger(this);
+        Channel = CreateChannel(Server.Find, GetLocalLatency);
+        Connector = new SimConnector(this);
+        Metrics = new MetricCache(Clock);
+        Monitor = new SimMonitor(this, _logger);
+        Consensus = OpenConsensus(database);
+        _services = CreateFeatures();
+        _tracker = new TrackerComponents(
+            Path.Combine(machine.Folder, "tracker"),
+            _cluster.Settings.Tracker,
+            new Tracker.LocalPeer(machine.Id.ToBytes(), machine.ToString()),
+            Channel,
+            Channel,
+            Clock,
+            _logger);
+        object[] trackerServices =
+        [
+            _tracker.Service, _tracker.Reports, _tracker.Scrubs, _tracker.Copies,
+            new GraceApiService(_tracker.Tracker), new SizeApiService(_tracker.Tracker),
+        ];
+        foreach (var service in trackerServices.Concat(Connector.CreateServices()))
+            Server.Add(service);
+    }
+
+    public Machine Machine { get; }
+
+    public TimeProvider Clock { get; }
+
+    public InProcessServer Server { get; } = new();
+
+    /// <summary>Reaches all services of this peer.</summary>
+    public CallInvoker Channel { get; }
+
+    public SimConnector Connector { get; }
+
+    public MetricCache Metrics { get; }
+
+    public SimMonitor Monitor { get; }
+
+    public CrdtConsensus Consensus { get; }
+
+    public CancellationToken Killed => _killed.Token;
+
+    public bool IsAlive => !_killed.IsCancellationRequested;
+
+    CancellationToken IHostApplicationLifetime.ApplicationStarted => new(canceled: true);
+
+    // A kill is not announced.
+    CancellationToken IHostApplicationLifetime.ApplicationStopping => CancellationToken.None;
+
+    CancellationToken IHostApplicationLifetime.ApplicationStopped => CancellationToken.None;
+
+    public T Get<T>()
+        where T : notnull => _services.GetRequiredService<T>();
+
+    /// <summary>Creates a channel whose calls end with this process.</summary>
+    public CallInvoker CreateChannel(Func<IMethod, CallHandler> route, Func<TimeSpan> getLatency) =>
+        new InProcessChannel(route, error => GrpcErrors.StatusOf(error, _logger), Clock) { Closed = Killed, GetLatency = getLatency };
+
+    public void Start()
+    {
+        var replication = new SimReplication(this);
+        Consensus.Start(replication);
+        Consensus.StartHistory(replication, replication);
+        Watch(_tracker.RunAsync(Killed));
+        Watch(RunServicesAsync());
+        Watch(Monitor.RunAsync());
+        _cluster.Network.Greet(Machine);
+    }
+
+    /// <summary>Stops all timers, writes and messages at once. The cancellation that follows only frees memory.</summary>
+    public void Kill()
+    {
+        _ = _killed.CancelAsync();
+        _cluster.Scheduler.Schedule(TimeSpan.Zero, Dispose);
+    }
+
+    public void Dispose()
+    {
+        _tracker.Dispose();
+        _ = _services.DisposeAsync().AsTask();
+    }
+
+    void IHostApplicationLifetime.StopApplication() => _cluster.Fail($"{Machine} has stopped itself");
+
+    private TimeSpan GetLocalLatency() => Machine.IsSlow ? _cluster.Random.Seconds(0.05, 1) : TimeSpan.Zero;
+
+    private CrdtConsensus OpenConsensus(Database database)
+    {
+        var options = _cluster.Settings.Crdt with
+        {
+            ScheduleWrite = write => Clock.CreateTimer(
+                _ => write(), null, _cluster.Random.Seconds(0.001, 0.005) + GetLocalLatency(), Timeout.InfiniteTimeSpan),
+            CreateWriterId = () => new Guid(_cluster.Random.Next(), 0, 0, BitConverter.GetBytes(_cluster.Random.NextInt64())),
+        };
+        var pinset = PinStore.Open(database, new PinStoreOptions { HistoryTtl = TimeSpan.FromDays(1), TimeProvider = Clock });
+        return new CrdtConsensus(Machine.Id, pinset, options, Metrics, Clock, _cluster.Random, _logger);
+    }
+
+    private ServiceProvider CreateFeatures()
+    {
+        var (services, links) = (new ServiceCollection(), new SimPeerLinks(this));
+        foreach (var type in ClientTypes)
+            services.AddSingleton(type, _ => Activator.CreateInstance(type, Channel)!);
+        services.AddSingleton(Clock).AddSingleton(_cluster.Random).AddSingleton(Metrics).AddSingleton<IConsensus>(Consensus);
+        services.AddSingleton<ILogger>(_logger).AddSingleton<ILoggerFactory>(_logger).AddSingleton<IHostApplicationLifetime>(this);
+        services.AddSingleton<IPeerTransport>(links).AddSingleton<IRemotePeers>(links);
+        services.AddSingleton<INetworkView>(links).AddSingleton<IClosureWatcher>(links);
+        services.AddSingleton<IPinTracker>(new SimTrackerClient(Channel)).AddSingleton<IIpfsConnector>(new IpfsConnectorClient(Channel));
+        services.AddFeatures(Machine.Identity, _cluster.Settings.Cluster with { PeerName = Machine.ToString() });
+        services.Break(_cluster.BrokenFeature);
+
+        // The host offers these two services. Only joining and the bandwidth need its libp2p parts.
+        services.AddSingleton<PeeringManager>(static _ => null!);
+        services.AddSingleton<ClusterService>().AddSingleton<StateService>();
+
+        var provider = services.BuildServiceProvider();
+        foreach (var type in services.Select(service => service.ServiceType).Where(InProcessServer.IsService))
+            Server.Add(type, () => provider.GetRequiredService(type));
+        return provider;
+    }
+
+    private async Task RunServicesAsync()
+    {
+        var readiness = Get<Readiness>();
+        using var workers = new WorkerRunner(_services.GetServices<IWorker>(), readiness.WhenReady, Failures.IsExpected, Clock, _logger);
+        foreach (var service in _services.GetServices<IHostedService>().Append(workers))
+        {
+            await service.StartAsync(Killed);
+            if (service is BackgroundService { ExecuteTask: { } running })
+                Watch(running);
+        }
+
+        while (!Machine.IsIpfsUp)
+            await Task.Delay(TimeSpan.FromSeconds(1), Clock, Killed);
+        readiness.SetReady();
+        await workers.ExecuteTask!;
+    }
+
+    /// <summary>Fails the run if a loop ends with an exception, as that would end the real process.</summary>
+    private void Watch(Task loop) => loop.ContinueWith(
+        failed =>
+        {
+            if (IsAlive)
+                _cluster.Fail($"{Machine} has crashed: {failed.Exception!.InnerException}");
+        },
+        CancellationToken.None,
+        TaskContinuationOptions.OnlyOnFaulted,
+        TaskScheduler.Default);
+}

@@ -1,0 +1,120 @@
+using Google.Protobuf;
+using Libp2p;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>The world of one seed: machines, network, contents and time, with the history of what has happened.</summary>
+internal sealed class SimCluster : IDisposable
+{
+    private const int ContentCount = 10;
+    private const int HistoryLines = 40;
+
+    private static readonly Identity[] Identities =
+        [.. Enumerable.Range(1, 12).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
+
+    private readonly List<(string Text, Content? Subject)> _history = [];
+    private readonly List<IDisposable> _disposables = [];
+    private readonly TextWriter? _trace;
+
+    /// <param name="seed">Decides everything.</param>
+    /// <param name="folder">Receives the databases.</param>
+    /// <param name="trace">Receives the whole history and the logs of the peers, if it is not null.</param>
+    public SimCluster(int seed, string folder, TextWriter? trace)
+    {
+        (Folder, _trace, Random) = (folder, trace, new Random(seed));
+        Scheduler = new Scheduler(Random);
+        HasOnlyPartitions = seed % 300 is > 100 and <= 115;
+        Settings = ClusterSettings.Choose(Random);
+        if (HasOnlyPartitions)
+            Settings = Settings with { Cluster = Settings.Cluster with { DisableRepinning = false, AutoRebalance = false } };
+        Network = new SimNetwork(this);
+        Machines = [.. Random.Sample(Identities, Settings.Peers).Select((identity, number) => new Machine(this, number, identity))];
+        _disposables.AddRange(Machines);
+        SimBlock[] leaves = [.. Enumerable.Range(0, ContentCount - 2).Select(number => new SimBlock($"leaf {seed} {number}"))];
+        Contents =
+        [
+            .. Enumerable.Range(0, ContentCount)
+                .Select(number => new Content($"file{number}", new($"root {seed} {number}"), leaves[number % leaves.Length])),
+        ];
+        Oracle = new Oracle(this);
+    }
+
+    public Random Random { get; }
+
+    public Scheduler Scheduler { get; }
+
+    public ClusterSettings Settings { get; }
+
+    /// <summary>
+    /// Whether the run has only adds and partitions, as one in twenty does. Nearly everything else gives a copy a reason to move, and so
+    /// hides the moves that have none.
+    /// </summary>
+    public bool HasOnlyPartitions { get; }
+
+    public string Folder { get; }
+
+    public SimNetwork Network { get; }
+
+    /// <summary>The machines that have not been destroyed.</summary>
+    public List<Machine> Machines { get; }
+
+    public IReadOnlyList<Content> Contents { get; }
+
+    public Oracle Oracle { get; }
+
+    /// <summary>How often each kind of event has happened.</summary>
+    public Dictionary<string, int> Tally { get; } = [];
+
+    /// <summary>The first violation with the history that led to it, or null.</summary>
+    public string? Failure { get; private set; }
+
+    public BrokenFeature BrokenFeature { get; init; }
+
+    /// <summary>Whether all faults have ended.</summary>
+    public bool IsRecovering { get; set; }
+
+    public bool IsTracing => _trace is not null;
+
+    public IEnumerable<string> History => _history.Select(entry => entry.Text);
+
+    public Content FindContent(ByteString cid) => Contents.First(content => content.Cid == cid);
+
+    /// <summary>Returns the peer through which a user or an operator makes a call, or null if all are down.</summary>
+    public PeerProcess? PickPeer() => Random.PickOrNull(Machines.Select(machine => machine.Process).OfType<PeerProcess>());
+
+    /// <summary>Adds a line to the history and counts its kind.</summary>
+    public void Note(string kind, string text, Content? subject = null)
+    {
+        Count(kind);
+
+        // An operator who repeats a command for minutes must not push the causes out of the history.
+        if (!IsRecovering || subject is not null)
+            _history.Add((Stamp(text), subject));
+        Trace(text);
+    }
+
+    /// <summary>Counts an event that is too common for the history.</summary>
+    public void Count(string kind) => Tally[kind] = Tally.GetValueOrDefault(kind) + 1;
+
+    /// <summary>Writes a line of the trace, with names in place of CIDs and peer IDs.</summary>
+    public void Trace(string text)
+    {
+        if (_trace is null)
+            return;
+        text = Contents.Aggregate(text, (line, content) => line.Replace(content.Root.Cid.ToString(), content.ToString()));
+        _trace.WriteLine(Stamp(Machines.Aggregate(text, (line, machine) => line.Replace(machine.Id.ToString(), machine.ToString()))));
+    }
+
+    /// <summary>Ends the run with a violation. If it concerns one content, the history leaves out the others.</summary>
+    public void Fail(string violation, Content? subject = null)
+    {
+        var history = _history.Where(entry => subject is null || (entry.Subject ?? subject) == subject).Select(entry => entry.Text);
+        Failure ??= string.Join('\n', [violation, $"  {Settings}", .. history.TakeLast(HistoryLines), Stamp("the violation")]);
+    }
+
+    public void DisposeAtEnd(IDisposable disposable) => _disposables.Add(disposable);
+
+    public void Dispose() => _disposables.ForEach(disposable => disposable.Dispose());
+
+    private string Stamp(string text) => $"{Scheduler.Now.TotalSeconds,9:0.000} {text}";
+}

@@ -1,0 +1,195 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Batching;
+using Cluster.Hosting.Workers;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>The connector of a peer together with its IPFS daemon, behind the gRPC contracts of the connector.</summary>
+internal sealed class SimConnector(PeerProcess process) : Contracts.V1.Connector.ConnectorBase
+{
+    private const string Away = "the IPFS daemon does not respond";
+
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PinTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly Signal _healthChanged = new();
+    private readonly SimCluster _cluster = process.Machine.Cluster;
+    private readonly Machine _machine = process.Machine;
+    private DateTimeOffset _since = process.Clock.GetUtcNow();
+    private ulong _unpins;
+
+    /// <summary>Returns the services of the connector.</summary>
+    public object[] CreateServices() => [this, new Verifier(this), new Healer(this)];
+
+    /// <summary>Reports that the IPFS daemon has stopped or started.</summary>
+    public void OnHealthChanged()
+    {
+        _since = process.Clock.GetUtcNow();
+        _healthChanged.Set();
+    }
+
+    public override Task<IpfsId> Id(ConnectorIdRequest request, ServerCallContext context) => Task.FromResult(GetId());
+
+    public override async Task WatchHealth(Empty request, IServerStreamWriter<DaemonHealth> responseStream, ServerCallContext context)
+    {
+        while (true)
+        {
+            var id = GetId();
+            await responseStream.WriteAsync(new() { Up = _machine.IsIpfsUp, Error = id.Error, Id = id, Since = _since.ToMessage() });
+            await _healthChanged.WaitAsync(context.CancellationToken);
+        }
+    }
+
+    public override Task Calls(
+        IAsyncStreamReader<ConnectorCallBatch> requestStream,
+        IServerStreamWriter<ConnectorCallResultBatch> responseStream,
+        ServerCallContext context) => BatchServer.ServeAsync(
+        BatchAdapters.Connector, requestStream, responseStream, HandleAsync, 1024, CancellationToken.None, context.CancellationToken);
+
+    public override Task ListPins(ListPinsRequest request, IServerStreamWriter<ListPinsResponse> responseStream, ServerCallContext context)
+    {
+        var pins = OpenRepo().Pins.Select(content => new ListPinsResponse.Types.Item { Cid = content.Cid, Pin = DaemonPin.Recursive });
+        return responseStream.WriteAsync(new ListPinsResponse { Items = { pins } });
+    }
+
+    public override Task<RepoStatResponse> RepoStat(Empty request, ServerCallContext context) =>
+        Task.FromResult(new RepoStatResponse { RepoSize = (ulong)OpenRepo().Bytes, StorageMax = Machine.StorageMax, Unpins = _unpins });
+
+    public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context)
+    {
+        OpenRepo().CollectGarbage();
+        _cluster.Count("automatic collections");
+        return Task.CompletedTask;
+    }
+
+    // The IPFS daemons reach each other whenever their machines do.
+    public override Task<Empty> SwarmConnect(SwarmConnectRequest request, ServerCallContext context) => Task.FromResult(new Empty());
+
+    private IpfsId GetId() => _machine.IsIpfsUp ? new() { Id = _machine.IpfsId } : new() { Error = Away };
+
+    private SimRepo OpenRepo() =>
+        _machine.IsIpfsUp && process.IsAlive ? _machine.Repo : throw new RpcException(new Status(StatusCode.Unavailable, Away));
+
+    private async ValueTask<ConnectorCallResult> HandleAsync(
+        ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken cancellationToken)
+    {
+        await Task.Delay(_cluster.Random.Seconds(0.001, 0.02), process.Clock, cancellationToken);
+        if (!_machine.IsIpfsUp)
+            return CreateError(StatusCode.Unavailable, Away);
+        switch (call.CallCase)
+        {
+            case ConnectorCall.CallOneofCase.Pin:
+                return await PinAsync(call, sendInterim, cancellationToken);
+            case ConnectorCall.CallOneofCase.Unpin:
+                // All pins here are recursive.
+                if (!call.Unpin.DirectOnly)
+                    Unpin(_cluster.FindContent(call.Unpin.Cid));
+                return new() { Done = new() };
+            default:
+                var isPinned = OpenRepo().Pins.Contains(_cluster.FindContent(call.Status.Cid));
+                return new() { Status = new() { Pin = isPinned ? DaemonPin.Recursive : DaemonPin.Unpinned } };
+        }
+    }
+
+    private static ConnectorCallResult CreateError(StatusCode code, string message) =>
+        new() { Error = new() { Code = (int)code, Message = message } };
+
+    private async Task<ConnectorCallResult> PinAsync(
+        ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken cancellationToken)
+    {
+        var (content, start) = (_cluster.FindContent(call.Pin.Cid), process.Clock.GetTimestamp());
+        while (Array.Find(content.Blocks, block => !OpenRepo().Has(block)) is { } missing)
+        {
+            if (call.Pin.BatchOnly)
+                return CreateError(StatusCode.Aborted, "the content is not stored yet");
+            if (process.Clock.GetElapsedTime(start) > PinTimeout)
+                return CreateError(StatusCode.DeadlineExceeded, "context deadline exceeded");
+            var isOffered = IsOffered(content, missing);
+            await Task.Delay(isOffered ? _cluster.Random.Seconds(0.05, 1) : SearchInterval, process.Clock, cancellationToken);
+            if (isOffered && IsOffered(content, missing))
+                OpenRepo().Put(missing);
+        }
+
+        sendInterim(new() { Id = call.Id, Progress = new() { Nodes = 2, Bytes = 2 * Content.BlockBytes } });
+        OpenRepo().Uploads.Remove(content);
+        OpenRepo().Pins.Add(content);
+        _cluster.Oracle.OnPinned(_machine, content);
+        return new() { Done = new() };
+    }
+
+    /// <summary>Returns whether bitswap finds a block. A receiver discards a rotten one.</summary>
+    private bool IsOffered(Content content, SimBlock block) => content.IsPublished
+        || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block));
+
+    private void Unpin(Content content)
+    {
+        var repo = OpenRepo();
+        var wasKept = repo.Keeps(content);
+        _unpins++;
+        repo.Uploads.Remove(content);
+        if (repo.Pins.Remove(content))
+            _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
+
+        // Kubo may also collect by itself, and at the worst moment.
+        if (_cluster.Random.OneIn(2))
+            repo.CollectGarbage();
+    }
+
+    private async Task<VerifyContentResponse> VerifyAsync(Content content, CancellationToken cancellationToken)
+    {
+        await Task.Delay(_cluster.Random.Seconds(0.01, 0.5), process.Clock, cancellationToken);
+        var repo = OpenRepo();
+        var damaged = Array.Find(content.Blocks, block => !repo.HasWhole(block));
+        _cluster.Oracle.OnHashing(_machine, content, isWhole: damaged is null);
+        repo.LastChecks[content] = damaged is null;
+        return new()
+        {
+            Damage = damaged is null ? string.Empty : $"block {damaged.Cid} is {(repo.Has(damaged) ? "corrupt" : "missing")}",
+            Bytes = 2 * Content.BlockBytes,
+            Unpinned = !repo.Pins.Contains(content),
+        };
+    }
+
+    private async Task<HealContentResponse> HealAsync(Content content, CancellationToken cancellationToken)
+    {
+        var peers = new ClusterScrubService.ClusterScrubServiceClient(process.Channel);
+        foreach (var block in content.Blocks.Where(block => !OpenRepo().HasWhole(block)))
+        {
+            var request = new FetchBlockRequest { Block = new() { Cid = block.Cid.ToByteString(), Pin = content.Cid } };
+            var response = await peers.FetchBlockAsync(request, cancellationToken: cancellationToken);
+            if (!response.HasData)
+                return new() { Obstacle = $"no reachable peer has a good copy of block {block.Cid}" };
+            if (response.Data != block.Bytes)
+                _cluster.Fail($"{_machine} was given a rotten block to heal {content} with", content);
+            OpenRepo().Replace(block);
+            _cluster.Oracle.OnHealed(_machine, content);
+        }
+
+        return new();
+    }
+
+    private ReadBlockResponse Read(ReadBlockRequest request)
+    {
+        var repo = OpenRepo();
+        var block = _cluster.FindContent(request.Pin).Blocks.Single(each => each.Cid == request.Cid.ToCid());
+        return repo.Has(block) ? new() { Data = repo.HasWhole(block) ? block.Bytes : ByteString.CopyFromUtf8("rot") } : new();
+    }
+
+    private sealed class Verifier(SimConnector connector) : ContentService.ContentServiceBase
+    {
+        public override Task<VerifyContentResponse> VerifyContent(VerifyContentRequest request, ServerCallContext context) =>
+            connector.VerifyAsync(connector._cluster.FindContent(request.Cid), context.CancellationToken);
+    }
+
+    private sealed class Healer(SimConnector connector) : HealingService.HealingServiceBase
+    {
+        public override Task<HealContentResponse> HealContent(HealContentRequest request, ServerCallContext context) =>
+            connector.HealAsync(connector._cluster.FindContent(request.Cid), context.CancellationToken);
+
+        public override Task<ReadBlockResponse> ReadBlock(ReadBlockRequest request, ServerCallContext context) =>
+            Task.FromResult(connector.Read(request));
+    }
+}

@@ -1,0 +1,64 @@
+using System.Globalization;
+using Cluster.Consensus.Peering;
+using Cluster.Consensus.Peerset;
+using Cluster.Contracts;
+using Cluster.Model;
+using Libp2p;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Publishes the metrics of a peer, and raises an alert when the pings of another one stop.</summary>
+internal sealed class SimMonitor(PeerProcess process, ILogger logger)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private readonly Machine _machine = process.Machine;
+    private readonly Dictionary<PeerId, Metric> _pings = [];
+
+    /// <summary>The product's estimate of the other peers' clocks.</summary>
+    public PeerClocks Clocks { get; } = new(2 * Interval, process.Clock, logger);
+
+    /// <summary>The metrics that were published last.</summary>
+    public Metric[] Published { get; private set; } = [];
+
+    public async Task RunAsync()
+    {
+        using var timer = new PeriodicTimer(Interval, process.Clock);
+        do
+        {
+            var metrics = Published = [.. Measure()];
+            process.Metrics.Update(metrics, []);
+            _machine.Cluster.Network.Broadcast(process, other => other.Monitor.Receive(metrics));
+            foreach (var ping in _pings.Values.Where(ping => ping.IsExpired(GoTime.Now(process.Clock))).ToList())
+            {
+                _pings.Remove(ping.Peer);
+                process.Metrics.Update([], [ping]);
+                var now = process.Clock.GetUtcNow();
+                process.Get<AlertHandler>().Handle(new() { Metric = ping.ToMessage(), TriggeredAt = now.ToMessage() });
+            }
+        }
+        while (await timer.WaitForNextTickAsync(process.Killed));
+    }
+
+    public void Receive(Metric[] sent)
+    {
+        Metric[] metrics = [.. sent.Select(Clocks.Correct).Where(metric => !metric.IsDiscarded(GoTime.Now(process.Clock)))];
+        process.Metrics.Update(metrics, []);
+        foreach (var ping in metrics.Where(metric => metric.Name == "ping"))
+            _pings[ping.Peer] = ping;
+    }
+
+    private IEnumerable<Metric> Measure()
+    {
+        var expire = GoTime.Now(process.Clock).UnixNanoseconds + (long)(2 * Interval).TotalNanoseconds;
+        var metric = new Metric { Peer = _machine.Id, Valid = true, Expire = expire };
+        var isDown = _machine.IsIpfsUp ? "false" : "true";
+        var ping = $$"""{"peer_name":"{{_machine}}","ipfs_id":"{{_machine.IpfsId}}","ipfs_down":{{isDown}} }""";
+        yield return metric with { Name = "ping", Value = ping };
+        yield return metric with { Name = "tag:group", Value = _machine.Region, Partitionable = true };
+        var free = Machine.StorageMax - _machine.Repo.Bytes;
+        if (_machine.IsIpfsUp)
+            yield return metric with { Name = "freespace", Value = free.ToString(CultureInfo.InvariantCulture), Weight = free };
+    }
+}

@@ -1,0 +1,107 @@
+using System.Runtime.CompilerServices;
+using Cluster.Consensus;
+using Cluster.Consensus.Clients;
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
+using Grpc.Core;
+using Libp2p;
+using PeerInfo = Cluster.Contracts.V1.PeerInfo;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>What the features get in place of libp2p. Joining and removing peers belong to Raft and to the process tests.</summary>
+internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemotePeers, INetworkView, IClosureWatcher
+{
+    private readonly SimNetwork _network = process.Machine.Cluster.Network;
+
+    public PeerId LocalPeer => process.Machine.Id;
+
+    public IReadOnlyList<Multiaddr> Addresses => [];
+
+    public TimeSpan ClockLead => process.Monitor.Clocks.Lead();
+
+    public Task<bool> NamesPeers { get; } = Task.FromResult(true);
+
+    public bool LacksKeys => false;
+
+    public Task WhenChanged { get; } = new TaskCompletionSource().Task;
+
+    public Task WhenContacted => Task.CompletedTask;
+
+    public bool HasAnnounced(PeerId peer, StateOperationKind kind) => true;
+
+    public bool IsConnected(PeerId peer) => _network.FindNeighbor(process, peer) is not null;
+
+    public async IAsyncEnumerable<byte[]> ExchangeAsync(
+        PeerId peer, PeerMethod method, byte[] request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var frames = new List<byte[]>();
+        await CallAsync(peer, ServeAsync, cancellationToken);
+        foreach (var frame in frames)
+            yield return frame;
+
+        async Task ServeAsync(PeerProcess server)
+        {
+            await foreach (var frame in server.Get<PeerCallServer>().ServeAsync(LocalPeer, method, request, cancellationToken))
+                frames.Add(frame);
+        }
+    }
+
+    public IPinTracker TrackerOf(PeerId peer) => new SimTrackerClient(CreateChannel(peer));
+
+    public IIpfsConnector DaemonOf(PeerId peer) => new IpfsConnectorClient(CreateChannel(peer));
+
+    public IReadOnlyList<Multiaddr> AddressesOf(PeerId peer) => [];
+
+    public async ValueTask<PeerInfo> IdAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var info = new PeerInfo();
+        await CallAsync(
+            peer,
+            async server => info = await server.Get<LocalPeer>().DescribeAsync(cancellationToken),
+            cancellationToken);
+        return info;
+    }
+
+    public ValueTask<PeerInfo> CallBackAsync(PeerId joining, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public ValueTask<PeerInfo> JoinAsync(PeerId peer, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public Task RemoveAsync(PeerId peer, PeerId removed, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public IAsyncEnumerable<PeerInfo> MembersOfAsync(PeerId peer, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    /// <summary>Creates a channel for the calls of v1.1.6 that another peer passes on to its tracker or connector.</summary>
+    private CallInvoker CreateChannel(PeerId peer) => process.CreateChannel(
+        method => async (requests, send, context) =>
+        {
+            var responses = new List<byte[]>();
+            await CallAsync(peer, server => server.Server.Find(method)(requests, Collect, context), context.CancellationToken);
+            foreach (var response in responses)
+                await send(response);
+
+            Task Collect(byte[] response)
+            {
+                responses.Add(response);
+                return Task.CompletedTask;
+            }
+        },
+        static () => TimeSpan.Zero);
+
+    /// <summary>Sends a request, runs its handler at the other peer, and waits for the response to come back.</summary>
+    private async Task CallAsync(PeerId peer, Func<PeerProcess, Task> serve, CancellationToken cancellationToken)
+    {
+        var server = await _network.RequestAsync(process, peer, cancellationToken);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, server.Killed);
+        try
+        {
+            await serve(server).WaitAsync(ended.Token);
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested && (!server.IsAlive || Failures.IsExpected(error)))
+        {
+            throw new PeerError(PeerFailure.Unreachable, $"the stream was reset: {error.Message}").ToException();
+        }
+
+        await _network.TravelAsync(process, server, cancellationToken);
+    }
+}

@@ -1,0 +1,88 @@
+using Cluster.Consensus;
+using Cluster.Consensus.CrdtReplication;
+using Cluster.Pinset.CrdtStore;
+using Crdt;
+using Crdt.States;
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Carries the heads, nodes and states of the CRDT over the simulated network. All peers are of the present version.</summary>
+internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IStateExchange, ILegacyPeers
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly SimCluster _cluster = process.Machine.Cluster;
+    private readonly SimNetwork _network = process.Machine.Cluster.Network;
+
+    public bool KnowsPeers => true;
+
+    public bool IsServingTrustedPeer => false;
+
+    public bool AreAllCurrent => true;
+
+    public IReadOnlyList<PeerId> Remembered => [];
+
+    public void Announce(ReadOnlyMemory<byte> message) => _network.Broadcast(process, other =>
+    {
+        // Gossip is not reliable. The periodic broadcast makes up for it.
+        if (!_cluster.Random.OneIn(30))
+            other.Consensus.HeadsAnnounced(process.Machine.Id, message);
+    });
+
+    public async Task<ReadOnlyMemory<byte>> FetchAsync(Cid block, PeerId? announcedBy, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            foreach (var other in _network.GetNeighbors(process).OrderBy(other => other.Machine.IsSlow))
+            {
+                if (await other.Consensus.Blocks.GetAsync(block, cancellationToken) is not { } bytes)
+                    continue;
+                await Task.Delay(_network.GetLatency(process, other), process.Clock, cancellationToken);
+                return bytes;
+            }
+
+            await Task.Delay(RetryDelay, process.Clock, cancellationToken);
+        }
+    }
+
+    public PeerId[] GetSources() => [.. _network.GetNeighbors(process).Select(other => other.Machine.Id)];
+
+    public async Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken) =>
+        await TryReachAsync(peer, cancellationToken) is { } other
+            ? Array.ConvertAll(links, link => StateProtocol.GetAvailability(other.Consensus.State, link))
+            : new BlockAvailability[links.Length];
+
+    public async Task<int> DownloadAsync(PeerId peer, Func<int, byte[], Task> stage, CancellationToken cancellationToken)
+    {
+        var other = await TryReachAsync(peer, cancellationToken) ?? throw new IOException("the connection failed");
+        List<byte[]> pages;
+        using (var snapshot = other.Consensus.State.CreateSnapshot())
+            pages = [.. StateSource.ReadPages(new CrdtSnapshotReader(snapshot))];
+        var verifier = new StateVerifier();
+        foreach (var page in pages.TakeWhile(page => verifier.Accept(page)))
+            await stage(verifier.Pages - 1, page);
+        _cluster.Note("states merged", $"{process.Machine} merges the state of {other.Machine}");
+        return verifier.Pages;
+    }
+
+    public Task<PeerId[]> FindBlockersAsync(CancellationToken cancellationToken) => Task.FromResult<PeerId[]>([]);
+
+    public void AlertIfShutOut()
+    {
+        // No peer needs the deleted blocks.
+    }
+
+    private async Task<PeerProcess?> TryReachAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _network.RequestAsync(process, peer, cancellationToken);
+        }
+        catch (ClusterException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,165 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Checks the promises of the cluster by comparing the users' wishes with the blocks on the disks.</summary>
+/// <remarks>
+/// Only faults, unpins and the destruction of a machine take a copy away. So content stays readable as long as the faults leave one good
+/// copy if no unpin, and no destruction that the cluster has agreed to, takes the last one.
+/// </remarks>
+internal sealed class Oracle(SimCluster cluster)
+{
+    private readonly Dictionary<Content, Facts> _facts = cluster.Contents.ToDictionary(content => content, _ => new Facts(new(cluster)));
+    private readonly HashSet<Machine> _disturbed = [];
+
+    private TimeSpan Now => cluster.Scheduler.Now;
+
+    public Ledger GetLedger(Content content) => _facts[content].Ledger;
+
+    /// <summary>Returns the number of machines on which a content could be read after a garbage collection.</summary>
+    public int CountCopies(Content content) => cluster.Machines.Count(machine => machine.Repo.Keeps(content));
+
+    /// <summary>Notes the machines that have no reason to give up their copies of a content. Any later call for it passes none.</summary>
+    public void SetSettledHolders(Content content, IEnumerable<Machine> holders) => _facts[content].SettledHolders = [.. holders];
+
+    /// <summary>Notes that a fault or an order gives the cluster a reason to move copies off some machines.</summary>
+    public void OnDisturbed(IEnumerable<Machine> machines) => _disturbed.UnionWith(machines);
+
+    public void OnPinned(Machine machine, Content content)
+    {
+        _facts[content].Changes++;
+        _facts[content].HasHadCopy |= machine.Repo.Keeps(content);
+        cluster.Note("pins", $"  {machine} pins {content}", content);
+    }
+
+    /// <summary>Checks that an unpin takes neither the last copy of wanted content, nor one that had no reason to move.</summary>
+    public void OnUnpinned(Machine machine, Content content, bool wasKept)
+    {
+        var facts = _facts[content];
+        facts.Changes++;
+        cluster.Note("unpins", $"  {machine} unpins {content}", content);
+        if (!facts.Ledger.IsProtected)
+            return;
+        cluster.Count("releases of wanted content");
+        if (wasKept && IsLost(content))
+            cluster.Fail($"check 1: {machine} has unpinned the last good copy of {content}, which is still wanted", content);
+        if (facts.SettledHolders.Contains(machine) && !_disturbed.Contains(machine))
+            cluster.Fail($"check 1: {machine} has given up {content}, although it was well and with the majority all the time", content);
+    }
+
+    /// <summary>Called before the result of a hashing is stored.</summary>
+    public void OnHashing(Machine machine, Content content, bool isWhole)
+    {
+        _facts[content].Changes++;
+        if (!isWhole && machine.Repo.LastChecks.GetValueOrDefault(content))
+            Excuse(content);
+    }
+
+    public void OnHealed(Machine machine, Content content)
+    {
+        cluster.Note("blocks healed", $"  {machine} heals {content}", content);
+        OnBlocksChanged();
+    }
+
+    /// <summary>Notes a change of the disks that no unpin has made.</summary>
+    public void OnBlocksChanged()
+    {
+        foreach (var facts in _facts.Values)
+            facts.Changes++;
+    }
+
+    /// <summary>Called before a fault destroys the disk of an IPFS daemon.</summary>
+    public void OnIpfsDiskFailing(Machine machine)
+    {
+        OnBlocksChanged();
+        foreach (var content in machine.Repo.Pins)
+            Excuse(content);
+    }
+
+    public void OnReplicaLost()
+    {
+        foreach (var facts in _facts.Values)
+            facts.Ledger.OnReplicaLost();
+    }
+
+    /// <summary>Notes the start of a question to a peer. Its answer covers the contents whose calls the peer knows by now.</summary>
+    public Question BeginQuestion(Machine asked) => new(
+        _facts.Where(each => each.Value.Ledger.IsProtected && each.Value.Ledger.IsKnownTo(asked))
+            .ToDictionary(each => each.Key, each => (each.Value.Ledger.Version, each.Value.Changes)));
+
+    /// <summary>Destroys a machine that the cluster has called safe to stop, and checks that no content goes with it.</summary>
+    public void CheckDestruction(Question question, Machine machine, Action destroy)
+    {
+        var held = GetCovered(question).Where(machine.Repo.Keeps).ToList();
+        foreach (var content in machine.Repo.Pins.Except(held))
+            Excuse(content);
+        OnBlocksChanged();
+        destroy();
+        foreach (var content in held.Where(IsLost))
+            cluster.Fail($"check 2: {machine} was called safe to stop, but it had the last good copy of {content}", content);
+    }
+
+    /// <summary>
+    /// Checks that the bytes are there after <c>health copies</c> has passed. It counts rot as a copy until a scrub finds it.
+    /// </summary>
+    public void CheckHealthy(Question question)
+    {
+        foreach (var content in GetCovered(question))
+        {
+            var facts = _facts[content];
+            if (!facts.HasHadCopy || facts.Changes != question.Contents[content].Changes)
+                continue;
+            var copies = cluster.Machines.Count(machine => machine.Repo.Keeps(content)
+                || (machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content, true)));
+
+            // A pin on all peers needs no copy on a peer that is down.
+            var needed = facts.Ledger.MinCopies == Wish.AllPeers ? 1 : facts.Ledger.MinCopies;
+            if (copies < needed)
+                cluster.Fail($"check 3: health copies has passed, but {content} has {copies} of {needed} copies", content);
+        }
+    }
+
+    /// <summary>Returns a content that lacks copies or still takes space, with the reason. Null if the cluster has done its work.</summary>
+    public (Content Content, string Reason)? FindUnfinished()
+    {
+        foreach (var (content, ledger) in _facts.Select(each => (each.Key, each.Value.Ledger)))
+        {
+            var copies = CountCopies(content);
+            if (ledger.IsWanted && Math.Min(ledger.MinCopies, cluster.Machines.Count) is var needed && copies > 0 && copies < needed)
+                return (content, $"{content} has {copies} of {needed} copies");
+
+            // The real connector removes the pin of an upload whose record never arrives.
+            var holder = cluster.Machines.Find(machine => machine.Repo.Pins.Contains(content) && !machine.Repo.Uploads.Contains(content));
+            if (ledger.IsUnwanted && holder is not null && ledger.Successors.TrueForAll(successor => CountCopies(successor) > 0))
+                return (content, $"{holder} still pins {content}, which nobody wants");
+        }
+
+        return null;
+    }
+
+    private IEnumerable<Content> GetCovered(Question question) =>
+        question.Contents.Where(each => GetLedger(each.Key) is { IsProtected: true, IsBusy: false } ledger
+            && ledger.Version == each.Value.Version).Select(each => each.Key);
+
+    /// <summary>Returns whether no good copy is left, and none has failed that the cluster was entitled to rely on.</summary>
+    private bool IsLost(Content content) =>
+        CountCopies(content) == 0 && Now >= _facts[content].ExcusedUntil
+        && !cluster.Machines.Exists(machine => machine.Repo.Pins.Contains(content) && machine.Repo.LastChecks.GetValueOrDefault(content));
+
+    /// <summary>Notes that a copy has failed which may just have been confirmed to another peer.</summary>
+    private void Excuse(Content content) =>
+        _facts[content].ExcusedUntil = Now + cluster.Settings.Tracker.ConfirmationTtl + TimeSpan.FromSeconds(5);
+
+    private sealed record Facts(Ledger Ledger)
+    {
+        /// <summary>Grows whenever a copy comes, goes, rots or is hashed.</summary>
+        public int Changes { get; set; }
+
+        public bool HasHadCopy { get; set; }
+
+        public TimeSpan ExcusedUntil { get; set; }
+
+        public Machine[] SettledHolders { get; set; } = [];
+    }
+}
+
+/// <summary>The contents that an answer of a peer must be right about, with their state when it was asked.</summary>
+internal sealed record Question(Dictionary<Content, (int Version, int Changes)> Contents);

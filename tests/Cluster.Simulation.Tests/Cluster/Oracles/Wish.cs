@@ -1,0 +1,54 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>What the users can know about a wish from the answers that they got.</summary>
+internal enum WishState
+{
+    /// <summary>The content must be kept for it.</summary>
+    Standing,
+
+    /// <summary>It may have been replaced or removed, so it neither requires nor forbids keeping the content.</summary>
+    Doubtful,
+
+    /// <summary>It is no reason to keep the content.</summary>
+    Ended,
+}
+
+/// <summary>An acknowledged call, and the position in the pinset that its peer had reached with it.</summary>
+internal sealed record Acknowledgement(byte[] Position)
+{
+    /// <summary>Returns true if a machine certainly knows of the call.</summary>
+    public bool IsKnownTo(Machine machine) => machine.Replica?.Includes(Position) == true;
+}
+
+/// <summary>One acknowledged wish of one party to keep a content.</summary>
+/// <param name="party">The administrator, a user, or the ID of a request of the Pinning Service API.</param>
+/// <param name="acknowledgement">The call that made it.</param>
+internal sealed class Wish(string party, Acknowledgement acknowledgement)
+{
+    public const string Administrator = "the administrator";
+
+    /// <summary>The number of copies for the replication factor -1.</summary>
+    public const int AllPeers = int.MaxValue;
+
+    public string Party => party;
+
+    public Acknowledgement Acknowledgement => acknowledgement;
+
+    public WishState State { get; set; }
+
+    public int MinCopies { get; set; }
+
+    /// <summary>The time of the run until which the content is wanted.</summary>
+    public TimeSpan WantedUntil { get; set; } = TimeSpan.MaxValue;
+
+    /// <summary>The expiry that the peer has acknowledged. An upload can get a later one than it asks for.</summary>
+    public TimeSpan Expiry { get; init; } = TimeSpan.MaxValue;
+
+    public bool HasBegunToExpire { get; set; }
+
+    /// <summary>
+    /// Whether every removal of another wish knew of this one. A peer that has not heard of a wish may release the content with the last
+    /// wish that it knows, and then only the record is promised to come back.
+    /// </summary>
+    public bool ProtectsBytes { get; set; }
+}

@@ -1,0 +1,215 @@
+using Cluster.Contracts.V1;
+using Grpc.Core;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>One run: the cluster starts, users, operators and faults act at random, and then the cluster must come to rest.</summary>
+internal sealed class ClusterScenario
+{
+    private static readonly TimeSpan FaultsBegin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(65);
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longer than the intervals of repair and expiry, so that a write that repeats is seen.</summary>
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan OperatorInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxRecovery = TimeSpan.FromMinutes(6);
+
+    private readonly SimCluster _cluster;
+    private readonly Scheduler _scheduler;
+    private readonly Random _random;
+    private readonly Users _users;
+    private readonly Operators _operators;
+    private readonly Faults _faults;
+    private readonly List<Task> _actions = [];
+
+    public ClusterScenario(SimCluster cluster)
+    {
+        (_cluster, _scheduler, _random) = (cluster, cluster.Scheduler, cluster.Random);
+        _users = new Users(cluster);
+        _faults = new Faults(cluster);
+        _operators = new Operators(cluster, _faults);
+    }
+
+    /// <summary>Runs the scenario on the only thread of the pool. A violation is left in <see cref="SimCluster.Failure"/>.</summary>
+    public async Task RunAsync()
+    {
+        _scheduler.SeedSharedRandom();
+        try
+        {
+            var play = GuardAsync(PlayAsync);
+            await _scheduler.RunUntilAsync(() => play.IsCompleted || _cluster.Failure is not null);
+        }
+        catch (Exception error)
+        {
+            _cluster.Fail(error is ViolationException ? error.Message : error.ToString());
+        }
+
+        _cluster.Machines.ForEach(machine => machine.KillPeer());
+        await Scheduler.DrainAsync();
+    }
+
+    private async Task PlayAsync()
+    {
+        if (_cluster.Settings.Cluster.AutoRebalance)
+            _cluster.Oracle.OnDisturbed(_cluster.Machines);
+        foreach (var machine in _cluster.Machines)
+        {
+            machine.SetIpfs(true);
+            machine.StartPeer();
+            await _scheduler.DelayAsync(_random.Seconds(0, 0.5));
+        }
+
+        _ = GuardAsync(ExpireWishesAsync);
+        await _scheduler.DelayAsync(TimeSpan.FromSeconds(6));
+        await _users.CreateAccountsAsync();
+
+        // Each seed uses only some kinds of action, so that rare combinations of few kinds are not drowned by all the others.
+        Func<Task>[] requests = [_users.AddRequestAsync, _users.RemoveRequestAsync, .. Choose(_users.ReplaceRequestAsync)];
+        Func<Task>[] calls =
+        [
+            _users.AddAsync,
+            .. Choose(_users.PinAsync, _users.UnpinAsync, _users.UpdateAsync, _users.RestoreAsync),
+            .. _random.OneIn(2) ? requests : [],
+        ];
+        Func<Task>[] commands =
+        [
+            _operators.CheckHealthAsync,
+            .. Choose(_operators.StopIfSafeAsync, _operators.DrainAsync, _operators.MoveAsync, _operators.ScrubAsync),
+            _random.Pick<Func<Task>>([_operators.MaintainAsync, _operators.RebalanceAsync, _operators.RepairAsync]),
+        ];
+        Func<Task>[] kinds =
+        [
+            _faults.PartitionAsync, _faults.PartitionAsync, _faults.KillAsync, _faults.StopIpfsAsync, _faults.LoseDiskAsync,
+            _faults.RotAsync, _faults.SkewClockAsync, _faults.SlowDownAsync,
+        ];
+        var faults = _random.Sample(kinds, _random.Next(1, 5));
+        if (_cluster.HasOnlyPartitions)
+            (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
+
+        await ActAsync([_users.AddAsync], 2, TimeSpan.FromSeconds(12));
+        var userCalls = ActAsync(calls, _random.Pick([3, 6, 12]), FaultsEnd);
+        await _scheduler.DelayAsync(FaultsBegin - _scheduler.Now);
+        await Task.WhenAll(userCalls, ActAsync(commands, 8, FaultsEnd), ActAsync(faults, _random.Pick([10, 20]), FaultsEnd));
+        await Task.WhenAll(_actions);
+        while (_cluster.Machines.Exists(machine => machine.IsClaimed))
+            await _scheduler.DelayAsync(Tick);
+
+        _cluster.Note("ends of all faults", "all faults have ended");
+        _cluster.IsRecovering = true;
+        await CheckRecoveryAsync();
+        await CheckRecordsAsync();
+        await _operators.CheckHealthAsync();
+    }
+
+    private Func<Task>[] Choose(params Func<Task>[] actions) => Array.FindAll(actions, _ => _random.OneIn(2));
+
+    /// <summary>Starts random actions until a time, without waiting for them. The pauses last up to so many seconds.</summary>
+    private async Task ActAsync(Func<Task>[] actions, double maxPause, TimeSpan end)
+    {
+        while (_scheduler.Now < end)
+        {
+            _actions.Add(GuardAsync(_random.Pick(actions)));
+            await _scheduler.DelayAsync(_random.Seconds(0, maxPause));
+        }
+    }
+
+    private async Task GuardAsync(Func<Task> action)
+    {
+        try
+        {
+            await action();
+        }
+        catch (Exception error)
+        {
+            _cluster.Fail(error.ToString());
+        }
+    }
+
+    private async Task ExpireWishesAsync()
+    {
+        while (true)
+        {
+            await _scheduler.DelayAsync(Tick);
+            ExpireWishes();
+        }
+    }
+
+    private void ExpireWishes()
+    {
+        foreach (var content in _cluster.Contents)
+            _cluster.Oracle.GetLedger(content).Expire();
+    }
+
+    /// <summary>
+    /// Lets the time pass by which clocks were wrong. The tracker stores the end of a grace, a release delay or a retry as a time of day,
+    /// and sets its timer by the clock of the moment, so either can end that much later.
+    /// </summary>
+    private void SkipClockErrors(TimeSpan delay)
+    {
+        _cluster.Note("leaps in time", $"{delay.TotalMinutes} minutes pass");
+        _scheduler.Skip(delay);
+        _cluster.Oracle.OnDisturbed(_cluster.Machines);
+        ExpireWishes();
+    }
+
+    /// <summary>Waits until wanted content has its copies, unwanted content is gone, and no peer writes any more.</summary>
+    private async Task CheckRecoveryAsync()
+    {
+        var (deadline, lastWrite, nextVisit) = (_scheduler.Now + MaxRecovery, _scheduler.Now, _scheduler.Now + (3 * Tick));
+        var (positions, delay) = (string.Empty, _faults.ClockErrors);
+        while (true)
+        {
+            await _scheduler.DelayAsync(Tick);
+            var unfinished = _cluster.Oracle.FindUnfinished();
+            var present = string.Join(' ', _cluster.Machines.Select(machine => Convert.ToHexString(machine.Replica!.GetPosition())));
+            if (present != positions)
+                (positions, lastWrite) = (present, _scheduler.Now);
+            if (unfinished is null && _scheduler.Now - lastWrite >= QuietTime)
+                return;
+            if (delay > TimeSpan.Zero && _scheduler.Now > deadline - (MaxRecovery * 0.75))
+            {
+                SkipClockErrors(delay);
+                (deadline, delay, lastWrite) = (deadline + delay, TimeSpan.Zero, _scheduler.Now);
+            }
+
+            if (_scheduler.Now > deadline)
+            {
+                var reason = unfinished?.Reason ?? "the peers are still writing";
+                _cluster.Fail($"check 4: {MaxRecovery.TotalMinutes} minutes after the last fault, {reason}", unfinished?.Content);
+                return;
+            }
+
+            if (unfinished is null || _scheduler.Now < nextVisit)
+                continue;
+
+            // These are the operator's part: rot is found by a scrub, and without repinning nothing is replaced unasked.
+            nextVisit = _scheduler.Now + OperatorInterval;
+            await _operators.CancelOrdersAsync();
+            await _operators.ScrubAsync();
+            if (_cluster.Settings.Cluster.DisableRepinning)
+                await _operators.RepairAsync();
+        }
+    }
+
+    /// <summary>Checks that <c>pin ls</c> shows all wanted content on every peer, also that whose bytes were lost.</summary>
+    private async Task CheckRecordsAsync()
+    {
+        foreach (var content in _cluster.Contents)
+        {
+            foreach (var machine in _cluster.Machines.Where(_ => _cluster.Oracle.GetLedger(content).IsWanted))
+            {
+                try
+                {
+                    var client = new Contracts.V1.Cluster.ClusterClient(machine.Process!.Channel);
+                    await client.AllocationAsync(new AllocationRequest { Cid = content.Cid });
+                }
+                catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
+                {
+                    _cluster.Fail($"check 1: {machine} does not list {content}, which is still wanted", content);
+                }
+            }
+        }
+    }
+}

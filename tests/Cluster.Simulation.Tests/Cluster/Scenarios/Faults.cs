@@ -1,0 +1,159 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>The things that go wrong. Each fault ends by itself, except that lost and rotten data stay so.</summary>
+internal sealed class Faults(SimCluster cluster)
+{
+    private readonly Random _random = cluster.Random;
+    private readonly Oracle _oracle = cluster.Oracle;
+    private bool _isPartitioned;
+
+    /// <summary>The sum of all errors that clocks have had, in either direction.</summary>
+    public TimeSpan ClockErrors { get; private set; }
+
+    /// <summary>Cuts off one machine or more. A side that is no majority of the original machines counts as faulty.</summary>
+    public async Task PartitionAsync()
+    {
+        if (_isPartitioned)
+            return;
+        var cut = _random.Sample(cluster.Machines, _random.OneIn(2) ? 1 : _random.Next(1, (cluster.Machines.Count / 2) + 1));
+        _oracle.OnDisturbed(2 * (cluster.Machines.Count - cut.Length) > cluster.Settings.Peers ? cut : cluster.Machines);
+        _isPartitioned = true;
+        Array.ForEach(cut, machine => machine.Side = 1);
+        cluster.Note("partitions", $"the network cuts off {string.Join(' ', cut.AsEnumerable())}");
+        await LastAsync();
+        Array.ForEach(cut, machine => machine.Side = 0);
+        Array.ForEach(cut, cluster.Network.Greet);
+        cluster.Note("ends of faults", "the network heals");
+        _isPartitioned = false;
+    }
+
+    public Task KillAsync() => RebootAsync(PickMachine());
+
+    /// <summary>Kills the peer of a machine, mostly with its IPFS daemon, and starts both again later.</summary>
+    public Task RebootAsync(Machine machine) => StopAsync(machine, "kills", "is killed", () =>
+    {
+        machine.KillPeer();
+        machine.SetIpfs(_random.OneIn(3));
+    });
+
+    public Task StopIpfsAsync()
+    {
+        var machine = PickMachine();
+        return StopAsync(machine, "outages of IPFS daemons", "loses its IPFS daemon", () => machine.SetIpfs(false));
+    }
+
+    /// <summary>Replaces the disk of an IPFS daemon by a blank one, and at times that of the peer too.</summary>
+    public Task LoseDiskAsync()
+    {
+        var (machine, isWhole) = (PickMachine(), _random.OneIn(2));
+        return StopAsync(machine, "lost disks", isWhole ? "loses all its disks" : "loses the disk of its IPFS daemon", () =>
+        {
+            _oracle.OnIpfsDiskFailing(machine);
+            machine.SetIpfs(false);
+            machine.EraseIpfsDisk();
+            if (isWhole)
+                ErasePeer(machine);
+        });
+    }
+
+    public Task RotAsync()
+    {
+        var machine = PickMachine();
+        if (_random.PickOrNull(machine.Repo.Pins) is { } content)
+        {
+            // At times a bad batch of disks hits all copies but one.
+            var others = cluster.Machines.FindAll(other => other != machine && other.Repo.Has(content.Leaf));
+            var victims = others.Count > 0 && _random.OneIn(3) ? others : [machine];
+            victims.ForEach(victim => victim.Repo.Rot(content.Leaf));
+            _oracle.OnDisturbed(victims);
+            _oracle.OnBlocksChanged();
+            var files = string.Join(" and ", cluster.Contents.Where(other => other.Leaf == content.Leaf));
+            cluster.Note("rotten blocks", $"a block of {files} rots on {string.Join(' ', victims)}");
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Sets the clock of one machine wrong. Nothing is promised for a majority of wrong clocks.</summary>
+    public async Task SkewClockAsync()
+    {
+        if (cluster.Machines.Exists(other => other.ClockError != TimeSpan.Zero))
+            return;
+        var machine = PickMachine();
+        _oracle.OnDisturbed([machine]);
+        machine.ClockError = TimeSpan.FromMinutes(_random.Pick([180, 180, 10, -10, -180]));
+        ClockErrors += machine.ClockError.Duration();
+        cluster.Note("wrong clocks", $"the clock of {machine} jumps by {machine.ClockError.TotalMinutes} minutes");
+        await LastAsync();
+        machine.ClockError = TimeSpan.Zero;
+        cluster.Note("ends of faults", $"the clock of {machine} is set right");
+    }
+
+    public async Task SlowDownAsync()
+    {
+        var machine = PickMachine();
+        _oracle.OnDisturbed([machine]);
+        machine.IsSlow = true;
+        cluster.Note("slow peers", $"{machine} becomes slow");
+        await LastAsync();
+        machine.IsSlow = false;
+        cluster.Note("ends of faults", $"{machine} is fast again");
+    }
+
+    /// <summary>Destroys a machine for good if a majority remains. Otherwise a blank one with the same identity takes its place.</summary>
+    public void Destroy(Machine machine)
+    {
+        _oracle.OnDisturbed([machine]);
+        machine.SetIpfs(false);
+        machine.EraseIpfsDisk();
+        ErasePeer(machine);
+        if (2 * (cluster.Machines.Count - 1) > cluster.Settings.Peers && _random.OneIn(2))
+        {
+            cluster.Machines.Remove(machine);
+
+            // The others may have had their majority only with this machine.
+            if (_isPartitioned)
+                _oracle.OnDisturbed(cluster.Machines);
+        }
+        else if (!machine.IsClaimed)
+        {
+            machine.IsClaimed = true;
+            cluster.Scheduler.Schedule(_random.Seconds(1, 20), () => Restart(machine));
+        }
+    }
+
+    private Machine PickMachine() => _random.Pick(cluster.Machines);
+
+    private Task LastAsync() => cluster.Scheduler.DelayAsync(_random.OneIn(3) ? _random.Seconds(0.5, 10) : _random.Seconds(15, 35));
+
+    private void ErasePeer(Machine machine)
+    {
+        machine.KillPeer();
+        machine.ErasePeerDisk();
+        _oracle.OnReplicaLost();
+    }
+
+    private async Task StopAsync(Machine machine, string kind, string text, Action stop)
+    {
+        if (machine.IsClaimed || !cluster.Machines.Contains(machine))
+            return;
+        machine.IsClaimed = true;
+        _oracle.OnDisturbed([machine]);
+        cluster.Note(kind, $"{machine} {text}");
+        stop();
+        await LastAsync();
+        Restart(machine);
+    }
+
+    private void Restart(Machine machine)
+    {
+        machine.IsClaimed = false;
+        if (!cluster.Machines.Contains(machine))
+            return;
+        cluster.Note("ends of faults", $"{machine} is back");
+        if (!machine.IsIpfsUp)
+            machine.SetIpfs(true);
+        if (machine.Process is null)
+            machine.StartPeer();
+    }
+}

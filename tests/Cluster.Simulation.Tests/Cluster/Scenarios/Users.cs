@@ -1,0 +1,302 @@
+using System.Buffers.Binary;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
+using ClusterClient = Cluster.Contracts.V1.Cluster.ClusterClient;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// The administrator and three users. They make the calls that the gateway would, and write the answers into the ledgers.
+/// </summary>
+internal sealed class Users(SimCluster cluster)
+{
+    /// <summary>The user of the Pinning Service API. The other two pin as with <c>ipfs-cluster-ctl</c>.</summary>
+    private const string Requester = "carol";
+
+    private static readonly string[] Owners = ["alice", "bob"];
+
+    private readonly Random _random = cluster.Random;
+    private readonly Oracle _oracle = cluster.Oracle;
+    private readonly List<Request> _requests = [];
+
+    public async Task CreateAccountsAsync()
+    {
+        var users = new Api.UserService.UserServiceClient(cluster.PickPeer()!.Channel);
+        foreach (var name in Owners.Append(Requester))
+            await users.CreateUserAsync(new Api.CreateUserRequest { Name = name });
+    }
+
+    /// <summary>Uploads a file as the gateway's adder does: to the allocated IPFS daemons first, and then into the pinset.</summary>
+    public Task AddAsync() => CallAsync("adds", PickContent(isUnused: !_random.OneIn(4)), async call =>
+    {
+        var (content, party, options) = (call.Content, PickParty(), PickOptions());
+        var (client, isFirst) = (new ClusterClient(call.Peer.Channel), call.Ledger.IsUnused);
+        call.Text = $"{party} adds {content} with {Describe(options)}";
+        var allocation = await client.BlockAllocateAsync(new BlockAllocateRequest { Options = options }, CreateHeaders(party));
+        var holders = cluster.Machines.FindAll(machine => allocation.Peers.Contains(machine.Peer)
+            && machine is { IsIpfsUp: true, Process: not null } && machine.Side == call.Peer.Machine.Side);
+        if (holders.Count < allocation.Peers.Count)
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, "a destination of the blocks is away"));
+        holders.ForEach(machine => Upload(machine.Repo, content));
+
+        var isOnAllPeers = GetMinCopies(options) == Wish.AllPeers;
+        var preset = new Pin { Type = PinType.Data, MaxDepth = -1, Allocations = { isOnAllPeers ? [] : allocation.Peers } };
+        var pin = await client.PinAsync(new PinRequest { Cid = content.Cid, Options = options, Preset = preset }, CreateHeaders(party));
+        call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
+        call.Text += $" to {string.Join(' ', holders)}";
+        if (isFirst)
+            _oracle.SetSettledHolders(content, holders.Where(machine => machine.Repo.Keeps(content)));
+    });
+
+    /// <summary>Pins a CID that the cluster, another node or nobody has.</summary>
+    public Task PinAsync() => CallAsync("pins by CID", PickContent(isUnused: _random.OneIn(4)), async call =>
+    {
+        var (party, options) = (PickParty(), PickOptions());
+        call.Text = $"{party} pins {call.Content} with {Describe(options)}";
+        PublishIfUnused(call.Content);
+        var pin = await new ClusterClient(call.Peer.Channel)
+            .PinAsync(new PinRequest { Cid = call.Content.Cid, Options = options }, CreateHeaders(party));
+        call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
+    });
+
+    public Task UnpinAsync() => CallAsync("unpins by CID", PickContent(isUnused: false), call =>
+    {
+        var parties = call.Ledger.Standing.Select(wish => wish.Party).Intersect([Wish.Administrator, .. Owners]);
+        var party = _random.PickOrNull(parties) ?? Wish.Administrator;
+        call.Text = $"{party} unpins {call.Content}";
+        var request = new UnpinRequest { Cid = call.Content.Cid };
+        return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
+    });
+
+    /// <summary>Pins a content as the new version of another, which may also be a rollback to an earlier one.</summary>
+    public Task UpdateAsync() => CallAsync("updates", PickContent(isUnused: _random.OneIn(2)), async call =>
+    {
+        var old = _random.Pick([.. cluster.Contents.Except([call.Content]).OrderBy(each => !_oracle.GetLedger(each).IsWanted).Take(3)]);
+        call.Text = $"{Wish.Administrator} updates {old} to {call.Content}";
+        PublishIfUnused(call.Content);
+        _oracle.GetLedger(old).Successors.Add(call.Content);
+        var pin = await new ClusterClient(call.Peer.Channel)
+            .PinAsync(new PinRequest { Cid = call.Content.Cid, Options = new() { PinUpdate = old.Cid } });
+
+        // The answer is the pin that all parties share. Beside other wishes it does not show the options of this one.
+        if (call.Ledger.IsAdministratorsAlone)
+            call.AddCopiedWish(pin);
+        else
+            call.AddWish(Wish.Administrator, 1, _oracle.GetLedger(old).EarliestExpiry, TimeSpan.MaxValue);
+    });
+
+    public Task RestoreAsync() => CallAsync("restores", PickContent(isUnused: false, isWanted: false), async call =>
+    {
+        call.Text = $"{Wish.Administrator} restores {call.Content}";
+        using var restore = new UndoService.UndoServiceClient(call.Peer.Channel).Restore(new RemovedSelection { Cid = call.Content.Cid });
+        var item = (await restore.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(page => page.Items).Single();
+        if (item.Skipped.Length > 0)
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, item.Skipped));
+
+        // A restore brings back the wishes of other parties too, and the answer does not say whose they are.
+        var isOwn = call.Ledger.IsAdministratorsAlone;
+        call.Ledger.Revive();
+        call.AddCopiedWish(item.Pin, isOwn ? WishState.Standing : WishState.Doubtful);
+    });
+
+    public Task AddRequestAsync() => CallAsync("requests", PickContent(isUnused: _random.OneIn(4)), async call =>
+    {
+        var request = CreateRequest(call.Content, _random.OneIn(2) ? Requester : Wish.Administrator);
+        call.Text = $"{request.User} requests {call.Content} as {request}";
+        PublishIfUnused(call.Content);
+        await new PinningService.PinningServiceClient(call.Peer.Channel).AddAsync(
+            new AddPinningRequest { Pin = new() { Cid = call.Content.Cid }, RequestId = request.Id }, CreateHeaders(request.User));
+        call.AddWish(request.Id, GetMinCopies(new()), TimeSpan.MaxValue, TimeSpan.MaxValue);
+        _requests.Add(request);
+    });
+
+    public Task RemoveRequestAsync() => _random.PickOrNull(_requests) is not { } request
+        ? Task.CompletedTask
+        : CallAsync("removals of requests", request.Content, async call =>
+        {
+            call.Text = $"{request.User} removes {request} for {call.Content}";
+            var client = new PinningService.PinningServiceClient(call.Peer.Channel);
+            var removal = new RemovePinningRequest { RequestId = request.Id };
+            await call.RemoveAsync(request.Id, () => client.RemoveAsync(removal, CreateHeaders(request.User)).ResponseAsync);
+            _requests.Remove(request);
+        });
+
+    /// <summary>Replaces a request by one for another content. That is a call about both contents.</summary>
+    public Task ReplaceRequestAsync() => CallAsync("replacements", PickContent(isUnused: _random.OneIn(2)), async call =>
+    {
+        call.Text = "somebody replaces a request";
+        var old = _random.PickOrNull(_requests.Where(request => !_oracle.GetLedger(request.Content).IsBusy))
+            ?? throw new RpcException(new Status(StatusCode.NotFound, "there is no request to replace"));
+        var (request, removal) = (CreateRequest(call.Content, old.User), Begin(call.Peer, old.Content));
+        call.Text = $"{old.User} replaces {old} for {old.Content} by {request} for {call.Content}";
+        cluster.Note("replacements begun", call.Text, old.Content);
+        PublishIfUnused(call.Content);
+        removal.Ledger.Successors.Add(call.Content);
+        var replacement = new ReplacePinningRequest { RequestId = old.Id, NewRequestId = request.Id };
+        replacement.Pin = new() { Cid = call.Content.Cid };
+        var client = new PinningService.PinningServiceClient(call.Peer.Channel);
+        await removal.RunAsync(
+            () => removal.RemoveAsync(old.Id, () => client.ReplaceAsync(replacement, CreateHeaders(old.User)).ResponseAsync));
+
+        // The new request takes over the factors of the old content, which the answer does not show.
+        call.AddWish(request.Id, 1, TimeSpan.MaxValue, TimeSpan.MaxValue);
+        _requests.Remove(old);
+        _requests.Add(request);
+    });
+
+    private static Metadata CreateHeaders(string party) =>
+        party == Wish.Administrator ? [] : [CallerHeader.Create(new Caller { User = party, Role = Role.Pin })];
+
+    private static TimeSpan ToRunTime(Time? time) => time is null ? TimeSpan.MaxValue : time.ToDateTimeOffset() - SimClock.Start;
+
+    private static string Describe(PinOptions options) => $"factors {options.ReplicationFactorMin}/{options.ReplicationFactorMax}"
+        + (options.ExpireAt is { } expiry ? $" until {ToRunTime(expiry).TotalSeconds}" : string.Empty);
+
+    private static int ToCopies(int factor) => factor < 0 ? Wish.AllPeers : factor;
+
+    private static void Upload(SimRepo repo, Content content)
+    {
+        Array.ForEach(content.Blocks, repo.Put);
+        if (repo.Pins.Add(content))
+            repo.Uploads.Add(content);
+    }
+
+    private int GetMinCopies(PinOptions options) =>
+        ToCopies(options.ReplicationFactorMin == 0 ? cluster.Settings.Cluster.DefaultReplication.Minimum : options.ReplicationFactorMin);
+
+    private string PickParty() => _random.OneIn(3) ? _random.Pick(Owners) : Wish.Administrator;
+
+    private Content PickContent(bool isUnused, bool isWanted = true) =>
+        _random.PickOrNull(cluster.Contents.Where(content => _oracle.GetLedger(content) is var ledger
+            && (isUnused ? ledger.IsUnused : !ledger.IsUnused && ledger.IsWanted == isWanted))) ?? _random.Pick(cluster.Contents);
+
+    private PinOptions PickOptions()
+    {
+        var (minimum, maximum) = _random.Pick([(0, 0), (-1, -1), (1, 1), (1, 1), (1, 2), (2, 2), (2, 3)]);
+        var options = new PinOptions { ReplicationFactorMin = minimum, ReplicationFactorMax = maximum };
+
+        // A long life outlasts the run, but not the error of a wrong clock.
+        var life = _random.OneIn(2) ? _random.Next(10, 60) : 3600;
+        if (_random.OneIn(3))
+            options.ExpireAt = SimClock.Start.AddSeconds((int)cluster.Scheduler.Now.TotalSeconds + life).ToMessage();
+        return options;
+    }
+
+    /// <summary>Mostly makes new content available outside the cluster, for a while. The rest can never be found.</summary>
+    private void PublishIfUnused(Content content)
+    {
+        if (!_oracle.GetLedger(content).IsUnused || _random.OneIn(5))
+            return;
+        content.IsPublished = true;
+        cluster.Scheduler.Schedule(_random.Seconds(5, 30), () => content.IsPublished = false);
+    }
+
+    private Request CreateRequest(Content content, string user)
+    {
+        var bytes = new byte[16];
+        _random.NextBytes(bytes);
+        BinaryPrimitives.WriteInt64BigEndian(bytes, ((SimClock.Start + cluster.Scheduler.Now).ToUnixTimeMilliseconds() << 16) | 0x7000);
+        bytes[8] = 0x80;
+        return new Request(new Guid(bytes, bigEndian: true).ToString(), content, user);
+    }
+
+    /// <summary>Makes a call about a content through any running peer, unless another one for that content is in progress.</summary>
+    private async Task CallAsync(string kind, Content content, Func<UserCall, Task> make)
+    {
+        if (_oracle.GetLedger(content).IsBusy || cluster.PickPeer() is not { } peer)
+            return;
+        var call = Begin(peer, content);
+        try
+        {
+            await call.RunAsync(() => make(call));
+            cluster.Note(kind, $"{call.Text} through {peer.Machine}", content);
+        }
+        catch (RpcException error)
+        {
+            cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, in vain: {error.Status.Detail}", content);
+        }
+    }
+
+    private UserCall Begin(PeerProcess peer, Content content)
+    {
+        _oracle.SetSettledHolders(content, []);
+        return new UserCall(peer, content, _oracle.GetLedger(content));
+    }
+
+    /// <summary>Returns whether an error says that the call has changed nothing.</summary>
+    private static bool IsRejection(RpcException error) => error.StatusCode is StatusCode.InvalidArgument or StatusCode.NotFound
+        or StatusCode.FailedPrecondition or StatusCode.ResourceExhausted or StatusCode.PermissionDenied or StatusCode.Unauthenticated;
+
+    private sealed record Request(string Id, Content Content, string User)
+    {
+        public override string ToString() => $"request {Id[^4..]}";
+    }
+
+    /// <summary>A call in progress, with the wishes that its peer knew at its start.</summary>
+    private sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger)
+    {
+        public HashSet<Wish> Known { get; } = Ledger.GetKnown(Peer.Machine);
+
+        /// <summary>The description for the history.</summary>
+        public string Text { get; set; } = string.Empty;
+
+        /// <summary>Makes the call, and keeps other calls for the content away meanwhile.</summary>
+        public async Task RunAsync(Func<Task> make)
+        {
+            Ledger.IsBusy = true;
+            try
+            {
+                await make();
+            }
+            catch (RpcException error) when (!IsRejection(error))
+            {
+                Ledger.IsUncertain = true;
+                throw;
+            }
+            finally
+            {
+                Ledger.IsBusy = false;
+            }
+        }
+
+        public void AddWish(string party, int minCopies, TimeSpan wantedUntil, TimeSpan expiry, WishState state = WishState.Standing)
+        {
+            var wish = new Wish(party, Acknowledge())
+            {
+                State = state,
+                MinCopies = minCopies,
+                WantedUntil = wantedUntil,
+                Expiry = expiry,
+            };
+            Ledger.Add(wish, Known);
+        }
+
+        /// <summary>Adds a wish of the administrator whose options the peer has copied from another pin.</summary>
+        public void AddCopiedWish(Pin pin, WishState state = WishState.Standing)
+        {
+            Text += $" with {Describe(pin.Options)}";
+            var expiry = ToRunTime(pin.Options.ExpireAt);
+            AddWish(Wish.Administrator, ToCopies(pin.Options.ReplicationFactorMin), expiry, expiry, state);
+        }
+
+        public async Task RemoveAsync(string party, Func<Task> remove)
+        {
+            var undo = Ledger.BeginRemoval(party, Known);
+            try
+            {
+                await remove();
+                Ledger.EndRemoval(party, Known, Acknowledge());
+            }
+            catch (RpcException error) when (IsRejection(error))
+            {
+                undo();
+                throw;
+            }
+        }
+
+        private Acknowledgement Acknowledge() => new(Peer.Consensus.GetPosition());
+    }
+}
