@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Ipld;
 
 namespace Cluster.Model.PinningService;
@@ -32,7 +31,9 @@ public readonly record struct PinningRequestId(ulong High, ulong Low)
     {
         var (milliseconds, rest) = Math.DivRem(microseconds, 1000);
         Span<byte> random = stackalloc byte[8];
-        RandomNumberGenerator.Fill(random);
+
+        // An ID must be unique, but it is no secret: access is checked by the owner. A simulation can seed this generator.
+        Random.Shared.NextBytes(random);
         return new(((ulong)milliseconds << 16) | Version | (ulong)rest, (BinaryPrimitives.ReadUInt64BigEndian(random) >> 2) | Variant);
     }
 
