@@ -11,6 +11,14 @@ public sealed class PinListParserTests
     private const string A = "QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn";
     private const string B = "bafkqaaa";
 
+    [Fact]
+    public void The_root_of_a_sharded_file_is_read_as_a_recursive_pin()
+    {
+        var list = Encoding.UTF8.GetBytes($$"""{"cid": "{{A}}", "type": "meta-pin", "mode": "direct", "max_depth": 0}""");
+
+        Assert.False(Assert.Single(PinListParser.Parse(list)).IsDirect);
+    }
+
     [Theory]
     [InlineData($"{A} größe 1\n\n# more\n  /ipfs/{B}/\n")]
     [InlineData($"{A} recursive größe 1\nbafkqaalb indirect\n{B} recursive \n")]

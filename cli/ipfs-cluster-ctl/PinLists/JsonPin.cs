@@ -38,7 +38,8 @@ internal sealed class JsonPin
         var item = PinListItem.Parse(_line, cid ?? "", name?.ValueKind == JsonValueKind.Number ? $"{name}" : name?.GetString() ?? "");
         return item with
         {
-            IsDirect = kinds.Contains("direct") ? true : kinds.Contains("recursive") ? false : null,
+            // The root of a sharded file is listed as direct, but it stands for the whole file. Pinned so, it would keep only one block.
+            IsDirect = kinds.Contains("meta-pin") ? false : kinds.Contains("direct") ? true : kinds.Contains("recursive") ? false : null,
             IsAdded = Find("size") is not null && (Find("allocations") ?? Find("hash")) is not null,
             Options = ReadOptions(),
         };
