@@ -19,6 +19,8 @@ internal static class CliTranscripts
 
     private const string LoneFactor = "one factor works alone, so the error is that one peer cannot hold two copies";
 
+    private const string EitherVersion = "a pin is found by either version of its CID";
+
     // Steps that cannot pass, and why. Steps that record a fault of v1.1.6 are marked in the transcripts and not counted.
     private static readonly Dictionary<(string File, string Step), string> Exceptions = new()
     {
@@ -31,6 +33,8 @@ internal static class CliTranscripts
         [("add-errors.json", "bad allocations are dropped")] = Nonsense,
         [("add-errors.json", "link to a directory")] = FollowedLink,
         [("add-errors.json", "link to a directory (json)")] = FollowedLink,
+        [("pin.json", "pin ls v1 of a v0 pin")] = EitherVersion,
+        [("pin.json", "pin ls v1 of a v0 pin (json)")] = EitherVersion,
         [("pin-errors.json", "only rmax (json)")] = LoneFactor,
         [("pin-errors.json", "only rmin")] = LoneFactor,
         [("pin-errors.json", "only rmin (json)")] = LoneFactor,

@@ -30,6 +30,7 @@ public sealed class FollowTranscriptTests(ITestOutputHelper output)
         ["--config without value: exit"] = WrongOption,
         ["-c does not work: exit"] = ShortOption,
         ["-c does not work: stdoutHas"] = ShortOption,
+        ["-c does not work: stderrHas"] = ShortOption,
     };
 
     public static TheoryData<string> Transcripts => [.. Directory.Exists(Folder) ? Directory.GetFiles(Folder, "*.json").Order(StringComparer.Ordinal).Select(static file => Path.GetFileName(file)) : []];

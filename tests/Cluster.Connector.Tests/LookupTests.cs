@@ -3,7 +3,6 @@ using Cluster.Testing.FakeIpfs;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
-using Xunit;
 
 namespace Cluster.Connector.Tests;
 

@@ -29,7 +29,7 @@ internal sealed class PeerNames(IReadOnlyList<PeerName> peers)
     {
         try
         {
-            return await ResolveAsync(context, texts, cancellationToken);
+            return await ResolveEachAsync(context, texts, cancellationToken);
         }
         catch (ClusterApiException error)
         {
@@ -41,6 +41,11 @@ internal sealed class PeerNames(IReadOnlyList<PeerName> peers)
     /// <summary>Returns the peers for IDs or names. IDs alone need no request.</summary>
     /// <exception cref="CommandException">A name is empty, unknown or ambiguous.</exception>
     public static async Task<IReadOnlyList<PeerId>> ResolveAsync(
+        CtlContext context, IEnumerable<string> texts, CancellationToken cancellationToken) =>
+        [.. (await ResolveEachAsync(context, texts, cancellationToken)).Distinct()];
+
+    /// <summary>Keeps repeated peers, because v1.1.6 prints the allocations of a pin as they were given.</summary>
+    private static async Task<IReadOnlyList<PeerId>> ResolveEachAsync(
         CtlContext context, IEnumerable<string> texts, CancellationToken cancellationToken)
     {
         PeerNames? names = null;
@@ -54,7 +59,7 @@ internal sealed class PeerNames(IReadOnlyList<PeerName> peers)
             resolved.Add(peer);
         }
 
-        return [.. resolved.Distinct()];
+        return resolved;
     }
 
     /// <summary>Returns the peer for an ID or a name.</summary>

@@ -31,7 +31,8 @@ internal static class StartReport
             ("Add a file", api is null ? null : $"ipfs-cluster-ctl{host}{(scheme == "https" ? " --https" : "")} add FILE"),
             ("Add a machine", "ipfs-cluster-service invite"),
         ];
-        return $"\nPeer \"{TerminalText.Escape(configuration.Cluster.PeerName)}\" is ready (Cluster.Micro {Release.Number}). Ctrl-C stops it.\n"
+        return $"\nPeer \"{TerminalText.Escape(configuration.Cluster.PeerName)}\" is ready (Cluster.Micro {Release.Number}). "
+            + "Ctrl-C stops it.\n"
             + string.Concat(rows.Where(static row => row.Value is not null).Select(static row => $"  {row.Label,-15}{row.Value}\n")) + "\n";
     }
 

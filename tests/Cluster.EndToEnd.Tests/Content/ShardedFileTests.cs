@@ -66,7 +66,8 @@ public sealed class ShardedFileTests : IDisposable
 
         // A shard of more than 5,984 blocks has two levels.
         var small = IpfsContent.CreateFile(60_000);
-        Assert.Equal(await AddAsync(first, small, "--chunker size-10 --rmin 1"), await AddAsync(first, small, "--chunker size-10 --rmin 1"));
+        var once = await AddAsync(first, small, "--chunker size-10 --rmin 1");
+        Assert.Equal(once, await AddAsync(first, small, "--chunker size-10 --rmin 1"));
     }
 
     private static async Task<long[]> CollectAndMeasureAsync(LocalCluster cluster) =>

@@ -1,8 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
-using Cluster.Testing.LocalIpfs;
 using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Users;

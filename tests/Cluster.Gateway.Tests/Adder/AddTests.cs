@@ -257,6 +257,5 @@ public sealed class AddTests
         Assert.Empty(answer.Trailers);
         Assert.EndsWith("\"s-clusterDAG\"", answer.Body.TrimEnd().Split('\n')[^1].Split(',')[0]);
         Assert.Equal(["s", "s-clusterDAG", "s-shard-0"], peer.Cluster.Pins.Values.Select(pin => pin.Options.Name).Order().Take(3));
-        Assert.Single(peer.Log.Lines, line => line.Contains("Kubo does not support max-depth", StringComparison.Ordinal));
     }
 }

@@ -4,7 +4,6 @@ using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
-using Ipld;
 
 namespace Cluster.Consensus.Pinning;
 
