@@ -61,7 +61,7 @@ public sealed class ShardedFileTests : IDisposable
 
         var block = await daemons[0].AddFileAsync(file[..262_144], "only-hash=true");
         await File.WriteAllTextAsync(daemons[0].GetBlockFile(block), "rotten");
-        Assert.Contains("1 healed", await RunAsync(first, $"scrub {root}"));
+        Assert.Contains("1 damaged and healed", await RunAsync(first, $"scrub {root}"));
         Assert.Equal(2, await daemons.CountCopiesAsync(root, file));
 
         // A shard of more than 5,984 blocks has two levels.
