@@ -96,7 +96,7 @@ public sealed partial class UserTests(UsersFixture fixture) : IClassFixture<User
         await WaitAsync(Root, $"{Second.Rest}allocations/{large}", "^404");
         await WaitAsync(dave, $"{First.Rest}api/v1/pins/{large}", "quota exceeded");
         Assert.Contains(large, await First.RunAsAsync(dave, "pin ls --status failed"));
-        Assert.DoesNotContain(large, await Second.RunAsAsync(Root, "pin restore --since 1m"));
+        Assert.Matches($@"{large} \|.*\| skipped: no request", await Second.RunAsAsync(Root, "pin restore --since 1m"));
         foreach (var read in new[] { "", "?car=true", "/entries" })
             Assert.Matches("(?s)^400.*quota exceeded", await SendAsync(dave, "GET", $"{First.Rest}api/v1/content/{large}{read}"));
     }
