@@ -405,6 +405,9 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         {
             var count = replace.Replacement.Finish();
             _links?.Fetcher.Clear();
+
+            // The caller may read the heads before the reload has set them, and must not get those of the replaced set.
+            _heads = [];
             replace.Done.SetResult(count);
         }
         catch (Exception e)
