@@ -12,7 +12,7 @@ public interface IWorker
     /// <summary>Whether the first step waits until the service is ready.</summary>
     bool NeedsReadiness => true;
 
-    /// <summary>When the first step is due.</summary>
+    /// <summary>The time at which the first step is due.</summary>
     Pace FirstStep => Pace.Busy;
 
     /// <summary>The pause after a step that has thrown.</summary>

@@ -1,6 +1,6 @@
 namespace Cluster.Hosting.Workers;
 
-/// <summary>What a worker is doing.</summary>
+/// <summary>The state of a worker.</summary>
 public enum WorkerState
 {
     /// <summary>The service is not ready yet.</summary>
@@ -25,10 +25,10 @@ public sealed record WorkerStatus(string Name)
 {
     public WorkerState State { get; init; }
 
-    /// <summary>When the last successful step ended.</summary>
+    /// <summary>The end of the last successful step.</summary>
     public DateTimeOffset? LastSuccess { get; init; }
 
-    /// <summary>When the last failed step ended.</summary>
+    /// <summary>The end of the last failed step.</summary>
     public DateTimeOffset? LastFailure { get; init; }
 
     /// <summary>The message of the last failed step. A later success keeps it.</summary>

@@ -3,13 +3,13 @@ using Libp2p;
 
 namespace Cluster.Consensus;
 
-/// <summary>What the features need to know about the libp2p network. Thread-safe.</summary>
+/// <summary>The facts about the libp2p network that the features need. Thread-safe.</summary>
 public interface INetworkView
 {
     /// <summary>The addresses at which the local peer can be reached now, each with <c>/p2p/</c>.</summary>
     IReadOnlyList<Multiaddr> Addresses { get; }
 
-    /// <summary>How far the local clock is ahead of the clocks of most other peers.</summary>
+    /// <summary>The lead of the local clock over the clocks of most other peers.</summary>
     TimeSpan ClockLead { get; }
 
     /// <summary>Completes during the start with whether the peerstore or the configuration names other peers.</summary>

@@ -6,7 +6,7 @@ using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
 
-/// <summary>What one user pays for one content, however many requests the user has for it.</summary>
+/// <summary>The bytes that one user pays for one content, however many requests the user has for it.</summary>
 /// <param name="Requests">The number of those requests, hidden ones included.</param>
 /// <param name="UploadedBytes">The most that the user has uploaded for it. No measurement takes the charge below that.</param>
 /// <param name="Bytes">The bytes that count against the quota.</param>

@@ -3,7 +3,7 @@ using Cluster.Storage;
 
 namespace Cluster.Pinset.SystemRecords;
 
-/// <summary>What a user has of a quota, as far as the local peer knows the sizes.</summary>
+/// <summary>The part of a quota that a user takes, as far as the local peer knows the sizes.</summary>
 /// <param name="Pins">The number of the user's requests that are not hidden.</param>
 /// <param name="Bytes">The sum of the sizes of the distinct contents that the user's requests keep.</param>
 /// <param name="Hidden">The number of hidden requests, which keep replaced versions.</param>

@@ -53,7 +53,7 @@ public sealed class PeerMethod<TRequest, TResponse> : PeerMethod
     public PeerRefusal<TRequest, TResponse>? Refusal { get; init; }
 }
 
-/// <summary>How a method tells a caller that it is not trusted. Released protocols each have their own encoding for that.</summary>
+/// <summary>The response to a caller that is not trusted. Each released protocol has its own encoding for it.</summary>
 /// <param name="Reason">The message of the caller's <see cref="PeerFailure.NotTrusted"/>.</param>
 /// <param name="Create">Creates the response that the server sends.</param>
 /// <param name="Matches">Recognizes that response at the caller.</param>
