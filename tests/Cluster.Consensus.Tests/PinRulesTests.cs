@@ -283,6 +283,18 @@ public sealed class PinRulesTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_full_peer_is_still_offered_blocks_after_its_free_space_has_expired_so_that_its_refusal_names_it()
+    {
+        _peer.HaveFreeSpace(1, 2);
+        _peer.Clock.Advance(TimeSpan.FromHours(2));
+        var expire = GoTime.Now(_peer.Clock).UnixNanoseconds + 3_600_000_000_000;
+        var silent = new Metric { Name = "ping", Peer = TestPeer.Id(1), Value = """{"ipfs_id":"d"}""", Valid = true, Expire = expire };
+        _peer.Metrics.Update([silent, silent with { Peer = TestPeer.Id(2), Value = """{"ipfs_id":"d","ipfs_full":true}""" }], []);
+
+        Assert.Equal([TestPeer.Id(0), TestPeer.Id(2)], _peer.Membership.ReachablePeers());
+    }
+
+    [Fact]
     public async Task An_update_of_a_pin_to_itself_keeps_its_options()
     {
         _peer.HaveFreeSpace(1, 2);

@@ -82,13 +82,20 @@ public sealed class MonitorWorker : BackgroundService
                 published =>
                 {
                     Volatile.Write(ref weight, published);
-                    _isFull = disk.MetricType != "reposize" && published == 0;
+                    SetFull(disk.MetricType != "reposize" && published == 0);
                 });
         }
         if (settings.PinQueue is { } queue)
             yield return new PinQueueInformer(queue.WeightBucketSize, queue.MetricTtl.ToTimeSpan(), questions.QueueSizeAsync);
         if (settings.Tags is { } tags)
             yield return new TagsInformer(tags.Tags ?? new Dictionary<string, string>(), tags.MetricTtl.ToTimeSpan());
+    }
+
+    /// <summary>Announces a change at once. Otherwise the last free space could expire first, and the peer would look silent.</summary>
+    private void SetFull(bool isFull)
+    {
+        if (Interlocked.Exchange(ref _isFull, isFull) != isFull)
+            _ping.RequestRun();
     }
 
     private InformerLoop Loop(IInformer informer) =>

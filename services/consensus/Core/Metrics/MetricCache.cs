@@ -154,12 +154,15 @@ public sealed class MetricCache(TimeProvider clock)
 
     /// <summary>
     /// Whether a peer's IPFS daemon has stopped answering: the peer publishes the size of its repository only while the daemon tells it. Of a peer that never
-    /// published it nothing is known.
+    /// published it nothing is known. A full peer publishes no size either, but says in its ping that it is full.
     /// </summary>
     public bool IsDaemonSilent(PeerId peer)
     {
         lock (_lock)
-            return _daemonsAnswered.TryGetValue(peer, out var expire) && expire < GoTime.Now(clock).UnixNanoseconds;
+        {
+            return _daemonsAnswered.TryGetValue(peer, out var expire) && expire < GoTime.Now(clock).UnixNanoseconds
+                && !_pings.GetValueOrDefault(peer, PingValue.Unknown).IsFull;
+        }
     }
 
     /// <summary>Whether a peer can serve its copies: its ping is valid and reports no absent IPFS daemon. It may be full.</summary>
