@@ -48,6 +48,7 @@ internal static class ConnectorRegistration
             logger));
         service.AddHealing(logger);
         service.MapGrpc<FileApiService>();
+        service.MapGrpc<IpnsApiService>();
         service.MapGrpc<ConnectorService>();
         service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<KuboClient>().IsPinnedAsync, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new ConnectorService(

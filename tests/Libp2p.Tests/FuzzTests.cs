@@ -24,6 +24,7 @@ public sealed class FuzzTests
         ["kad"] = (KademliaTarget.Fuzz, () => Hex("libp2p/kad.json", "message_hex")),
         ["autonat"] = (AutoNatTarget.Fuzz, AutoNatMessages),
         ["circuit"] = (CircuitTarget.Fuzz, CircuitMessages),
+        ["ipns"] = (IpnsRecordTarget.Fuzz, IpnsRecordTarget.CreateCorpus),
         ["mdns"] = (MdnsTarget.Fuzz, () => Hex("libp2p/mdns.json", "packet_hex")),
     };
 

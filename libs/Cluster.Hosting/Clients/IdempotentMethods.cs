@@ -18,6 +18,7 @@ public static class IdempotentMethods
         .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
         .. Qualify(Internal, "SetupService", "SigningService", "SizeService", "State", "Tracker"),
+        .. Qualify(Internal, "IpnsService", "RoutingService"),
         .. Qualify(Public, "EventService"),
     ];
 
