@@ -1,4 +1,4 @@
-using System.Threading.Channels;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -6,16 +6,13 @@ namespace Cluster.Tracker;
 
 public sealed partial class PinTracker
 {
-    private readonly Channel<bool> _retained =
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-
     private long _retentions;
 
     /// <summary>Number of items that stay in the IPFS daemon until other copies or later versions are whole.</summary>
     public long RetainedCount => Count(TrackedPinState.Retained) + Count(TrackedPinState.Superseded);
 
     /// <summary>Signal that further items are retained.</summary>
-    internal ChannelReader<bool> Retained => _retained.Reader;
+    internal Signal Retained { get; } = new();
 
     /// <inheritdoc cref="OperationTracker.RequestConfirmations"/>
     internal (IReadOnlyList<Cid> Cids, Cid? Next) RequestConfirmations(TrackedPinState state, Cid? after, int limit)
@@ -53,6 +50,6 @@ public sealed partial class PinTracker
         if (_retentions == _core.Retentions)
             return;
         _retentions = _core.Retentions;
-        _retained.Writer.TryWrite(true);
+        Retained.Set();
     }
 }

@@ -188,8 +188,8 @@ public sealed class LifecycleTests : IAsyncLifetime
         Assert.Equal("last", Assert.Single(_peer.Alerts.NewestFirst()).Metric.Name);
     }
 
-    private static Hosting.Workers.WorkerRunner Sync(TestPeer peer) =>
-        new([new StateSyncWorker(peer.Jobs, peer.Settings)], Task.CompletedTask, static _ => true, peer.Clock, NullLogger.Instance);
+    private static Hosting.Workers.WorkerHost Sync(TestPeer peer) =>
+        new(peer.Get<Hosting.Workers.WorkerRunner>(), [new StateSyncWorker(peer.Jobs, peer.Settings)], Task.CompletedTask);
 
     private async Task<long> ExpireAsync() => (await _peer.Jobs.RunAsync(new JobKey(JobKind.Expiry), CancellationToken.None)).Changed;
 

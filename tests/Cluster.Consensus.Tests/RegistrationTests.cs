@@ -23,7 +23,8 @@ public sealed class RegistrationTests
             typeof(PeeringHostedService),
         ];
         Assert.Equal(first, order.Take(first.Length));
-        Assert.InRange(order.IndexOf(typeof(WorkerRunner)), first.Length, order.IndexOf(typeof(StartupWorker)));
+        Assert.InRange(order.IndexOf(typeof(WorkerHost)), first.Length, order.IndexOf(typeof(StartupWorker)));
+        Assert.Contains(peer.Get<WorkerRunner>().GetStatuses(), status => status.Name.StartsWith(mode + "-"));
     }
 
     [Theory]
@@ -35,7 +36,7 @@ public sealed class RegistrationTests
         Assert.All(peer.Services.GetServices<ServiceBinding>(), service => Assert.NotNull(peer.Services.GetService(service.Type)));
         var names = peer.Get<WorkerRunner>().GetStatuses().Select(status => status.Name).ToList();
         Assert.Distinct(names);
-        Assert.Contains("move-starter", names);
+        Assert.Superset(new HashSet<string> { "move-starter", "crdt-rebroadcast", "crdt-state-merger" }, names.ToHashSet());
         Assert.Equal(isFollower == "false", names.Contains("census-metrics"));
     }
 }

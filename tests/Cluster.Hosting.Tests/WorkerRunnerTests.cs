@@ -13,22 +13,24 @@ public sealed class WorkerRunnerTests : IAsyncLifetime, IDisposable
     private readonly ScriptedWorker _worker = new();
     private readonly MemoryStream _log = new();
     private readonly WorkerRunner _runner;
+    private readonly WorkerHost _host;
 
     public WorkerRunnerTests()
     {
         var loggers = new FacilityLoggerProvider(LogLevels.ParseStrictly("info", null), new LogOutput([_log], LogFormat.Plain, [], _time));
-        _runner = new WorkerRunner([_worker], _ready.Task, error => error is IOException, _time, loggers.CreateLogger("cluster"));
+        _runner = new WorkerRunner(error => error is IOException, _time, loggers.CreateLogger("cluster"));
+        _host = new WorkerHost(_runner, [_worker], _ready.Task);
     }
 
     private WorkerStatus Status => Assert.Single(_runner.GetStatuses());
 
     private string Log => Encoding.UTF8.GetString(_log.ToArray());
 
-    public Task InitializeAsync() => _runner.StartAsync(default);
+    public Task InitializeAsync() => _host.StartAsync(default);
 
-    public Task DisposeAsync() => _runner.StopAsync(default);
+    public Task DisposeAsync() => _host.StopAsync(default);
 
-    public void Dispose() => _runner.Dispose();
+    public void Dispose() => _host.Dispose();
 
     [Fact]
     public async Task A_worker_starts_when_the_service_is_ready_and_a_stop_is_no_failure()
@@ -37,8 +39,21 @@ public sealed class WorkerRunnerTests : IAsyncLifetime, IDisposable
         _ready.SetResult();
         await _worker.NextStepAsync();
         Assert.Equal(WorkerState.Running, Status.State);
-        await _runner.StopAsync(default);
+        await _host.StopAsync(default);
         Assert.Equal((WorkerState.Stopped, 0L, ""), (Status.State, Status.Failures, Log));
+    }
+
+    [Fact]
+    public async Task A_worker_that_is_added_later_needs_no_readiness_and_has_a_status_until_it_ends()
+    {
+        using var stop = new CancellationTokenSource();
+        var added = new ScriptedWorker();
+        var running = _runner.RunAsync(added, stop.Token);
+        await added.NextStepAsync();
+        Assert.Equal([WorkerState.Starting, WorkerState.Running], _runner.GetStatuses().Select(status => status.State));
+        await stop.CancelAsync();
+        await running;
+        Assert.Equal((WorkerState.Starting, ""), (Status.State, Log));
     }
 
     [Fact]
@@ -74,7 +89,7 @@ public sealed class WorkerRunnerTests : IAsyncLifetime, IDisposable
         await FailAsync(isExpected ? new IOException("no route") : new InvalidOperationException("no route"));
         Assert.Contains("the worker scripted failed", Log);
         Assert.Contains("no route", Log);
-        Assert.Equal(!isExpected, Log.Contains(nameof(WorkerRunner) + ".RunAsync"));
+        Assert.Equal(!isExpected, Log.Contains(nameof(WorkerRunner) + ".LoopAsync"));
     }
 
     [Fact]

@@ -6,17 +6,20 @@ namespace Cluster.Hosting.Workers;
 /// </summary>
 public interface IWorker
 {
+    /// <summary>The <see cref="RetryDelay"/> of most workers.</summary>
+    static TimeSpan DefaultRetryDelay => TimeSpan.FromSeconds(10);
+
     /// <summary>The name in the log, the metrics and <c>doctor</c>, such as <c>move-starter</c>. It is unique within a service.</summary>
     string Name { get; }
 
-    /// <summary>Whether the first step waits until the service is ready.</summary>
+    /// <summary>Whether the first step of a registered worker waits until the service is ready.</summary>
     bool NeedsReadiness => true;
 
     /// <summary>The time at which the first step is due.</summary>
     Pace FirstStep => Pace.Busy;
 
     /// <summary>The pause after a step that has thrown.</summary>
-    TimeSpan RetryDelay => TimeSpan.FromSeconds(10);
+    TimeSpan RetryDelay => DefaultRetryDelay;
 
     /// <summary>Does a bounded piece of work and returns when the next step is due. The steps of one worker never overlap.</summary>
     Task<Pace> StepAsync(CancellationToken cancellationToken);

@@ -12,11 +12,16 @@ public sealed class Signal
     public void Set() => Volatile.Read(ref _source).TrySetResult();
 
     /// <summary>Forgets earlier signals. Call it before looking for work.</summary>
-    public void Reset()
+    public void Reset() => TryReset();
+
+    /// <summary>Forgets earlier signals as <see cref="Reset"/> does, and returns whether there were any.</summary>
+    public bool TryReset()
     {
         var source = Volatile.Read(ref _source);
-        if (source.Task.IsCompleted)
-            Interlocked.CompareExchange(ref _source, CreateSource(), source);
+        if (!source.Task.IsCompleted)
+            return false;
+        Interlocked.CompareExchange(ref _source, CreateSource(), source);
+        return true;
     }
 
     /// <summary>Waits until the signal is set, and resets it.</summary>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Cluster.Hosting.Workers;
 
-/// <summary>Adds workers for the service's <see cref="WorkerRunner"/>.</summary>
+/// <summary>Adds workers for the service's <see cref="WorkerHost"/>.</summary>
 public static class WorkerRegistration
 {
     /// <summary>Adds a worker that other parts can also depend on. An earlier registration of its type is used if there is one.</summary>

@@ -1,31 +1,41 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Hosting.Workers;
 
 /// <summary>
-/// Runs the workers of a service side by side. It waits for readiness, paces the steps, logs and repeats those that fail, and keeps the
-/// status of each worker.
+/// Runs the workers of a service side by side. It paces the steps, logs and repeats those that fail, and keeps the status of each worker.
+/// Thread-safe.
 /// </summary>
-/// <param name="workers">The workers.</param>
-/// <param name="ready">Completes when the service is ready.</param>
 /// <param name="isExpected">Tells failures such as an absent peer from bugs, which are logged with their stack.</param>
 /// <param name="time">The clock for all pauses.</param>
 /// <param name="logger">Receives the failures.</param>
-public sealed partial class WorkerRunner(
-    IEnumerable<IWorker> workers, Task ready, Func<Exception, bool> isExpected, TimeProvider time, ILogger logger) : BackgroundService
+public sealed partial class WorkerRunner(Func<Exception, bool> isExpected, TimeProvider time, ILogger logger)
 {
-    private readonly Entry[] _entries = [.. workers.Select(static worker => new Entry(worker))];
+    private readonly Lock _lock = new();
+    private readonly List<Entry> _entries = [];
 
-    /// <summary>Returns the status of each worker. Thread-safe.</summary>
-    public IReadOnlyList<WorkerStatus> GetStatuses() => Array.ConvertAll(_entries, static entry => entry.Status);
-
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>Returns the status of each worker.</summary>
+    public IReadOnlyList<WorkerStatus> GetStatuses()
     {
-        using var meter = WorkerMetrics.Publish(GetStatuses);
-        await Task.WhenAll(_entries.Select(entry => RunAsync(entry, stoppingToken)));
+        lock (_lock)
+            return _entries.ConvertAll(static entry => entry.Status);
     }
+
+    /// <summary>
+    /// Runs a worker whose life belongs to the caller, such as that of one webhook. It starts at once, and has a status until it ends.
+    /// </summary>
+    /// <returns>A task that succeeds when the worker is done, or when it has been cancelled and its last step has ended.</returns>
+    public async Task RunAsync(IWorker worker, CancellationToken cancellationToken)
+    {
+        var entry = Add(worker);
+        await StartLoop(entry, Task.CompletedTask, cancellationToken).ConfigureAwait(false);
+        lock (_lock)
+            _entries.Remove(entry);
+    }
+
+    /// <summary>Runs a worker of the <see cref="WorkerHost"/>, whose status stays after its end.</summary>
+    internal Task RunRegisteredAsync(IWorker worker, Task ready, CancellationToken cancellationToken) =>
+        StartLoop(Add(worker), worker.NeedsReadiness ? ready : Task.CompletedTask, cancellationToken);
 
     [LoggerMessage(9501, LogLevel.Warning, "the worker {Name} failed and will try again: {Reason}")]
     private static partial void StepFailed(ILogger logger, string name, string reason);
@@ -33,11 +43,22 @@ public sealed partial class WorkerRunner(
     [LoggerMessage(9502, LogLevel.Error, "the worker {Name} failed unexpectedly and will try again")]
     private static partial void StepCrashed(ILogger logger, Exception exception, string name);
 
-    private async Task RunAsync(Entry entry, CancellationToken stoppingToken)
+    private Entry Add(IWorker worker)
+    {
+        var entry = new Entry(worker);
+        lock (_lock)
+            _entries.Add(entry);
+        return entry;
+    }
+
+    // The caller may hold a lock, so no code of the worker runs on its thread.
+    private Task StartLoop(Entry entry, Task ready, CancellationToken stoppingToken) =>
+        Task.Run(() => LoopAsync(entry, ready, stoppingToken), CancellationToken.None);
+
+    private async Task LoopAsync(Entry entry, Task ready, CancellationToken stoppingToken)
     {
         var worker = entry.Worker;
-        if (worker.NeedsReadiness)
-            await ready.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ready.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         entry.Enter(WorkerState.Idle);
         var pace = worker.FirstStep;
         while (pace != Pace.Done && !stoppingToken.IsCancellationRequested)

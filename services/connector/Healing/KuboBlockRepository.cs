@@ -1,5 +1,6 @@
 using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
+using Cluster.Hosting.Workers;
 using Ipld;
 using KuboRpc;
 
@@ -31,11 +32,10 @@ internal sealed class KuboBlockRepository(KuboClient client, UploadTracker uploa
 
     public async Task<bool> TryFetchAsync(Cid cid, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(FetchTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(FetchTimeout, timeProvider, cancellationToken);
         try
         {
-            await client.GetBlockAsync(cid, ended.Token);
+            await client.GetBlockAsync(cid, deadline.Token);
             return true;
         }
         catch (Exception error) when (error is OperationCanceledException or KuboException { IsDaemonAway: false })

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Hosting.Workers;
 using Ipld;
 using KuboRpc;
 
@@ -37,16 +38,15 @@ internal sealed class GarbageCollector(KuboClient client, FetchGate fetches, Tim
     /// <summary>Replaces the linked roots. A failure is only logged, because it costs no more than a second download.</summary>
     private async Task KeepAsync(Cid[] roots, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(LinkTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(LinkTimeout, timeProvider, cancellationToken);
         try
         {
-            await client.RemoveFileAsync(FetchesPath, ended.Token);
+            await client.RemoveFileAsync(FetchesPath, deadline.Token);
             if (roots.Length == 0)
                 return;
             var directory = LinkDirectory.Create(roots);
-            await client.PutBlockAsync(directory, ended.Token);
-            await client.LinkFileAsync(directory.Cid, FetchesPath, ended.Token);
+            await client.PutBlockAsync(directory, deadline.Token);
+            await client.LinkFileAsync(directory.Cid, FetchesPath, deadline.Token);
         }
         catch (Exception error) when (error is KuboException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

@@ -12,7 +12,9 @@ using Cluster.Consensus.Space;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Undo;
 using Cluster.Consensus.Users;
+using Cluster.Hosting.Workers;
 using Libp2p;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Cluster.Consensus;
 
@@ -32,6 +34,8 @@ public static class FeatureRegistration
         services.Add(new ServiceDescriptor(typeof(PeerId), identity.Id));
         services.AddSingleton(options);
         services.AddSingleton(static provider => provider.GetRequiredService<IConsensus>().State);
+        services.TryAddSingleton(static provider =>
+            new WorkerRunner(Failures.IsExpected, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger>()));
         services.AddSingleton<Readiness>();
         services.AddSingleton<KnownMembers>();
         services.AddPeerCalls();

@@ -35,7 +35,8 @@ internal static class ConsensusRegistration
         var metrics = new MetricCache(TimeProvider.System);
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
         settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id) };
-        var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers);
+        var workers = new WorkerRunner(Failures.IsExpected, TimeProvider.System, logger);
+        var network = new ClusterNetwork(peering, TimeProvider.System, service.Context.Loggers) { Workers = workers };
         var mode = PinsetDatabase.WithRecoveryAdvice(configuration, () => configuration.Consensus == "raft"
             ? new RaftMode(service, network, peering)
             : new CrdtMode(service, network, peering, metrics));
@@ -45,6 +46,7 @@ internal static class ConsensusRegistration
         service.AnnounceStop(configuration.Consensus, "stopping Consensus component");
         var parts = service.Services;
         parts.AddSingleton(logger);
+        parts.AddSingleton(workers);
         parts.AddSingleton(Random.Shared);
         parts.AddSingleton<IErrorTranslator, ErrorTranslator>();
         parts.AddSingleton(consensus);
@@ -66,7 +68,7 @@ internal static class ConsensusRegistration
         parts.AddHostedService(p => new StateHostedService(
             consensus, database, p.GetRequiredService<PeeringManager>(), p.GetRequiredService<ClusterLeaver>(), metrics, logger, service.Context.Options.Supervised));
         if (database.HasUnverifiedTables)
-            parts.AddHostedService(p => ActivatorUtilities.CreateInstance<TableVerificationWorker>(p, database));
+            parts.AddWorker(p => ActivatorUtilities.CreateInstance<TableVerificationWorker>(p, database));
         parts.AddHostedService<JobShutdown>();
 
         // The handlers come before the host listens: a peer without them would count as v1.1.6.
@@ -76,7 +78,6 @@ internal static class ConsensusRegistration
         mode.AddHostedServices(parts);
         parts.AddFeatures(identity, settings);
         AddWorkers(service);
-        parts.AddHostedService(p => p.GetRequiredService<ClosureWatcher>());
         parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());
         parts.AddHostedService(p => new MetricRelayWorker(
             service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<PeeringManager>().Metrics,
@@ -108,7 +109,7 @@ internal static class ConsensusRegistration
             token => p.GetRequiredService<IpfsSwarmConnector>().ConnectAsync(token), p.GetRequiredService<TimeProvider>(), service.Context.Loggers));
         parts.AddSingleton(p => new IpfsSwarmConnector(
             network.Host.Id, service.Context.Channels.For(ServiceName.Connector), p.GetRequiredService<PeersetService>().DescribeAllAsync,
-            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
+            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), network.Workers, p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
         {
             Repeats = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) == IpfsNetworks.Private,
         });
@@ -121,21 +122,20 @@ internal static class ConsensusRegistration
         parts.AddSingleton<IClosureWatcher>(p => p.GetRequiredService<ClosureWatcher>());
     }
 
-    /// <summary>Adds the workers of the process itself, and the runner of all workers.</summary>
+    /// <summary>Adds the workers of the process itself, and the host of all registered workers.</summary>
     private static void AddWorkers(ServiceBuilder service)
     {
         var parts = service.Services;
+        parts.AddWorker<ClosureWatcher>();
         parts.AddWorker<IdleFlushWorker>();
         parts.AddWorker<DatabaseFailureWatcher>();
         parts.AddWorker(p => ActivatorUtilities.CreateInstance<PeersetWatcher>(p, service.Configuration.Cluster.PeerWatchInterval.ToTimeSpan()));
-        parts.AddSingleton(p =>
+        parts.AddHostedService(p =>
         {
             var readiness = p.GetRequiredService<Readiness>();
             p.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(readiness.SetStopping);
-            return new WorkerRunner(
-                p.GetServices<IWorker>(), readiness.WhenReady, Failures.IsExpected, p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>());
+            return new WorkerHost(p.GetRequiredService<WorkerRunner>(), p.GetServices<IWorker>(), readiness.WhenReady);
         });
-        parts.AddHostedService(p => p.GetRequiredService<WorkerRunner>());
     }
 
     /// <summary>Rejects configurations that v1.1.6 rejects.</summary>

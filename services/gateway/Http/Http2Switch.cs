@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Hosting.Workers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -51,13 +52,12 @@ internal sealed class Http2Switch(TimeProvider timeProvider)
     {
         var input = connection.Transport.Input;
         var closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
-        using var idle = new CancellationTokenSource(_idleTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(idle.Token, closing);
+        using var deadline = new Deadline(_idleTimeout, timeProvider, closing);
         try
         {
             while (true)
             {
-                var read = await input.ReadAsync(ended.Token);
+                var read = await input.ReadAsync(deadline.Token);
                 var length = (int)Math.Min(read.Buffer.Length, Preface.Length);
                 var matches = new SequenceReader<byte>(read.Buffer).IsNext(Preface[..length]);
                 if (!matches || length == Preface.Length || read.IsCompleted)

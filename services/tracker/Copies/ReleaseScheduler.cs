@@ -25,9 +25,9 @@ internal sealed class ReleaseScheduler(
         while (true)
         {
             if (tracker.RetainedCount == 0)
-                await tracker.Retained.WaitToReadAsync(cancellationToken);
+                await tracker.Retained.WhenSet.WaitAsync(cancellationToken);
             var started = timeProvider.GetTimestamp();
-            var hasNew = tracker.Retained.TryRead(out _);
+            var hasNew = tracker.Retained.TryReset();
             var confirmed = await ReviewAsync(TrackedPinState.Retained, cancellationToken)
                 + await ReviewAsync(TrackedPinState.Superseded, cancellationToken);
             if (hasNew || confirmed > 0)
@@ -44,8 +44,7 @@ internal sealed class ReleaseScheduler(
     private async Task WaitForSignalAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(timeout, timeProvider, cancellationToken);
-        Task signal = tracker.Retained.WaitToReadAsync(deadline.Token).AsTask();
-        await signal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await tracker.Retained.WhenSet.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }
 

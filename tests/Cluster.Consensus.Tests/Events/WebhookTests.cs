@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cluster.Consensus.Events;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Workers;
 using Cluster.Testing.Services;
 using Grpc.Core;
 using Libp2p;
@@ -135,7 +136,9 @@ public sealed class WebhookTests : IAsyncLifetime
         await CreateAsync("one");
         await _peer.ForceAsync(Request(1, new() { Name = "slow" }), Request(2));
         Assert.Contains(Cid(2).ToString(), (await _receiver.ReadAsync()).Body);
+        Assert.Equal("webhook-one", Assert.Single(_peer.Get<WorkerRunner>().GetStatuses()).Name);
         await _webhooks.DeleteAsync("one", default);
+        Assert.Empty(_peer.Get<WorkerRunner>().GetStatuses());
         Assert.Empty(_webhooks.List());
         Assert.Empty(new WebhookStore(_peer.Database, "one").ListQueued());
         response.SetResult(500);
@@ -164,14 +167,10 @@ public sealed class WebhookTests : IAsyncLifetime
     private Task StartAsync()
     {
         var demand = new CopyDemand(_peer.State, _peer.Clock);
-        _webhooks = new(new(_peer.State, new(_peer.State, demand, _peer.Clock), demand, _sender, _peer.Clock, NullLoggerFactory.Instance));
+        var feed = new EventFeed(_peer.State, demand, _peer.Clock);
+        _webhooks = new(new(_peer.State, feed, demand, _sender, _peer.Get<WorkerRunner>(), _peer.Clock, NullLoggerFactory.Instance));
         return _webhooks.StartAsync(default);
     }
 
-    private async Task UntilAsync(Func<Webhook, bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!condition(_webhooks.List()[0]))
-            await Task.Delay(20, timeout.Token);
-    }
+    private Task UntilAsync(Func<Webhook, bool> condition) => Eventually.HoldsAsync(() => condition(_webhooks.List()[0]));
 }

@@ -12,12 +12,7 @@ internal sealed class TestCluster(IReadOnlyList<RpcTestPeer> peers) : IReadOnlyL
     public RpcTestPeer this[int index] => peers[index];
 
     /// <summary>Waits until no peer serves a call any more.</summary>
-    public async Task IdleAsync()
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (peers.Any(p => p.ServedNow > 0))
-            await Task.Delay(10, limit.Token);
-    }
+    public Task IdleAsync() => Eventually.HoldsAsync(() => peers.All(p => p.ServedNow == 0));
 
     public IEnumerator<RpcTestPeer> GetEnumerator() => peers.GetEnumerator();
 

@@ -47,8 +47,7 @@ public sealed class AncestorTests
         await using var writer = await new ReplicatingTestPeer(pins: 10).StartAsync();
         await using var reader = await new ReplicatingTestPeer(pins: 10).StartAsync();
         await reader.DialAsync(writer);
-        while (!writer.Network.Gossip.MeshOf(writer.Protocols.HeadsTopic).Contains(reader.Id))
-            await Task.Delay(5, _limit);
+        await Eventually.HoldsAsync(() => writer.Network.Gossip.MeshOf(writer.Protocols.HeadsTopic).Contains(reader.Id));
         for (var i = 10; i < 40; i++)
         {
             await writer.PinAsync(i);
@@ -244,13 +243,12 @@ public sealed class AncestorTests
         Assert.NotNull(first);
         Assert.NotNull(second);
         Assert.Null(await AskAsync(connection, old));
-        while (old.Protocols.Ancestors.ActiveStreams > 0)
+        await Eventually.HoldsAsync(() =>
         {
             // Again and again, as a teller may have begun to wait only after the clock had moved.
-            _limit.ThrowIfCancellationRequested();
             clock.Advance(TimeSpan.FromMinutes(1));
-            await Task.Delay(20, _limit);
-        }
+            return old.Protocols.Ancestors.ActiveStreams == 0;
+        });
     }
 
     [Fact]

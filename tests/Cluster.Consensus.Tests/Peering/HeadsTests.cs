@@ -116,8 +116,8 @@ public sealed class HeadsTests
 
         // The request is stored and answered as soon as the block is available.
         var waiting = behind.Protocols.FetchAsync(cid, author.Id, _limit);
-        while (!between.Network.Host.Traffic.Any(t => t.Protocol.StartsWith("/ipfs/bitswap", StringComparison.Ordinal) && t.Received > 0))
-            await Task.Delay(5, _limit);
+        await Eventually.HoldsAsync(
+            () => between.Network.Host.Traffic.Any(t => t.Protocol.StartsWith("/ipfs/bitswap", StringComparison.Ordinal) && t.Received > 0));
         author.Replica.Memory.Add(new Block(cid, data));
         Assert.Equal(data, (await between.Protocols.FetchAsync(cid, author.Id, _limit)).ToArray());
 
@@ -170,11 +170,8 @@ public sealed class HeadsTests
         return (BlockId.FromBlock(data), data);
     }
 
-    private async Task MeshAsync(PeeringTestPeer a, PeeringTestPeer b)
-    {
-        while (!a.Network.Gossip.MeshOf(a.Protocols.HeadsTopic).Contains(b.Id) || !b.Network.Gossip.MeshOf(b.Protocols.HeadsTopic).Contains(a.Id))
-            await Task.Delay(5, _limit);
-    }
+    private static Task MeshAsync(PeeringTestPeer a, PeeringTestPeer b) => Eventually.HoldsAsync(() =>
+        a.Network.Gossip.MeshOf(a.Protocols.HeadsTopic).Contains(b.Id) && b.Network.Gossip.MeshOf(b.Protocols.HeadsTopic).Contains(a.Id));
 
     /// <summary>Waits until everything sent so far was received: a metric sent after it has arrived.</summary>
     private async Task ReceivedAsync(PeeringTestPeer to, PeeringTestPeer from)

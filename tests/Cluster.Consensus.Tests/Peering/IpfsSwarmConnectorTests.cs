@@ -20,10 +20,12 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
     private GrpcTestServer _server = null!;
     private IpfsSwarmConnector _swarm = null!;
 
+    private Hosting.Workers.WorkerRunner Workers => new(Failures.IsExpected, _clock, NullLogger.Instance);
+
     public async Task InitializeAsync()
     {
         _server = await GrpcTestServer.StartAsync(_connector);
-        _swarm = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, _clock, NullLogger.Instance);
+        _swarm = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, Workers, _clock, NullLogger.Instance);
         await _swarm.StartAsync(CancellationToken.None);
     }
 
@@ -70,7 +72,7 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
     [Fact]
     public async Task In_a_private_network_the_IPFS_daemons_are_connected_again_and_again()
     {
-        using var repeating = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, _clock, NullLogger.Instance) { Repeats = true };
+        using var repeating = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, Workers, _clock, NullLogger.Instance) { Repeats = true };
         await repeating.StartAsync(_limit.Token);
 
         Assert.Equal([Address], await ConnectedAsync());

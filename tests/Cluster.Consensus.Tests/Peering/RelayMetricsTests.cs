@@ -43,14 +43,10 @@ public sealed class RelayMetricsTests
         Assert.Equal(relay.Network.Relay!.RelayedBytes, lines.Where(line => line.StartsWith("libp2p_relaysvc_data_transferred_bytes_total ", StringComparison.Ordinal)).Max(line => long.Parse(line.Split(' ')[1], null)));
         Assert.InRange(relay.Network.Relay.RelayedBytes, 100, 100_000);
 
-        async Task ShowsAsync(string line)
-        {
-            while (!collector.Print().Contains(line + "\n", StringComparison.Ordinal))
-            {
-                Assert.False(_limit.IsCancellationRequested, $"No {line} in:\n{collector.Print()}");
-                await Task.Delay(20, CancellationToken.None);
-            }
-        }
+        Task ShowsAsync(string line) => Eventually.HoldsAsync(
+            TimeSpan.FromMinutes(2),
+            () => Task.FromResult(collector.Print().Contains(line + "\n", StringComparison.Ordinal) ? null : line),
+            collector.Print);
     }
 
     private static Libp2pHost HiddenHost() => new(new Libp2p.HostOptions

@@ -16,8 +16,6 @@ namespace Cluster.Consensus.Tests.Peering;
 /// <summary>A replica with a real database and a loopback port; counts its requests.</summary>
 internal sealed class ReplicatingTestPeer : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     /// <summary>Configuration with an unreachable announced address, so that only the test connects the peer.</summary>
     public static readonly ClusterSection Hidden = PeeringTestPeer.Section() with { AnnounceAddresses = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/1")] };
 
@@ -71,16 +69,7 @@ internal sealed class ReplicatingTestPeer : IAsyncDisposable
     public Task PinAsync(int number) =>
         Consensus.CommitAsync([StateOperation.Put(CrdtTestPeer.Pin(number))], CancellationToken.None).AsTask();
 
-    /// <summary>Waits for a condition; checks it whenever the pinset changes.</summary>
-    public async Task UntilAsync(Func<bool> holds)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        while (!holds())
-        {
-            patience.Token.ThrowIfCancellationRequested();
-            await Task.WhenAny(State.WaitForChangeAsync(State.Totals.Sequence, patience.Token), Task.Delay(20, patience.Token));
-        }
-    }
+    public Task UntilAsync(Func<bool> holds) => Eventually.HoldsAsync(holds);
 
     /// <summary>Waits until this peer has all that another has, then compares them byte for byte.</summary>
     public async Task CatchUpAsync(ReplicatingTestPeer other)

@@ -20,6 +20,8 @@ public sealed class JobRunnerTests : IAsyncLifetime
 
     private JobStore Store => new(_peer.Database);
 
+    private WorkerRunner Workers => _peer.Get<WorkerRunner>();
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
@@ -62,11 +64,14 @@ public sealed class JobRunnerTests : IAsyncLifetime
             _handler.Resumes = resumes;
             step.Result.SetException(new ClusterException("no leader"));
             await _peer.Clock.SleeperAsync();
-            _peer.Clock.Advance(JobRunner.RetryDelay);
+            var status = Assert.Single(Workers.GetStatuses());
+            Assert.Equal(($"removal-job-{Job.Peer}", WorkerState.Failing, "no leader"), (status.Name, status.State, status.LastError));
+            _peer.Clock.Advance(IWorker.DefaultRetryDelay);
         }
 
         await job.WaitAsync(Timeout);
         Assert.Empty(Store.List());
+        Assert.Empty(Workers.GetStatuses());
     }
 
     [Fact]
@@ -123,7 +128,7 @@ public sealed class JobRunnerTests : IAsyncLifetime
         Assert.Equal(expected, actual with { Cursor = expected.Cursor });
     }
 
-    private JobRunner CreateRunner() => new(Store, [_handler, _other], _peer.Clock, NullLogger.Instance);
+    private JobRunner CreateRunner() => new(Store, [_handler, _other], Workers, _peer.Clock, NullLogger.Instance);
 
     private sealed record Step(JobKey Job, JobProgress Progress, TaskCompletionSource<JobProgress> Result);
 

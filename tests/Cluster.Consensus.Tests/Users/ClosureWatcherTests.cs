@@ -1,5 +1,6 @@
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
@@ -19,7 +20,8 @@ public sealed class ClosureWatcherTests
             distrusting = new(second, empty.State.Access, _ => false, "ours"),
             foreign = new(second, empty.State.Access, _ => true, "theirs"),
             joining = new(second, empty.State.Access, _ => true, "ours");
-        await announcing.StartAsync(default);
+        using var workers = new WorkerHost(founder.Get<WorkerRunner>(), [announcing], Task.CompletedTask);
+        await workers.StartAsync(default);
         await first.StartAsync(default);
 
         await second.DialAsync(first.Id, first.ListenAddresses, default);
@@ -31,7 +33,7 @@ public sealed class ClosureWatcherTests
         await founder.Consensus.CommitAsync([StateOperation.Remove(AccessRecordCodec.CreateClosingPin().Cid)], default);
         await changed.WaitAsync(Limit);
         Assert.False(joining.LacksKeys);
-        await announcing.StopAsync(default);
+        await workers.StopAsync(default);
     }
 
     private static Libp2pHost CreateHost() =>

@@ -5,7 +5,4 @@ internal static partial class JobLog
 {
     [LoggerMessage(1080, LogLevel.Information, "{Job} is running: {Examined} pins examined, {Changed} changed, {Failed} failed")]
     internal static partial void Progress(ILogger logger, JobKey job, long examined, long changed, long failed);
-
-    [LoggerMessage(1081, LogLevel.Error, "could not continue the {Job}, retrying: {Reason}")]
-    internal static partial void StepFailed(ILogger logger, Exception? unexpected, JobKey job, string reason);
 }

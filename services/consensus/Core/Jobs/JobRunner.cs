@@ -1,14 +1,13 @@
+using Cluster.Hosting.Workers;
+
 namespace Cluster.Consensus.Jobs;
 
 /// <summary>
-/// Runs long jobs step by step in the background. It stores their progress, pauses between steps and repeats a step that failed. Jobs of
-/// one handler take turns; those of different handlers do not wait for each other. Thread-safe.
+/// Runs each long job as a worker, and stores its progress after each step. Jobs of one handler take turns; those of different handlers do
+/// not wait for each other. Thread-safe.
 /// </summary>
 public sealed class JobRunner : IAsyncDisposable
 {
-    /// <summary>Delay before a failed step is repeated.</summary>
-    public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
-
     /// <summary>Pause after a step, as a share of its duration: steps are slow when users keep the peer busy.</summary>
     private const double PauseShare = 0.5;
 
@@ -16,6 +15,7 @@ public sealed class JobRunner : IAsyncDisposable
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
 
     private readonly JobStore _store;
+    private readonly WorkerRunner _workers;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
     private readonly Dictionary<JobKind, Lane> _lanes = [];
@@ -24,9 +24,10 @@ public sealed class JobRunner : IAsyncDisposable
     private bool _stopped;
 
     /// <summary>Creates a runner. Stored jobs wait for <see cref="Resume"/>.</summary>
-    public JobRunner(JobStore store, IEnumerable<IJobHandler> handlers, TimeProvider timeProvider, ILogger logger)
+    public JobRunner(JobStore store, IEnumerable<IJobHandler> handlers, WorkerRunner workers, TimeProvider timeProvider, ILogger logger)
     {
         _store = store;
+        _workers = workers;
         _timeProvider = timeProvider;
         _logger = logger;
         foreach (var handler in handlers)
@@ -103,54 +104,21 @@ public sealed class JobRunner : IAsyncDisposable
     {
         // Without a timer or a link the source needs no disposal, so a job can be stopped while it completes.
         var stop = new CancellationTokenSource();
-        return _running[job] = new RunningJob(stop, Task.Run(() => ExecuteAsync(job, progress, interrupted, stop.Token)));
+        var steps = new JobSteps(this, job, progress, interrupted);
+        return _running[job] = new RunningJob(stop, Task.Run(() => ExecuteAsync(steps, stop.Token)));
     }
 
-    private async Task<JobProgress> ExecuteAsync(JobKey job, JobProgress progress, bool interrupted, CancellationToken cancellationToken)
+    private async Task<JobProgress> ExecuteAsync(JobSteps steps, CancellationToken cancellationToken)
+    {
+        await _workers.RunAsync(steps, cancellationToken);
+        lock (_lock)
+            _running.Remove(steps.Job);
+        return steps.Progress;
+    }
+
+    private async Task<JobProgress> TakeTurnAsync(JobKey job, JobProgress progress, CancellationToken cancellationToken)
     {
         var lane = _lanes[job.Kind];
-        var reported = _timeProvider.GetTimestamp();
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            try
-            {
-                var wanted = !interrupted || lane.Handler.ShouldResume(job);
-                interrupted = false;
-                if (wanted)
-                    progress = await StepAsync(lane, job, progress, cancellationToken);
-                if (!wanted || progress.Cursor.IsEmpty)
-                {
-                    _store.Remove(job);
-                    if (wanted)
-                        Completed?.Invoke(job, progress);
-                    break;
-                }
-
-                if (_timeProvider.GetElapsedTime(reported) >= ReportInterval)
-                {
-                    JobLog.Progress(_logger, job, progress.Examined, progress.Changed, progress.Failed);
-                    reported = _timeProvider.GetTimestamp();
-                }
-            }
-            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-            {
-                break;
-            }
-            catch (Exception e)
-            {
-                JobLog.StepFailed(_logger, Failures.IsExpected(e) ? null : e, job, e.Message);
-                interrupted = true;
-                await PauseAsync(RetryDelay, cancellationToken);
-            }
-        }
-
-        lock (_lock)
-            _running.Remove(job);
-        return progress;
-    }
-
-    private async Task<JobProgress> StepAsync(Lane lane, JobKey job, JobProgress progress, CancellationToken cancellationToken)
-    {
         if (progress.Cursor.IsEmpty)
             _store.Save(job, progress);
         await lane.Turn.WaitAsync(cancellationToken);
@@ -176,6 +144,50 @@ public sealed class JobRunner : IAsyncDisposable
     /// <summary>Waits for a delay, or until the job is stopped.</summary>
     private async Task PauseAsync(TimeSpan delay, CancellationToken cancellationToken) =>
         await Task.Delay(delay, _timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>The worker of one job.</summary>
+    /// <param name="runner">The runner of the job.</param>
+    /// <param name="job">The job.</param>
+    /// <param name="progress">Where it begins.</param>
+    /// <param name="isInterrupted">Whether a restart or a failed step has intervened, so that its reason may have gone.</param>
+    private sealed class JobSteps(JobRunner runner, JobKey job, JobProgress progress, bool isInterrupted) : IWorker
+    {
+        private long _reported = runner._timeProvider.GetTimestamp();
+
+        public string Name { get; } = $"{job.Kind.ToString().ToLowerInvariant()}-job" + (job.Peer.IsDefined ? $"-{job.Peer}" : "");
+
+        public JobKey Job => job;
+
+        public JobProgress Progress => progress;
+
+        public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+        {
+            if (isInterrupted && !runner._lanes[job.Kind].Handler.ShouldResume(job))
+            {
+                runner._store.Remove(job);
+                return Pace.Done;
+            }
+
+            // It stays set if the step throws.
+            isInterrupted = true;
+            progress = await runner.TakeTurnAsync(job, progress, cancellationToken);
+            if (progress.Cursor.IsEmpty)
+            {
+                runner._store.Remove(job);
+                runner.Completed?.Invoke(job, progress);
+                return Pace.Done;
+            }
+
+            isInterrupted = false;
+            if (runner._timeProvider.GetElapsedTime(_reported) >= ReportInterval)
+            {
+                JobLog.Progress(runner._logger, job, progress.Examined, progress.Changed, progress.Failed);
+                _reported = runner._timeProvider.GetTimestamp();
+            }
+
+            return Pace.Busy;
+        }
+    }
 
     private sealed record Lane(IJobHandler Handler, SemaphoreSlim Turn);
 

@@ -1,4 +1,5 @@
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Storage;
 
@@ -6,20 +7,22 @@ namespace Cluster.Consensus.Lifetime;
 
 /// <summary>Checks the tables of a pinset that is too large for the start to wait. Damage ends the peer as it does at a start.</summary>
 internal sealed partial class TableVerificationWorker(
-    Database database, ServiceContext context, IHostApplicationLifetime lifetime, TimeProvider timeProvider, ILogger logger)
-    : BackgroundService
+    Database database, ServiceContext context, IHostApplicationLifetime lifetime, ILogger logger) : IWorker
 {
-    /// <summary>The start has the disk first.</summary>
-    private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(1);
+    public string Name => "table-check";
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public bool NeedsReadiness => false;
+
+    /// <summary>The start has the disk first.</summary>
+    public Pace FirstStep => Pace.After(TimeSpan.FromSeconds(1));
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        await Task.Delay(StartDelay, timeProvider, stoppingToken);
         try
         {
             // The check cannot be cancelled. The other parts stop without it, and the closing of the database waits for it.
-            await Task.Factory.StartNew(database.VerifyTables, stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                .WaitAsync(stoppingToken);
+            await Task.Factory.StartNew(database.VerifyTables, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .WaitAsync(cancellationToken);
             Verified(logger);
         }
         catch (StorageException error) when (error.Kind == StorageErrorKind.Corruption)
@@ -32,6 +35,8 @@ internal sealed partial class TableVerificationWorker(
         {
             NotVerified(logger, error.Message);
         }
+
+        return Pace.Done;
     }
 
     [LoggerMessage(EventId = 2790, Level = LogLevel.Information, Message = "checked all files of the pinset")]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
@@ -8,7 +9,7 @@ namespace Cluster.Consensus.Peering;
 /// Closes the APIs of a peer that lacks the keys of its cluster, as one that is new, cleaned or restored does until it has caught up.
 /// Peers whose pinset requires credentials announce that in libp2p's identify. Thread-safe.
 /// </summary>
-public sealed class ClosureWatcher : BackgroundService, IHostObserver, IClosureWatcher
+public sealed class ClosureWatcher : IWorker, IHostObserver, IClosureWatcher, IDisposable
 {
     private readonly Libp2pHost _host;
     private readonly AccessState _access;
@@ -18,6 +19,7 @@ public sealed class ClosureWatcher : BackgroundService, IHostObserver, IClosureW
     private readonly ConcurrentDictionary<PeerId, bool> _closedPeers = new();
     private readonly TaskCompletionSource _contacted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _accessReplaced = Task.CompletedTask;
     private volatile bool _hasBeenClosed;
     private bool _announces;
 
@@ -29,6 +31,12 @@ public sealed class ClosureWatcher : BackgroundService, IHostObserver, IClosureW
         Announce(access.Current.IsClosed);
         _observing = host.Observe(this);
     }
+
+    /// <inheritdoc/>
+    public string Name => "closure-announcer";
+
+    /// <inheritdoc/>
+    public bool NeedsReadiness => false;
 
     /// <inheritdoc/>
     public bool LacksKeys => !_hasBeenClosed && !_closedPeers.IsEmpty;
@@ -52,21 +60,19 @@ public sealed class ClosureWatcher : BackgroundService, IHostObserver, IClosureW
 
     public void OnUpdated(PeerConnection connection) => OnIdentified(connection);
 
-    public override void Dispose()
+    public void Dispose() => _observing.Dispose();
+
+    /// <inheritdoc/>
+    public Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        _observing.Dispose();
-        base.Dispose();
+        var access = _access.Current;
+        _accessReplaced = access.WhenReplaced;
+        Announce(access.IsClosed);
+        return Task.FromResult(Pace.Idle);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            var access = _access.Current;
-            Announce(access.IsClosed);
-            await access.WhenReplaced.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    /// <inheritdoc/>
+    public Task WaitAsync(CancellationToken cancellationToken) => _accessReplaced.WaitAsync(cancellationToken);
 
     private void Announce(bool isClosed)
     {

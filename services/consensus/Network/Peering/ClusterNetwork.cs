@@ -1,4 +1,5 @@
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Libp2p;
 using Libp2p.AutoNat;
 using Libp2p.Kademlia;
@@ -35,6 +36,7 @@ public sealed class ClusterNetwork : IAsyncDisposable
         _settings = settings;
         _loggers = loggers;
         _logger = loggers.CreateLogger("cluster");
+        Workers = new WorkerRunner(Failures.IsExpected, time, _logger);
         _limits = HostResourceLimits.Compute(settings.Cluster);
         Host = ClusterHostFactory.Create(settings, time, loggers.CreateLogger("swarm2"), _limits.Limits);
         Gossip = new Gossipsub(Host, GossipsubOptionsFactory.Options(settings.Cluster), loggers.CreateLogger("pubsub"));
@@ -50,6 +52,9 @@ public sealed class ClusterNetwork : IAsyncDisposable
 
     /// <summary>The host: connections, streams, addresses.</summary>
     public Libp2pHost Host { get; }
+
+    /// <summary>Runs the background work. A peer sets the runner of its service, so that its metrics show these workers too.</summary>
+    public WorkerRunner Workers { get; init; }
 
     /// <summary>Gossip on the cluster's topics.</summary>
     public Gossipsub Gossip { get; }

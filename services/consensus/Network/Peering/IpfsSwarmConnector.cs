@@ -16,11 +16,12 @@ namespace Cluster.Consensus.Peering;
 /// <param name="connector">Channel to the connector service.</param>
 /// <param name="members">Returns the descriptions of all members.</param>
 /// <param name="delay">Delay after the start (<c>connect_swarms_delay</c>); 0 for never.</param>
-/// <param name="clock">Clock for the delay.</param>
+/// <param name="workers">Runs the rounds.</param>
+/// <param name="clock">Clock for reconnecting to the connector.</param>
 /// <param name="logger">Facility cluster.</param>
 public sealed class IpfsSwarmConnector(
-    PeerId self, CallInvoker connector, Func<CancellationToken, IAsyncEnumerable<V1.PeerInfo>> members, TimeSpan delay, TimeProvider clock, ILogger logger)
-    : BackgroundService
+    PeerId self, CallInvoker connector, Func<CancellationToken, IAsyncEnumerable<V1.PeerInfo>> members, TimeSpan delay,
+    WorkerRunner workers, TimeProvider clock, ILogger logger) : BackgroundService
 {
     /// <summary>Maximum number of addresses in one round.</summary>
     private const int MaxAddresses = 10_000;
@@ -35,9 +36,13 @@ public sealed class IpfsSwarmConnector(
 
     private readonly V1.Connector.ConnectorClient _connector = new(connector);
     private readonly Signal _due = new();
+    private bool _hasWaited;
+    private bool _hasConnected;
 
     /// <summary>Whether the rounds repeat. A private network has no bootstrap nodes through which IPFS daemons meet again after an outage.</summary>
     public bool Repeats { get; init; }
+
+    private Pace UntilDue => Repeats ? Pace.IdleFor(RepeatInterval) : Pace.Idle;
 
     /// <summary>Connects the IPFS daemon to every address that other members publish for theirs. Errors are logged.</summary>
     public async Task ConnectAsync(CancellationToken cancellationToken)
@@ -65,10 +70,9 @@ public sealed class IpfsSwarmConnector(
     {
         if (delay <= TimeSpan.Zero)
             return;
-        await using var repeating = Repeats ? clock.CreateTimer(_ => _due.Set(), null, RepeatInterval, RepeatInterval) : null;
         await Task.WhenAll(
             StreamReconnector.RunAsync(WatchHealthAsync, error => ClusterLog.ServiceAway(logger, "connector", error), clock, stoppingToken),
-            ConnectWhenDueAsync(stoppingToken));
+            workers.RunAsync(new DelegateWorker("ipfs-swarm", StepAsync) { FirstStep = UntilDue, Due = _due }, stoppingToken));
     }
 
     private async Task WatchHealthAsync(Action alive, CancellationToken cancellationToken)
@@ -86,22 +90,18 @@ public sealed class IpfsSwarmConnector(
         }
     }
 
-    private async Task ConnectWhenDueAsync(CancellationToken cancellationToken)
+    /// <summary>A round has two steps: the first begins the delay, and the second connects.</summary>
+    private async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        var wait = delay;
-        try
+        if (!_hasWaited)
         {
-            while (true)
-            {
-                await _due.WaitAsync(cancellationToken);
-                await LongDelay.ForAsync(wait, clock, cancellationToken);
-                await ConnectAsync(cancellationToken);
-                wait = delay < MaxReturnDelay ? delay : MaxReturnDelay;
-            }
+            _due.Reset();
+            _hasWaited = true;
+            return Pace.After(_hasConnected && delay > MaxReturnDelay ? MaxReturnDelay : delay);
         }
-        catch (Exception e) when (e is OperationCanceledException or RpcException && cancellationToken.IsCancellationRequested)
-        {
-            // The peer is stopping.
-        }
+
+        await ConnectAsync(cancellationToken);
+        (_hasWaited, _hasConnected) = (false, true);
+        return UntilDue;
     }
 }

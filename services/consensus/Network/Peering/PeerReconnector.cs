@@ -1,4 +1,5 @@
 using Cluster.Consensus.PeerRpc;
+using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -15,7 +16,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whatever the interval of the configuration: no timer runs for longer than 49 days.</summary>
+    /// <summary>The members are checked this often, whatever the interval of the configuration.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     /// <summary>Between two saves of the peerstore file.</summary>
@@ -31,9 +32,10 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     private readonly Dictionary<PeerId, DialState> _attempts = [];
     private readonly Dictionary<PeerId, Task> _dialling = [];
     private readonly CancellationTokenSource _stopping = new();
-    private TaskCompletionSource _changed = NewSignal();
+    private readonly Signal _changed = new();
     private IDisposable? _observing;
     private Task _running = Task.CompletedTask;
+    private long _saved;
 
     /// <param name="network">Dials.</param>
     /// <param name="known">The peers to dial.</param>
@@ -61,11 +63,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
     }
 
     /// <summary>Starts the next round immediately because there is new information.</summary>
-    public void Wake()
-    {
-        lock (_lock)
-            _changed.TrySetResult();
-    }
+    public void Wake() => _changed.Set();
 
     /// <inheritdoc/>
     public void OnConnected(PeerConnection connection)
@@ -104,7 +102,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
             var attempt = AttemptOf(connection.RemotePeer);
             attempt.WasConnected = true;
             attempt.Next = _time.GetUtcNow() + (InitialBackoff * _network.Host.Options.Random.NextDouble());
-            _changed.TrySetResult();
+            _changed.Set();
         }
     }
 
@@ -122,14 +120,16 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
         await Task.WhenAll(dialling);
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
     private async Task RunAsync()
     {
         try
         {
             await _known.ImportAsync(_stopping.Token);
-            await Task.WhenAll(ResolveNamesAsync(), MaintainConnectionsAsync());
+            _saved = _time.GetTimestamp();
+            var dialer = new DelegateWorker("reconnector", MaintainConnectionsAsync) { RetryDelay = InitialBackoff, Due = _changed };
+            await Task.WhenAll(
+                _network.Workers.RunAsync(_known.CreateNameResolver(Wake), _stopping.Token),
+                _network.Workers.RunAsync(dialer, _stopping.Token));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -141,63 +141,27 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
         }
     }
 
-    private async Task ResolveNamesAsync()
+    private async Task<Pace> MaintainConnectionsAsync(CancellationToken cancellationToken)
     {
-        try
+        _changed.Reset();
+        var wait = DialDuePeers();
+        if (_time.GetElapsedTime(_saved) >= SaveInterval)
         {
-            await _known.ResolveNamesAsync(Wake, _stopping.Token);
+            _saved = _time.GetTimestamp();
+            await _known.SaveAsync(cancellationToken);
+            _network.Host.Peerstore.Sweep(peer => _network.Host.IsConnected(peer));
         }
-        catch (Exception e) when (!_stopping.IsCancellationRequested)
-        {
-            // The others are dialled all the same.
-            PeeringLog.RoundFailed(_logger, e);
-        }
+
+        return Pace.IdleFor(wait < MaxWait ? wait : MaxWait);
     }
 
-    private async Task MaintainConnectionsAsync()
-    {
-        var saved = _time.GetTimestamp();
-        while (true)
-        {
-            TimeSpan wait;
-            Task changed;
-            try
-            {
-                (wait, changed) = DialDuePeers();
-                if (_time.GetElapsedTime(saved) >= SaveInterval)
-                {
-                    saved = _time.GetTimestamp();
-                    await _known.SaveAsync(_stopping.Token);
-                    _network.Host.Peerstore.Sweep(peer => _network.Host.IsConnected(peer));
-                }
-            }
-            catch (Exception e) when (!_stopping.IsCancellationRequested)
-            {
-                // Continue after a delay: a peer that stopped reconnecting would be lost to the others.
-                PeeringLog.RoundFailed(_logger, e);
-                await Task.Delay(InitialBackoff, _time, _stopping.Token);
-                continue;
-            }
-
-            try
-            {
-                await changed.WaitAsync(wait < MaxWait ? wait : MaxWait, _time, _stopping.Token);
-            }
-            catch (TimeoutException)
-            {
-                // A dial is due, or the members have to be checked again.
-            }
-        }
-    }
-
-    private (TimeSpan Wait, Task Changed) DialDuePeers()
+    /// <summary>Returns the time until the next dial is due, or the members have to be checked again.</summary>
+    private TimeSpan DialDuePeers()
     {
         var candidates = Candidates();
         lock (_lock)
         {
             Forget(candidates);
-            if (_changed.Task.IsCompleted)
-                _changed = NewSignal();
             var now = _time.GetUtcNow();
             var wait = _settings.Cluster.PeerWatchInterval.ToTimeSpan();
             foreach (var peer in candidates)
@@ -211,7 +175,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
                     _dialling.Add(peer, Task.Run(() => DialAsync(peer)));
             }
 
-            return (wait, _changed.Task);
+            return wait;
         }
     }
 
@@ -265,7 +229,7 @@ public sealed class PeerReconnector : IHostObserver, IAsyncDisposable
             lock (_lock)
             {
                 _dialling.Remove(peer);
-                _changed.TrySetResult();
+                _changed.Set();
             }
         }
     }

@@ -36,9 +36,6 @@ internal static partial class PeeringLog
     [LoggerMessage(1215, LogLevel.Critical, "reconnecting to peers has stopped")]
     internal static partial void KeeperFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(1216, LogLevel.Error, "reconnecting to peers failed, retrying")]
-    internal static partial void RoundFailed(ILogger logger, Exception exception);
-
     /// <param name="logger">Facility restapi.</param>
     /// <param name="addresses">Multiaddresses with <c>/p2p/</c>, one a line and indented by 8.</param>
     [LoggerMessage(1217, LogLevel.Information, "RESTAPI (libp2p-http): ENABLED. Listening on:\n{Addresses}\n\n")]

@@ -105,7 +105,7 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
             _priorities[peer] = 0;
     }
 
-    /// <summary>Imports the configured addresses, then the file. Addresses without a peer id are left to <see cref="ResolveNamesAsync"/>.</summary>
+    /// <summary>Imports the configured addresses, then the file. Addresses without a peer id are left to <see cref="CreateNameResolver"/>.</summary>
     public async Task ImportAsync(CancellationToken cancellationToken)
     {
         foreach (var address in settings.Cluster.PeerAddresses.Concat(settings.Bootstrap))
@@ -122,17 +122,22 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
         _hasPeers.TrySetResult(settings.Cluster.PeerAddresses.Concat(settings.Bootstrap).Concat(lines).Any(address => address.PeerId != host.Id));
     }
 
-    /// <summary>Finds the peers of addresses without a peer id, such as <c>/dnsaddr/…</c> or the name of all peers in a container network, until each has some.</summary>
+    /// <summary>
+    /// Returns a worker that finds the peers of addresses without a peer id, such as <c>/dnsaddr/…</c> or the name of all peers in a
+    /// container network, until each has some.
+    /// </summary>
     /// <param name="found">Called when there are new peers.</param>
-    /// <param name="cancellationToken">Cancels the lookups.</param>
-    public async Task ResolveNamesAsync(Action found, CancellationToken cancellationToken)
+    public IWorker CreateNameResolver(Action found)
     {
         ArgumentNullException.ThrowIfNull(found);
         List<(Multiaddr Name, Action<Multiaddr> Take)> open =
             [.. settings.Cluster.PeerAddresses.Concat(settings.Bootstrap).Where(a => a.PeerId is null).Distinct().Select(name => (name, (Action<Multiaddr>)AddPriorityPeer))];
         lock (_lock)
             open.AddRange(_names.Select(name => (name, (Action<Multiaddr>)Import)));
-        for (var interval = InitialResolveInterval; open.Count > 0; interval = interval * 2 < ResolveInterval ? interval * 2 : ResolveInterval)
+        var interval = InitialResolveInterval;
+        return new DelegateWorker("peer-names", ResolveOpenAsync);
+
+        async Task<Pace> ResolveOpenAsync(CancellationToken cancellationToken)
         {
             foreach (var (name, take) in open.ToArray())
             {
@@ -145,8 +150,9 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
                 found();
             }
 
-            if (open.Count > 0)
-                await Task.Delay(interval, host.Options.Time, cancellationToken);
+            var pace = open.Count > 0 ? Pace.After(interval) : Pace.Done;
+            interval = interval * 2 < ResolveInterval ? interval * 2 : ResolveInterval;
+            return pace;
         }
     }
 

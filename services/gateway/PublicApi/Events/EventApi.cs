@@ -1,6 +1,7 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi.Events;
@@ -54,24 +55,24 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
     private async Task RelayAsync(
         WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responses, CancellationToken cancellationToken)
     {
-        using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, peer.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stalled.Token, cancellationToken);
+        using var deadline = new Deadline(Timeout.InfiniteTimeSpan, peer.Time, cancellationToken);
         var (call, hasMessage) = await peer.OpenAsync(
-            nameof(WatchEvents), options => peer.Events.WatchEvents(request, options), ServiceClients.ListDeadline, ended.Token);
+            nameof(WatchEvents), options => peer.Events.WatchEvents(request, options), ServiceClients.ListDeadline, deadline.Token);
         using (call)
         {
             while (hasMessage)
             {
                 var message = call.ResponseStream.Current;
                 request.Cursor = message.Cursor;
-                stalled.CancelAfter(WriteTimeout);
+                deadline.Restart(WriteTimeout);
                 await responses.WriteAsync(message, cancellationToken);
-                stalled.CancelAfter(Timeout.InfiniteTimeSpan);
+                deadline.Suspend();
                 try
                 {
-                    hasMessage = await call.ResponseStream.MoveNext(ended.Token);
+                    hasMessage = await call.ResponseStream.MoveNext(deadline.Token);
                 }
-                catch (Exception error) when (ended.IsCancellationRequested || (error is RpcException status && IsInterruption(status)))
+                catch (Exception error)
+                    when (deadline.Token.IsCancellationRequested || (error is RpcException status && IsInterruption(status)))
                 {
                     return;
                 }

@@ -104,16 +104,10 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
         return System.Text.Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
-    /// <summary>Waits for a condition; checks it whenever the pinset changes.</summary>
+    /// <summary>Waits for a condition, and then until the changes so far are published.</summary>
     public async Task UntilAsync(Func<bool> holds)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        while (!holds())
-        {
-            patience.Token.ThrowIfCancellationRequested();
-            await Task.WhenAny(State.WaitForChangeAsync(State.Totals.Sequence, patience.Token), Task.Delay(20, patience.Token));
-        }
-
+        await Eventually.HoldsAsync(holds);
         await PublishedAsync();
     }
 

@@ -90,8 +90,7 @@ public sealed class MembershipTests
         var removed = cluster.First(peer => peer != cluster.Leader);
         await removed.Consensus.RemovePeerAsync(removed.Id, CancellationToken.None);
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while ((await removed.Consensus.PeersAsync(limit.Token)).Contains(removed.Id))
-            await Task.Delay(50, limit.Token);
+        await Eventually.HoldsAsync(async () => !(await removed.Consensus.PeersAsync(limit.Token)).Contains(removed.Id));
         await removed.Consensus.CleanAsync(limit.Token);
         Assert.False(Directory.Exists(Path.Combine(removed.Data.Root, "state")));
         Assert.True(Directory.Exists(Path.Combine(removed.Data.Root + ".old.0", "state")));

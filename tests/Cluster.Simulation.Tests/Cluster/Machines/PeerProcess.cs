@@ -143,6 +143,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         foreach (var type in ClientTypes)
             services.AddSingleton(type, _ => Activator.CreateInstance(type, Channel)!);
         services.AddSingleton(Clock).AddSingleton(_cluster.Random).AddSingleton(Metrics).AddSingleton<IConsensus>(Consensus);
+        services.AddSingleton(Consensus.Workers);
         services.AddSingleton<ILogger>(_logger).AddSingleton<ILoggerFactory>(_logger).AddSingleton<IHostApplicationLifetime>(this);
         services.AddSingleton<IPeerTransport>(links).AddSingleton<IRemotePeers>(links);
         services.AddSingleton<INetworkView>(links).AddSingleton<IClosureWatcher>(links);
@@ -163,7 +164,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     private async Task RunServicesAsync()
     {
         var readiness = Get<Readiness>();
-        using var workers = new WorkerRunner(_services.GetServices<IWorker>(), readiness.WhenReady, Failures.IsExpected, Clock, _logger);
+        using var workers = new WorkerHost(Consensus.Workers, _services.GetServices<IWorker>(), readiness.WhenReady);
         foreach (var service in _services.GetServices<IHostedService>().Append(workers))
         {
             await service.StartAsync(Killed);
@@ -174,7 +175,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         while (!Machine.IsIpfsUp)
             await Task.Delay(TimeSpan.FromSeconds(1), Clock, Killed);
         readiness.SetReady();
-        await workers.ExecuteTask!;
+        await workers.Completion.WaitAsync(Killed);
     }
 
     /// <summary>Fails the run if a loop ends with an exception, as that would end the real process.</summary>

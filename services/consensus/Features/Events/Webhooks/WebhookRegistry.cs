@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Workers;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 
@@ -13,7 +14,7 @@ internal sealed class WebhookRegistry(WebhookDependencies dependencies) : IHoste
     private const int MaxUrlLength = 2048;
 
     private readonly SemaphoreSlim _lock = new(1);
-    private readonly Dictionary<string, WebhookWorker> _workers = [];
+    private readonly Dictionary<string, RunningWebhook> _workers = [];
 
     public List<Webhook> List() => WebhookStore.List(dependencies.State.Database);
 
@@ -27,7 +28,8 @@ internal sealed class WebhookRegistry(WebhookDependencies dependencies) : IHoste
             if (_workers.Count == MaxWebhooks)
                 throw Reject(StatusCode.FailedPrecondition, $"a peer has at most {MaxWebhooks} webhooks; remove one, or use another peer");
             new WebhookStore(dependencies.State.Database, webhook.Name).Create(webhook, dependencies.State.Journal.End);
-            return LaunchAsync(webhook);
+            Launch(webhook);
+            return Task.CompletedTask;
         }, cancellationToken);
         return new() { Webhook = webhook, Secret = dependencies.Sender.GetSecret(webhook) };
     }
@@ -38,16 +40,19 @@ internal sealed class WebhookRegistry(WebhookDependencies dependencies) : IHoste
             ?? throw Reject(StatusCode.NotFound, "this peer has no webhook of that name; each peer has its own");
 
         // The worker must have made its last write, also if the caller gives up.
-        await worker.StopAsync(CancellationToken.None);
+        await worker.StopAsync();
         new WebhookStore(dependencies.State.Database, name).Remove();
         _workers.Remove(name);
     }, cancellationToken);
 
-    public Task StartAsync(CancellationToken cancellationToken) =>
-        ChangeAsync(() => Task.WhenAll(List().Select(LaunchAsync)), cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) => ChangeAsync(() =>
+    {
+        List().ForEach(Launch);
+        return Task.CompletedTask;
+    }, cancellationToken);
 
     public Task StopAsync(CancellationToken cancellationToken) =>
-        ChangeAsync(() => Task.WhenAll(_workers.Values.Select(worker => worker.StopAsync(cancellationToken))), CancellationToken.None);
+        ChangeAsync(() => Task.WhenAll(_workers.Values.Select(worker => worker.StopAsync())), CancellationToken.None);
 
     public void Dispose()
     {
@@ -76,7 +81,7 @@ internal sealed class WebhookRegistry(WebhookDependencies dependencies) : IHoste
         return webhook;
     }
 
-    private Task LaunchAsync(Webhook webhook) => (_workers[webhook.Name] = new(webhook, dependencies)).StartAsync(CancellationToken.None);
+    private void Launch(Webhook webhook) => _workers[webhook.Name] = new(new WebhookWorker(webhook, dependencies), dependencies.Workers);
 
     private async Task ChangeAsync(Func<Task> change, CancellationToken cancellationToken)
     {
@@ -88,6 +93,33 @@ internal sealed class WebhookRegistry(WebhookDependencies dependencies) : IHoste
         finally
         {
             _lock.Release();
+        }
+    }
+
+    private sealed class RunningWebhook : IDisposable
+    {
+        // It has no timer and no link, so it needs no disposal.
+        private readonly CancellationTokenSource _stopping = new();
+        private readonly WebhookWorker _worker;
+        private readonly Task _running;
+
+        public RunningWebhook(WebhookWorker worker, WorkerRunner runner)
+        {
+            _worker = worker;
+            worker.HoldInterest();
+            _running = runner.RunAsync(worker, _stopping.Token);
+        }
+
+        public async Task StopAsync()
+        {
+            await _stopping.CancelAsync();
+            await _running;
+        }
+
+        public void Dispose()
+        {
+            _stopping.Cancel();
+            _worker.Dispose();
         }
     }
 }

@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.Journal;
 using Google.Protobuf.WellKnownTypes;
 
@@ -9,7 +10,7 @@ namespace Cluster.Consensus.Events;
 /// Delivers the events of one webhook. Each has its own backoff, so one that is rejected holds up no other. As Standard Webhooks asks,
 /// the status 429 or <c>Retry-After</c> pauses all of them, and the status 410 ends the deliveries.
 /// </summary>
-internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies dependencies) : BackgroundService
+internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies dependencies) : IWorker, IDisposable
 {
     /// <summary>About three days with the backoff.</summary>
     internal const int MaxAttempts = 82;
@@ -32,6 +33,11 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
     private Webhook _webhook = webhook;
     private JournalPosition _position;
     private IDisposable? _interest;
+    private bool _isLoaded;
+
+    public string Name { get; } = $"webhook-{webhook.Name}";
+
+    public TimeSpan RetryDelay => MinBackoff;
 
     private bool CanRead => !_webhook.Disabled && _new.Count == 0 && _webhook.QueuedCount < MaxQueued;
 
@@ -40,42 +46,39 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
     /// <summary>Half of the requests are kept for new events, in case the receiver hangs on the repeated ones.</summary>
     private bool CanRetry => _running.Count < MaxRunning && _running.Count(attempt => attempt.Failures > 0) < MaxRunning / 2;
 
-    public override Task StartAsync(CancellationToken cancellationToken)
-    {
-        _interest = _filter.NeedsCopies && !_webhook.Disabled ? dependencies.Demand.Hold() : null;
-        return base.StartAsync(cancellationToken);
-    }
+    /// <summary>Has copies counted until the disposal, if the webhook's events need that.</summary>
+    public void HoldInterest() => _interest = _filter.NeedsCopies && !_webhook.Disabled ? dependencies.Demand.Hold() : null;
 
-    public override void Dispose()
-    {
-        Interlocked.Exchange(ref _interest, null)?.Dispose();
-        base.Dispose();
-    }
+    public void Dispose() => Interlocked.Exchange(ref _interest, null)?.Dispose();
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>Records the responses that have come, and starts the attempts that are due. Those go on between the steps.</summary>
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        while (!stoppingToken.IsCancellationRequested)
+        if (!_isLoaded)
         {
-            try
-            {
-                for (Load(); ; await WaitAsync(stoppingToken))
-                {
-                    stoppingToken.ThrowIfCancellationRequested();
-                    Collect();
-                    Read();
-                    Send(stoppingToken);
-                }
-            }
-            catch (Exception error)
-            {
-                if (!stoppingToken.IsCancellationRequested)
-                    EventsLog.DeliveryFailed(_logger, _webhook.Name, error.Message);
-
-                // The running attempts are still in the stored queue, whatever their result.
-                await Task.WhenAll([Task.Delay(MinBackoff, dependencies.Time, stoppingToken), .. _running.Select(attempt => attempt.Error)])
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            // The attempts of a failed step are still in the stored queue, whatever their result.
+            await Task.WhenAll(_running.Select(Task (attempt) => attempt.Error)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Load();
         }
+
+        // A step that throws can leave the memory and the store different.
+        _isLoaded = false;
+        Collect();
+        Read();
+        Send(cancellationToken);
+        _isLoaded = true;
+        if (GetNextAttempt() is not { } due)
+            return Pace.Idle;
+        return Pace.IdleFor(TimeSpan.FromMilliseconds(Math.Max((due - dependencies.Time.GetUtcNow()).TotalMilliseconds, 1)));
+    }
+
+    /// <summary>Waits for a response or a new event.</summary>
+    public async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var news = CanRead ? dependencies.State.Journal.WaitAsync(_position, ended.Token) : Task.Delay(Timeout.Infinite, ended.Token);
+        await Task.WhenAny([news, .. _running.Select(attempt => attempt.Error)]);
+        await ended.CancelAsync();
     }
 
     private void Load()
@@ -185,18 +188,5 @@ internal sealed class WebhookWorker(Webhook webhook, WebhookDependencies depende
         if (_new.Count > 0 && _running.Count < MaxRunning)
             return ResumeTime;
         return CanRetry && _retries.TryPeek(out _, out var due) ? (due > ResumeTime ? due : ResumeTime) : null;
-    }
-
-    private async Task WaitAsync(CancellationToken cancellationToken)
-    {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var delay = GetNextAttempt() is { } due
-            ? TimeSpan.FromMilliseconds(Math.Clamp((due - dependencies.Time.GetUtcNow()).TotalMilliseconds, 1, int.MaxValue))
-            : Timeout.InfiniteTimeSpan;
-        List<Task> signals = [Task.Delay(delay, dependencies.Time, ended.Token), .. _running.Select(attempt => attempt.Error)];
-        if (CanRead)
-            signals.Add(dependencies.State.Journal.WaitAsync(_position, ended.Token));
-        await Task.WhenAny(signals);
-        await ended.CancelAsync();
     }
 }

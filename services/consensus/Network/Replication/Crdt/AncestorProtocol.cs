@@ -1,4 +1,5 @@
 using Cluster.Consensus.Peering;
+using Cluster.Hosting.Workers;
 using Crdt;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -129,8 +130,7 @@ internal sealed class AncestorProtocol : IDisposable
 
     private async Task SendAncestorsAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        using var silence = new CancellationTokenSource(ReadTimeout, _host.Options.Time);
-        using var stop = cancellationToken.UnsafeRegister(static state => ((CancellationTokenSource)state!).Cancel(), silence);
+        using var silence = new Deadline(ReadTimeout, _host.Options.Time, cancellationToken);
         if (await stream.Input.ReadFrameBytesAsync(MaxRequestBytes, silence.Token) is not { } question)
             throw new FrameException("The stream ends before its question.");
         var walk = new AncestorTraversal(_replica.Blocks);
@@ -141,11 +141,11 @@ internal sealed class AncestorProtocol : IDisposable
             stream.Output.WriteFrame(block.Span);
             if (stream.Output.UnflushedBytes < FlushThreshold)
                 continue;
-            silence.CancelAfter(WriteTimeout);
+            silence.Restart(WriteTimeout);
             await stream.Output.FlushAsync(silence.Token);
         }
 
-        silence.CancelAfter(WriteTimeout);
+        silence.Restart(WriteTimeout);
         await stream.Output.FlushAsync(silence.Token);
         await stream.CloseWriteAsync();
     }

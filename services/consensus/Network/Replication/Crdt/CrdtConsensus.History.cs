@@ -43,8 +43,9 @@ public sealed partial class CrdtConsensus
     internal void StartHistory(IStateExchange exchange, ILegacyPeers legacyPeers)
     {
         _legacyPeers = legacyPeers;
-        var dependencies = new HistoryDependencies(State, _writer, legacyPeers, _settings, _clock, _logger);
+        var dependencies = new HistoryDependencies(State, _writer, legacyPeers, _settings, _logger);
         _states = new StateFetcher(dependencies, exchange, _fetcher!);
-        _loops = Task.WhenAll(_loops, _states.RunAsync(_stop.Token), new HistoryTrimmer(dependencies, exchange).RunAsync(_stop.Token));
+        var trimmer = new HistoryTrimmer(dependencies, exchange);
+        _loops = Task.WhenAll(_loops, Workers.RunAsync(_states, _stop.Token), Workers.RunAsync(trimmer, _stop.Token));
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
@@ -59,6 +60,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         _random = random;
         _logger = logger;
         State = state;
+        Workers = new WorkerRunner(Failures.IsExpected, clock, logger);
         foreach (var peer in settings.TrustedPeers)
             _trusted[peer] = true;
         _reader = new CrdtStoreReader(state);
@@ -94,6 +96,9 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
     /// <inheritdoc/>
     public IBlockStore Blocks { get; }
 
+    /// <summary>Runs the background work. A peer sets the runner of its service, so that its metrics show these workers too.</summary>
+    public WorkerRunner Workers { get; init; }
+
     /// <summary>Begins to announce, fetch and repair. Once.</summary>
     /// <param name="network">The way to other peers.</param>
     public void Start(ICrdtNetwork network)
@@ -105,10 +110,10 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         _fetcher = new BlockFetcher(network, _reader, _clock, _logger, Deliver);
         _writer.Connect(new CrdtNetworking(network, _fetcher));
         _loops = Task.WhenAll(
-            Task.Run(() => RepeatAsync(NextRebroadcast, new CrdtInput.Rebroadcast())),
-            Task.Run(() => _settings.RepairInterval > TimeSpan.Zero
-                ? RepeatAsync(() => _settings.RepairInterval, new CrdtInput.Repair())
-                : Task.CompletedTask));
+            RepeatAsync("crdt-rebroadcast", NextRebroadcast, new CrdtInput.Rebroadcast()),
+            _settings.RepairInterval > TimeSpan.Zero
+                ? RepeatAsync("crdt-repair", () => _settings.RepairInterval, new CrdtInput.Repair())
+                : Task.CompletedTask);
         Deliver(new CrdtInput.Repair());
     }
 
@@ -275,19 +280,14 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
 
     private TimeSpan NextRebroadcast() => _settings.RebroadcastInterval * (0.7 + (0.6 * _random.NextDouble()));
 
-    private async Task RepeatAsync(Func<TimeSpan> interval, CrdtInput input)
+    private Task RepeatAsync(string name, Func<TimeSpan> interval, CrdtInput input)
     {
-        try
+        return Workers.RunAsync(new DelegateWorker(name, StepAsync) { FirstStep = Pace.After(interval()) }, _stop.Token);
+
+        Task<Pace> StepAsync(CancellationToken cancellationToken)
         {
-            while (true)
-            {
-                await LongDelay.ForAsync(interval(), _clock, _stop.Token);
-                Deliver(input);
-            }
-        }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
-        {
-            // The peer stops.
+            Deliver(input);
+            return Task.FromResult(Pace.After(interval()));
         }
     }
 }

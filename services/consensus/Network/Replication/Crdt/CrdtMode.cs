@@ -27,7 +27,10 @@ internal sealed class CrdtMode : IConsensusMode
         var logger = service.Logger("crdt");
         CrdtLog.Started(logger, configuration.Crdt);
         var options = CrdtOptions.From(configuration.Crdt) with { IsFollower = configuration.Cluster.FollowerMode };
-        var consensus = new CrdtConsensus(network.Host.Id, state, options, metrics, TimeProvider.System, Random.Shared, logger);
+        var consensus = new CrdtConsensus(network.Host.Id, state, options, metrics, TimeProvider.System, Random.Shared, logger)
+        {
+            Workers = network.Workers,
+        };
         consensus.Start(new CrdtNetwork(network, consensus, peering.ClusterName, OperationKinds.Current, service.Context.Loggers));
         consensus.StartHistory(network.Host);
         Consensus = consensus;

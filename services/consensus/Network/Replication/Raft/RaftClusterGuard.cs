@@ -14,13 +14,17 @@ namespace Cluster.Consensus.RaftReplication;
 /// <param name="host">The cluster's host.</param>
 /// <param name="getView">Returns the view of the local peer.</param>
 /// <param name="logger">Facility <c>raft</c>.</param>
-internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getView, ILogger logger)
+internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getView, ILogger logger) : IWorker
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<PeerId, bool> _foreignMembers = new();
     private readonly WarningThrottle<PeerId> _errors = new(host.Options.Time);
+
+    public string Name => "raft-cluster-check";
+
+    public Pace FirstStep => Pace.After(CheckInterval);
 
     /// <summary>
     /// Returns whether the receiver of Raft messages has a peerset that shares no other peer with the sender's. That shows a second
@@ -60,24 +64,14 @@ internal sealed class RaftClusterGuard(Libp2pHost host, Func<RaftPeerView> getVi
             Compare(caller, remote, inbound: true);
     }
 
-    /// <summary>Checks the connected members until cancelled: followers send each other no Raft messages, but allocate pins.</summary>
-    internal async Task WatchAsync(CancellationToken cancellationToken)
+    /// <summary>Checks the connected members, because followers send each other no Raft messages, but allocate pins.</summary>
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            while (true)
-            {
-                await Task.Delay(CheckInterval, host.Options.Time, cancellationToken);
-                var members = getView().Members.Where(peer => peer != host.Id && host.IsConnected(peer)).ToArray();
-                foreach (var absent in _foreignMembers.Keys.Except(members))
-                    _foreignMembers.TryRemove(absent, out _);
-                await Task.WhenAll(members.Select(member => RecheckAsync(member, cancellationToken)));
-            }
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            // The peer stops.
-        }
+        var members = getView().Members.Where(peer => peer != host.Id && host.IsConnected(peer)).ToArray();
+        foreach (var absent in _foreignMembers.Keys.Except(members))
+            _foreignMembers.TryRemove(absent, out _);
+        await Task.WhenAll(members.Select(member => RecheckAsync(member, cancellationToken)));
+        return Pace.After(CheckInterval);
     }
 
     private static string Summarize(RaftPeerView view) =>

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
@@ -20,6 +21,7 @@ public sealed class RaftConsensus : IConsensus
 
     private readonly PeerId _self;
     private readonly RaftOptions _options;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly RaftNode _node;
     private readonly RaftCallProtocol _calls;
@@ -32,6 +34,7 @@ public sealed class RaftConsensus : IConsensus
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
+    private Task _guarding = Task.CompletedTask;
     private Task? _ready;
     private Task? _shutdown;
 
@@ -48,8 +51,10 @@ public sealed class RaftConsensus : IConsensus
         ArgumentNullException.ThrowIfNull(host);
         _self = host.Id;
         _options = options;
+        _time = time;
         _logger = logger;
         State = state;
+        Workers = new WorkerRunner(Failures.IsExpected, time, logger);
         _node = new RaftNode(options, host, state, Fail, logger, library);
         _capabilities = new PeerCapabilities(host, options.Kinds);
         _gate = new RaftOperationGate(state, _capabilities, () => _node.Members);
@@ -67,6 +72,9 @@ public sealed class RaftConsensus : IConsensus
 
     /// <inheritdoc/>
     public PinStore State { get; }
+
+    /// <summary>Runs the background work. A peer sets the runner of its service, so that its metrics show these workers too.</summary>
+    public WorkerRunner Workers { get; init; }
 
     /// <summary>The leader, as far as this peer knows.</summary>
     public PeerId? Leader => _node.Leader;
@@ -87,7 +95,8 @@ public sealed class RaftConsensus : IConsensus
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await _node.StartAsync(cancellationToken);
-        _membership.Start();
+        _guarding = Workers.RunAsync(_node.Guard, _stopping.Token);
+        _membership.Start(Workers);
         _started.TrySetResult();
     }
 
@@ -217,8 +226,7 @@ public sealed class RaftConsensus : IConsensus
     /// <summary>The log no longer reaches a removed peer; it would find out later by itself.</summary>
     private async Task NotifyRemovedAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(TimeSpan.FromSeconds(1));
+        using var limit = new Deadline(TimeSpan.FromSeconds(1), _time, cancellationToken);
         try
         {
             await _calls.CallAsync(peer, RaftCall.CheckMembership, default, limit.Token);
@@ -248,8 +256,7 @@ public sealed class RaftConsensus : IConsensus
         do
         {
             fetches = _node.StateFetches;
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _membership.Removed);
-            limit.CancelAfter(_options.WaitForLeader + TimeSpan.FromSeconds(5));
+            using var limit = new Deadline(_options.WaitForLeader + TimeSpan.FromSeconds(5), _time, cancellationToken, _membership.Removed);
             try
             {
                 await _node.WaitForMembershipAsync(limit.Token);
@@ -279,6 +286,7 @@ public sealed class RaftConsensus : IConsensus
         await _stopping.CancelAsync();
         await _writer.DisposeAsync();
         await _membership.DisposeAsync();
+        await _guarding;
         _calls.Dispose();
         _capabilities.Dispose();
         await _node.DisposeAsync();
@@ -298,8 +306,7 @@ public sealed class RaftConsensus : IConsensus
         // What is in the log must be readable by all: an entry that is not would stop every member.
         if (call == RaftCall.Commit && !IsEntryOf(caller, argument.Span, out var error))
             return new RaftCallAnswer(RaftCallResult.Refused, Text: error);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(_options.NetworkTimeout);
+        using var limit = new Deadline(_options.NetworkTimeout, _time, cancellationToken);
         return await CarryOutAsync(call, argument, limit.Token);
     }
 

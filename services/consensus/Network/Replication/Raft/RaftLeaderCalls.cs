@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -63,8 +64,7 @@ internal sealed class RaftLeaderCalls(
     private async Task<RaftCallAnswer> AttemptAsync(PeerId leader, RaftCall call, ReadOnlyMemory<byte> argument, CancellationToken cancellationToken)
     {
         // A leader that hangs is given up as soon as there is another one.
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.LeaderChange);
-        limit.CancelAfter(options.NetworkTimeout);
+        using var limit = new Deadline(options.NetworkTimeout, time, cancellationToken, node.LeaderChange);
         try
         {
             return leader == self

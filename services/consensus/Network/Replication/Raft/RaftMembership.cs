@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.RaftStore;
 using Libp2p;
 using Microsoft.Extensions.Logging;
@@ -30,7 +31,7 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _removed = new();
-    private readonly SemaphoreSlim _check = new(0, 1);
+    private readonly Signal _told = new();
     private Task _running = Task.CompletedTask;
     private bool _hadLeader;
     private int _aside;
@@ -41,18 +42,15 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
     /// <summary>Cancelled when <see cref="IsRemoved"/> becomes true.</summary>
     internal CancellationToken Removed => _removed.Token;
 
+    private Pace NextCheck => IsRemoved ? Pace.Done : Pace.IdleFor(CheckInterval);
+
     /// <summary>Begins to check.</summary>
-    internal void Start() => _running = RunAsync();
+    internal void Start(WorkerRunner workers) => _running = workers.RunAsync(
+        new DelegateWorker("raft-membership", CheckAsync) { FirstStep = NextCheck, RetryDelay = CheckInterval, Due = _told },
+        _stopping.Token);
 
     /// <summary>Checks now: another peer says that this one was removed.</summary>
-    internal void CheckNow()
-    {
-        lock (_check)
-        {
-            if (_check.CurrentCount == 0)
-                _check.Release();
-        }
-    }
+    internal void CheckNow() => _told.Set();
 
     /// <summary>Lets another member lead, which then removes this one. If that does not happen, this one takes part in elections again.</summary>
     internal async Task StepAsideAsync(CancellationToken cancellationToken)
@@ -113,32 +111,23 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         await _running;
         _stopping.Dispose();
         _removed.Dispose();
-        _check.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task<Pace> CheckAsync(CancellationToken cancellationToken)
     {
-        try
+        var told = _told.TryReset();
+        if (Volatile.Read(ref _aside) > 0 && Interlocked.Decrement(ref _aside) == 0)
+            await node.StepForwardAsync(cancellationToken);
+        _hadLeader |= node.Leader is not null;
+        if ((!told && node.Leader is not null) || (joins && !_hadLeader) || !node.Members.Contains(host.Id))
+            return NextCheck;
+        if (HaveRemoved(host.Id, node.Applied, node.Members, await AskAllAsync(node.Members, cancellationToken)))
         {
-            while (!IsRemoved)
-            {
-                var told = await _check.WaitAsync(CheckInterval, _stopping.Token);
-                if (Volatile.Read(ref _aside) > 0 && Interlocked.Decrement(ref _aside) == 0)
-                    await node.StepForwardAsync(_stopping.Token);
-                _hadLeader |= node.Leader is not null;
-                if ((!told && node.Leader is not null) || (joins && !_hadLeader) || !node.Members.Contains(host.Id))
-                    continue;
-                if (HaveRemoved(host.Id, node.Applied, node.Members, await AskAllAsync(node.Members, _stopping.Token)))
-                {
-                    RaftLogMessages.Removed(logger);
-                    await _removed.CancelAsync();
-                }
-            }
+            RaftLogMessages.Removed(logger);
+            await _removed.CancelAsync();
         }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            // The peer stops.
-        }
+
+        return NextCheck;
     }
 
     /// <summary>
@@ -161,8 +150,7 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
 
     private async Task<RaftPeerAnswer> AskAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(AnswerTimeout);
+        using var limit = new Deadline(AnswerTimeout, host.Options.Time, cancellationToken);
         try
         {
             var answer = await calls.CallAsync(peer, RaftCall.Describe, RaftPeerView.WithIdentity, limit.Token);
@@ -193,8 +181,7 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
 
     private async Task<bool> IsOfVersion1Async(PeerId peer, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(AnswerTimeout);
+        using var limit = new Deadline(AnswerTimeout, host.Options.Time, cancellationToken);
         try
         {
             await using var stream = await host.NewStreamAsync(peer, Version1Protocol, limit.Token);

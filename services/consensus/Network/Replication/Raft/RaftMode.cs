@@ -26,7 +26,10 @@ internal sealed class RaftMode : IConsensusMode
         var state = PinStore.Open(
             PinsetDatabase.Open(PrepareRaft(options, peering, logger)),
             new PinStoreOptions { HistoryTtl = service.Configuration.Replicas.HistoryTtl });
-        var consensus = new RaftConsensus(_host, state, options, TimeProvider.System, logger, service.Context.Loggers);
+        var consensus = new RaftConsensus(_host, state, options, TimeProvider.System, logger, service.Context.Loggers)
+        {
+            Workers = network.Workers,
+        };
         _createService = p => new RaftHostedService(_host.Id, consensus, service.Context, p.GetRequiredService<IHostApplicationLifetime>());
         Consensus = consensus;
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using DotNext.IO.Log;
@@ -33,7 +34,6 @@ internal sealed partial class RaftNode : IAsyncDisposable
     private CancellationTokenSource _leaderChange = new();
     private TaskCompletionSource _memberChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile IReadOnlyList<PeerId> _memberIds = [];
-    private Task _guarding = Task.CompletedTask;
     private Task _nudging = Task.CompletedTask;
     private volatile Task _fetching = Task.CompletedTask;
 
@@ -159,7 +159,6 @@ internal sealed partial class RaftNode : IAsyncDisposable
         LogClusterId();
         await _cluster.StartAsync(cancellationToken);
         _nudging = NudgeAsync();
-        _guarding = Guard.WatchAsync(_stopping.Token);
     }
 
     /// <summary>Waits for a leader; null when there is none in time.</summary>
@@ -211,8 +210,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
     {
         if (index <= Applied)
             return true;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
+        using var limit = new Deadline(timeout, _host.Options.Time, cancellationToken);
         try
         {
             await _entries.WaitForApplyAsync(index, limit.Token);
@@ -280,7 +278,6 @@ internal sealed partial class RaftNode : IAsyncDisposable
             return;
         await _stopping.CancelAsync();
         await _nudging;
-        await _guarding;
         _states.Dispose();
         await _fetching;
         await _cluster.StopAsync(CancellationToken.None);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
 using Cluster.Pinset.Records;
@@ -46,7 +47,7 @@ internal sealed class RaftStateProtocol : IDisposable
     /// <summary>Fetches the state of a peer into a replacement of the present one and offers it to the installer; ends when it was installed.</summary>
     internal async Task FetchAsync(PeerId peer, CancellationToken cancellationToken)
     {
-        using var silence = new SilenceTimer(_host.Options.Time, cancellationToken);
+        using var silence = new Deadline(Silence, _host.Options.Time, cancellationToken);
         await using var stream = await _host.NewStreamAsync(peer, Protocol, silence.Token);
         if (await stream.Input.ReadFrameBytesAsync(MaxFrameBytes, silence.Token) is not { Length: >= 8 } head)
             throw new IOException("the peer sent no state");
@@ -61,7 +62,7 @@ internal sealed class RaftStateProtocol : IDisposable
         {
             while (true)
             {
-                silence.Restart();
+                silence.Restart(Silence);
                 var frame = await stream.Input.ReadFrameBytesAsync(MaxFrameBytes, silence.Token) ?? throw new IOException("the state ends early");
                 if (frame.Length == 0)
                     break;
@@ -114,7 +115,7 @@ internal sealed class RaftStateProtocol : IDisposable
         _state.HoldLog();
         try
         {
-            using var silence = new SilenceTimer(_host.Options.Time, cancellationToken);
+            using var silence = new Deadline(Silence, _host.Options.Time, cancellationToken);
             using (var snapshot = _store.CreateSnapshot())
             {
                 stream.Output.WriteFrame(Head(snapshot));
@@ -122,7 +123,7 @@ internal sealed class RaftStateProtocol : IDisposable
             }
 
             stream.Output.WriteFrame([]);
-            silence.Restart();
+            silence.Restart(Silence);
             await stream.Output.FlushAsync(silence.Token);
 
             // The end of the peer's side says that it needs the entries that follow, and no longer this state.
@@ -138,7 +139,7 @@ internal sealed class RaftStateProtocol : IDisposable
         }
     }
 
-    private static async Task SendPinsAsync(PeerStream stream, StateSnapshot snapshot, SilenceTimer silence)
+    private static async Task SendPinsAsync(PeerStream stream, StateSnapshot snapshot, Deadline silence)
     {
         var frame = new ArrayBufferWriter<byte>(FrameBytes + 4096);
         using (var pins = snapshot.List())
@@ -166,7 +167,7 @@ internal sealed class RaftStateProtocol : IDisposable
 
         async Task FlushAsync()
         {
-            silence.Restart();
+            silence.Restart(Silence);
             stream.Output.WriteFrame(frame.WrittenSpan);
             await stream.Output.FlushAsync(silence.Token);
             frame.ResetWrittenCount();
@@ -193,28 +194,5 @@ internal sealed class RaftStateProtocol : IDisposable
         }
 
         return [.. head];
-    }
-
-    /// <summary>Cancels when nothing happened for a while.</summary>
-    private sealed class SilenceTimer : IDisposable
-    {
-        private readonly CancellationTokenSource _silence;
-        private readonly CancellationTokenSource _either;
-
-        internal SilenceTimer(TimeProvider time, CancellationToken cancellationToken)
-        {
-            _silence = new CancellationTokenSource(Silence, time);
-            _either = CancellationTokenSource.CreateLinkedTokenSource(_silence.Token, cancellationToken);
-        }
-
-        internal CancellationToken Token => _either.Token;
-
-        internal void Restart(TimeSpan? length = null) => _silence.CancelAfter(length ?? Silence);
-
-        public void Dispose()
-        {
-            _either.Dispose();
-            _silence.Dispose();
-        }
     }
 }

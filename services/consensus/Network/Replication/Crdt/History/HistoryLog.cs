@@ -14,17 +14,11 @@ internal static partial class HistoryLog
     [LoggerMessage(EventId = 1136, Message = "merged a state. This peer's history is incomplete: older versions cannot catch up from it")]
     internal static partial void Merged(ILogger logger, LogLevel level);
 
-    [LoggerMessage(1137, LogLevel.Error, "could not merge a state: {Reason}, retrying")]
-    internal static partial void MergeFailed(ILogger logger, string reason);
-
     [LoggerMessage(1138, LogLevel.Debug, "could not ask {Peer} about the history: {Reason}")]
     internal static partial void RequestFailed(ILogger logger, PeerId peer, string reason);
 
     [LoggerMessage(EventId = 1139, Message = "could not send the state to {Peer}: {Reason}")]
     internal static partial void NotServed(ILogger logger, LogLevel level, PeerId peer, string reason);
-
-    [LoggerMessage(1140, LogLevel.Error, "could not delete old history: {Reason}, retrying")]
-    internal static partial void NotTrimmed(ILogger logger, string reason);
 
     [LoggerMessage(1141, LogLevel.Warning, "max_history_bytes is not applied: {Peers} may run an older version, which needs all history. "
         + "Upgrade or connect them, or stop them and run \"peers rm\" against this peer")]

@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.CrdtStore;
 using Crdt;
 
@@ -7,7 +8,7 @@ namespace Cluster.Consensus.CrdtReplication;
 /// Deletes the oldest nodes of the CRDT's history at intervals, so that the rest fits into <see cref="CrdtOptions.MaxHistoryBytes"/>. The
 /// pinset does not change by that. A peer that still needs deleted nodes merges this peer's whole state instead.
 /// </summary>
-internal sealed class HistoryTrimmer(HistoryDependencies dependencies, IStateExchange stateExchange)
+internal sealed class HistoryTrimmer(HistoryDependencies dependencies, IStateExchange stateExchange) : IWorker
 {
     /// <summary>The number of intervals before the first round. The members must be known by then, because some may forbid it.</summary>
     private const int StartIntervals = 4;
@@ -19,37 +20,26 @@ internal sealed class HistoryTrimmer(HistoryDependencies dependencies, IStateExc
     private const long MinBusyCompactionBytes = 64 << 20;
 
     private readonly long _maxBytes = dependencies.Options.MaxHistoryBytes;
+    private readonly TimeSpan _interval = dependencies.Options.HistoryInterval;
     private string _loggedBlockers = "";
     private ulong _heightAtLastRound;
     private long _deletedSinceCompaction;
 
-    /// <summary>Runs until it is cancelled, or returns at once if the history has no limit.</summary>
-    internal async Task RunAsync(CancellationToken cancellationToken)
-    {
-        if (_maxBytes <= 0)
-            return;
-        var interval = dependencies.Options.HistoryInterval;
-        var delay = interval * StartIntervals;
-        while (true)
-        {
-            try
-            {
-                await Task.Delay(delay, dependencies.TimeProvider, cancellationToken);
-                if (await MayDeleteAsync(cancellationToken))
-                {
-                    var deletedBytes = await DeleteOldestNodesAsync(cancellationToken);
-                    CompactIfWorthwhile(deletedBytes, cancellationToken);
-                }
-            }
-            catch (Exception error)
-            {
-                if (cancellationToken.IsCancellationRequested)
-                    return;
-                HistoryLog.NotTrimmed(dependencies.Logger, error.Message);
-            }
+    public string Name => "crdt-history-trimmer";
 
-            delay = interval;
+    public Pace FirstStep => _maxBytes > 0 ? Pace.After(_interval * StartIntervals) : Pace.Done;
+
+    public TimeSpan RetryDelay => _interval;
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        if (await MayDeleteAsync(cancellationToken))
+        {
+            var deletedBytes = await DeleteOldestNodesAsync(cancellationToken);
+            CompactIfWorthwhile(deletedBytes, cancellationToken);
         }
+
+        return Pace.After(_interval);
     }
 
     /// <summary>Returns whether no trusted peer depends on the old nodes at the moment.</summary>

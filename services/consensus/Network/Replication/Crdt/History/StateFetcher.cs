@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Hosting.Workers;
 using Cluster.Pinset.CrdtStore;
 using Crdt;
 using Crdt.States;
@@ -7,14 +8,21 @@ using Libp2p;
 namespace Cluster.Consensus.CrdtReplication;
 
 /// <summary>Merges a trusted peer's state when missing nodes are deleted everywhere, and when a peer with a limit joins.</summary>
-internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExchange protocol, BlockFetcher blocks)
+internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExchange protocol, BlockFetcher blocks) : IWorker
 {
     private const int MaxConcurrentProbes = 8;
 
     private readonly CrdtWriter _writer = dependencies.Writer;
     private readonly CrdtStoreReader _set = new(dependencies.Store);
     private readonly TimeSpan _interval = dependencies.Options.HistoryInterval;
+    private MissingLink[] _missing = [];
+    private int _backoff = 1;
+    private bool _wasEmpty;
     private long _merges;
+
+    public string Name => "crdt-state-merger";
+
+    public TimeSpan RetryDelay => _interval;
 
     /// <summary>The completed merges since the start. Thread-safe.</summary>
     internal long Merges => Interlocked.Read(ref _merges);
@@ -24,44 +32,35 @@ internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExcha
     /// <summary>Time for which a node may be missing. The longer one lets bitswap try all peers, also those of older versions.</summary>
     private TimeSpan MinDelay => NeedsAllBlocks ? _interval * 3 : _interval / 5;
 
-    internal async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Deals with the nodes that have been missing since the last step, and notes those that are missing now.</summary>
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            try
-            {
-                await FinishAsync(cancellationToken);
-                await ResolveMissingAsync(cancellationToken);
-                var wasEmpty = await _writer.WaitForMissingAsync(cancellationToken);
-                if (wasEmpty && !NeedsAllBlocks)
-                    await TryMergeAsync(protocol.GetSources(), cancellationToken);
-            }
-            catch (Exception e)
-            {
-                if (cancellationToken.IsCancellationRequested)
-                    return;
-                HistoryLog.MergeFailed(dependencies.Logger, e.Message);
-                await Task.Delay(_interval, dependencies.TimeProvider, cancellationToken)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
+        var (isJoining, wasMissing) = (_wasEmpty && !NeedsAllBlocks, _missing);
+        (_wasEmpty, _missing) = (false, []);
+        await FinishAsync(cancellationToken);
+        if (isJoining)
+            await TryMergeAsync(protocol.GetSources(), cancellationToken);
+        if (wasMissing.Length > 0)
+            await ResolveAsync(wasMissing, cancellationToken);
+
+        _missing = [.. MissingLink.ReadAll(_set).Take(StateProtocol.MaxLinks)];
+        if (_missing.Length > 0)
+            return Pace.After(MinDelay * _backoff);
+        _backoff = 1;
+        _writer.SetStateDue(false);
+        return Pace.Idle;
     }
 
-    private async Task ResolveMissingAsync(CancellationToken cancellationToken)
-    {
-        var backoff = 1;
-        while (MissingLink.ReadAll(_set).Take(StateProtocol.MaxLinks).ToArray() is [_, ..] missing)
-        {
-            await Task.Delay(MinDelay * backoff, dependencies.TimeProvider, cancellationToken);
-            var stalled = Array.FindAll(missing, link => link.IsMissingIn(_set));
-            var sources = stalled.Length > 0 ? await FindSourcesAsync(stalled, cancellationToken) : [];
-            if (await TryMergeAsync(sources, cancellationToken) || stalled.Length == 0)
-                backoff = 1;
-            else if (MinDelay * backoff <= _interval * 3)
-                backoff *= 2;
-        }
+    public async Task WaitAsync(CancellationToken cancellationToken) => _wasEmpty = await _writer.WaitForMissingAsync(cancellationToken);
 
-        _writer.SetStateDue(false);
+    private async Task ResolveAsync(MissingLink[] wasMissing, CancellationToken cancellationToken)
+    {
+        var stalled = Array.FindAll(wasMissing, link => link.IsMissingIn(_set));
+        var sources = stalled.Length > 0 ? await FindSourcesAsync(stalled, cancellationToken) : [];
+        if (await TryMergeAsync(sources, cancellationToken) || stalled.Length == 0)
+            _backoff = 1;
+        else if (MinDelay * _backoff <= _interval * 3)
+            _backoff *= 2;
     }
 
     /// <summary>Returns the peers that have merged a node whose block no peer has.</summary>

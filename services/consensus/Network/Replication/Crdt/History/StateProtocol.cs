@@ -108,12 +108,11 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
 
     private async Task HandleStreamAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(RequestTimeout, host.Options.Time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(RequestTimeout, host.Options.Time, cancellationToken);
         try
         {
             List<byte> response = [];
-            while (await stream.Input.ReadFrameBytesAsync(MaxLinkBytes, ended.Token) is var frame and not [])
+            while (await stream.Input.ReadFrameBytesAsync(MaxLinkBytes, deadline.Token) is var frame and not [])
             {
                 if (frame is null || response.Count == MaxLinks)
                     throw new FrameException($"expected up to {MaxLinks} links and an empty frame");
@@ -123,8 +122,8 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
             if (response.Count > 0)
                 stream.Output.WriteFrame([.. response]);
             else
-                await SendStateAsync(stream, timeout, ended.Token);
-            await stream.Output.FlushAsync(ended.Token);
+                await SendStateAsync(stream, deadline);
+            await stream.Output.FlushAsync(deadline.Token);
             await stream.CloseWriteAsync();
         }
         catch (Exception e) when (e is CrdtFormatException or FrameException or InvalidOperationException or StorageException)
@@ -144,7 +143,7 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
             : BlockAvailability.Unknown;
     }
 
-    private async Task SendStateAsync(PeerStream stream, CancellationTokenSource timeout, CancellationToken cancellationToken)
+    private async Task SendStateAsync(PeerStream stream, Deadline deadline)
     {
         var trusted = isTrusted(stream.RemotePeer);
         var streams = Interlocked.Increment(ref trusted ? ref _trustedStreams : ref _untrustedStreams);
@@ -156,9 +155,9 @@ internal sealed class StateProtocol(Libp2pHost host, PinStore store, Func<PeerId
             using var snapshot = store.CreateSnapshot();
             foreach (var page in StateSource.ReadPages(new CrdtSnapshotReader(snapshot)))
             {
-                timeout.CancelAfter(PageTimeout);
+                deadline.Restart(PageTimeout);
                 stream.Output.WriteFrame(page);
-                await stream.Output.FlushAsync(cancellationToken);
+                await stream.Output.FlushAsync(deadline.Token);
             }
 
             if (!trusted)
