@@ -25,15 +25,26 @@ internal static class Golden
         foreach (var item in cases)
         {
             count++;
-            try
-            {
-                check(item);
-            }
-            catch (Exception e)
-            {
-                failures.Add($"{name(item)}: {e.Message}");
-            }
+            if (Xunit.Record.Exception(() => check(item)) is { } error) failures.Add($"{name(item)}: {error.Message}");
         }
+        Report(failures, count);
+    }
+
+    /// <inheritdoc cref="ForEach"/>
+    public static async Task ForEachAsync(IEnumerable<JsonElement> cases, Func<JsonElement, string> name, Func<JsonElement, Task> check)
+    {
+        var failures = new List<string>();
+        int count = 0;
+        foreach (var item in cases)
+        {
+            count++;
+            if (await Xunit.Record.ExceptionAsync(() => check(item)) is { } error) failures.Add($"{name(item)}: {error.Message}");
+        }
+        Report(failures, count);
+    }
+
+    private static void Report(List<string> failures, int count)
+    {
         if (failures.Count > 0) throw new Xunit.Sdk.XunitException($"{failures.Count} of {count} cases:\n" + string.Join("\n", failures));
         Xunit.Assert.NotEqual(0, count);
     }

@@ -63,14 +63,14 @@ public sealed class LargeClusterTests
         await time.PassUntilAsync(Task.WhenAll(nodes.Skip(1).Select(n => n.Host.DialAsync(nodes[0].Host.Address()))), Step);
 
         // Each closes what is too much, also the first one, which all have dialled.
-        for (int i = 0; i < 600 && (i < 60 || nodes.Any(n => n.Host.Connections.Count > high)); i++) await time.PassAsync(Step, Step);
+        for (int i = 0; i < 600 && (i < 60 || nodes.Any(n => n.Host.Connections.Count > high)); i++) await time.AdvanceAsync(Step, Step);
         Assert.All(nodes, n => Assert.InRange(n.Host.Connections.Count, 1, high));
 
         // The others are reached all the same.
         foreach (var node in nodes) while (node.News.Messages.TryRead(out _)) { }
         nodes[1].Publish(7);
         nodes[^1].Publish(8);
-        for (int i = 0; i < 600 && nodes.Any(n => n.News.Messages.Count < 2); i++) await time.PassAsync(Step, Step);
+        for (int i = 0; i < 600 && nodes.Any(n => n.News.Messages.Count < 2); i++) await time.AdvanceAsync(Step, Step);
         Assert.All(nodes, n => Assert.Equal(2, n.News.Messages.Count));
 
         // One is started again elsewhere, and tells one other.
@@ -83,7 +83,7 @@ public sealed class LargeClusterTests
         seeker.Peerstore.ClearAddresses(moved);
         seeker.Peerstore.AddAddresses(moved, [old], AddressTtl.Permanent);
         await time.PassUntilAsync(nodes[2].Host.DialAsync(nodes[4].Host.Address()), DialStep);
-        for (int i = 0; i < 20; i++) await time.PassAsync(Step, Step);
+        for (int i = 0; i < 20; i++) await time.AdvanceAsync(Step, Step);
         var dial = seeker.DialAsync(moved);
         await time.PassUntilAsync(dial, DialStep);
         Assert.True((await dial).IsOpen);

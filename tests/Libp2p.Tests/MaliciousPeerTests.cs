@@ -88,7 +88,7 @@ public sealed class MaliciousPeerTests
             {
                 break;
             }
-            await time.PassAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+            await time.AdvanceAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
         }
         await time.PassUntilAsync(closed, TimeSpan.FromSeconds(1));
         await AssertServesAsync(host);

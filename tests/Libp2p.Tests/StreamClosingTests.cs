@@ -43,7 +43,7 @@ public sealed class StreamClosingTests : IDisposable
     {
         var most = TimeSpan.FromMinutes(5);
         for (var passed = TimeSpan.Zero; passed < most && !closing.IsCompleted; passed += TimeSpan.FromSeconds(1))
-            await _time.PassAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+            await _time.AdvanceAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
         await closing.WaitAsync(TestHosts.Deadline());
     }
 
@@ -73,7 +73,7 @@ public sealed class StreamClosingTests : IDisposable
         var closing = await CloseWithTooMuchAsync();
         for (int i = 0; i < 4; i++)
         {
-            await _time.PassAsync(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(1));
+            await _time.AdvanceAsync(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(1));
             Assert.False(closing.IsCompleted);
             int before = _wire.Written.Length;
             _wire.Feed(Frame(YamuxType.WindowUpdate, YamuxFlags.None, 1, (uint)Surplus / 4));
@@ -90,7 +90,7 @@ public sealed class StreamClosingTests : IDisposable
         for (int i = 0; i < 20 && !closing.IsCompleted; i++)
         {
             _wire.Feed(Frame(YamuxType.WindowUpdate, YamuxFlags.None, 1, 1));
-            await _time.PassAsync(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1));
+            await _time.AdvanceAsync(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1));
         }
         await WaitAsync(closing);
         await EndsWithAsync(YamuxFlags.Rst);

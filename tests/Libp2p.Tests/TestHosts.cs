@@ -56,21 +56,10 @@ internal static class TestHosts
         return bytes;
     }
 
-    /// <summary>Advances the clock in steps, each only when all work has completed. For tests of the collection "Simulation".</summary>
-    public static async Task PassAsync(this VirtualTime time, TimeSpan span, TimeSpan step)
-    {
-        await IdleProcess.WaitAsync();
-        for (var passed = TimeSpan.Zero; passed < span; passed += step)
-        {
-            time.Advance(step < span - passed ? step : span - passed);
-            await IdleProcess.WaitAsync();
-        }
-    }
-
     /// <summary>Advances the clock until a task has ended, also for timers that are set late.</summary>
     public static async Task PassUntilAsync(this VirtualTime time, Task end, TimeSpan step)
     {
-        for (var waited = Stopwatch.StartNew(); !end.IsCompleted && waited.Elapsed < Patience;) await time.PassAsync(step, step);
+        for (var waited = Stopwatch.StartNew(); !end.IsCompleted && waited.Elapsed < Patience;) await time.AdvanceAsync(step, step);
         await end.WaitAsync(Patience);
     }
 }

@@ -3,12 +3,6 @@ namespace Libp2p.Simulation;
 /// <summary>A clock that moves only when it is advanced. Timers fire in order of their due times, on the thread that advances it.</summary>
 public sealed class VirtualTime : TimeProvider
 {
-    // Maximum real time for pending work to complete before the clock moves on.
-    private static readonly TimeSpan SettleLimit = TimeSpan.FromMilliseconds(200);
-
-    // Time without any work done that counts as rest: longer than one handshake computes.
-    private static readonly TimeSpan QuietTime = TimeSpan.FromMilliseconds(1);
-
     private readonly Lock _gate = new();
     private readonly PriorityQueue<(VirtualTimer Timer, long Version), (long Due, long Order)> _queue = new();
     private readonly DateTimeOffset _start;
@@ -48,11 +42,12 @@ public sealed class VirtualTime : TimeProvider
         Volatile.Write(ref _now, end);
     }
 
-    /// <summary>Advances the clock in steps and waits after each until pending work has completed.</summary>
+    /// <summary>Advances the clock in steps, and waits before and after each until pending work has completed.</summary>
     /// <param name="span">Time to advance.</param>
     /// <param name="step">Length of a step; timers due in one step count as simultaneous.</param>
     public async Task AdvanceAsync(TimeSpan span, TimeSpan step)
     {
+        await SettleAsync();
         for (var passed = TimeSpan.Zero; passed < span; passed += step)
         {
             Advance(step < span - passed ? step : span - passed);
@@ -61,23 +56,11 @@ public sealed class VirtualTime : TimeProvider
     }
 
     /// <summary>
-    /// Waits until the thread pool seems idle, for a limited time. On a busy machine it can return while work is still running, so a test
-    /// that must not overtake that work calls <see cref="Advance"/> and awaits its own signals.
+    /// Waits until this process has nothing left to compute, so that the clock can move without overtaking that work. A thread that waits
+    /// for a core counts as working, so a busy machine only makes this slower. It waits for all threads, also those of tests that run in
+    /// parallel, but gives up when the process has used ten seconds of processor time without a rest.
     /// </summary>
-    public static async Task SettleAsync()
-    {
-        long began = System.GetTimestamp(), quietSince = began, completed = -1;
-        while (System.GetElapsedTime(began) < SettleLimit)
-        {
-            await Task.Yield();
-            // The yield above completes one item itself.
-            long seen = ThreadPool.CompletedWorkItemCount;
-            if (ThreadPool.PendingWorkItemCount > 0 || seen > completed + 1) quietSince = System.GetTimestamp();
-            else if (System.GetElapsedTime(quietSince) > QuietTime) return;
-            completed = seen;
-            Thread.SpinWait(200);
-        }
-    }
+    public static Task SettleAsync() => IdleProcess.WaitAsync();
 
     private bool Fire(long end)
     {

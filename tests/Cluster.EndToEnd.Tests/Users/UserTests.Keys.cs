@@ -59,18 +59,13 @@ public sealed partial class UserTests
 
         var starting = Second.StartDaemonAsync();
         string? first = null;
-        while (first is null && !starting.IsFaulted)
+
+        // A gateway that does not listen yet counts as missing.
+        await Eventually.HoldsAsync(Limit, async () =>
         {
-            try
-            {
-                first = await SendAsync(key, "GET", $"{Second.Rest}version");
-            }
-            catch (HttpRequestException)
-            {
-                // The gateway does not listen yet.
-                await Task.Delay(10);
-            }
-        }
+            first = starting.IsFaulted ? null : await SendAsync(key, "GET", $"{Second.Rest}version");
+            return null;
+        });
 
         await starting;
         Assert.StartsWith("401", first);

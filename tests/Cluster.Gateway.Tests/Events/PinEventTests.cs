@@ -52,8 +52,8 @@ public sealed class PinEventTests : IAsyncLifetime, IDisposable
         await stream.WriteAsync(Page("a", Put(First, 8)));
         await stream.WriteAsync(Page("b", new StateChange { Sequence = 9, Removed = Put(First, 9).Put }, Put(Second, 10)));
         await ExpectAsync("pin.added", Second);
-        while (!(await File.ReadAllTextAsync(Options.PositionPath, _timeout.Token)).StartsWith("10 ", StringComparison.Ordinal))
-            await Task.Delay(20, _timeout.Token);
+        await Eventually.HoldsAsync(
+            async () => (await File.ReadAllTextAsync(Options.PositionPath, _timeout.Token)).StartsWith("10 ", StringComparison.Ordinal));
         await StopAsync();
 
         // Another sidecar, so that no attempt of the stopped publisher arrives late.

@@ -27,10 +27,10 @@ public sealed class YamuxGoldenTests
     }
 
     [Fact]
-    public void Recorded_sessions_play_on_either_side() =>
-        Golden.ForEach(File.List("sessions"), s => s.Text("name")!, s =>
+    public Task Recorded_sessions_play_on_either_side() =>
+        Golden.ForEachAsync(File.List("sessions"), s => s.Text("name")!, async s =>
         {
-            foreach (string side in s.Text("real_side") is { } real ? [real] : (string[])["client", "server"]) PlayAsync(s, side).GetAwaiter().GetResult();
+            foreach (string side in s.Text("real_side") is { } real ? [real] : (string[])["client", "server"]) await PlayAsync(s, side);
         });
 
     private static async Task PlayAsync(JsonElement session, string side)
@@ -40,8 +40,8 @@ public sealed class YamuxGoldenTests
     }
 
     [Fact]
-    public void Idle_sessions_ping_and_end_when_recorded() =>
-        Golden.ForEach(File.List("idle").Where(i => i.Text("real_side") is not null), i => i.Text("name")!, i =>
+    public Task Idle_sessions_ping_and_end_when_recorded() =>
+        Golden.ForEachAsync(File.List("idle").Where(i => i.Text("real_side") is not null), i => i.Text("name")!, async i =>
         {
             string side = i.Text("real_side")!;
             var time = new VirtualTime();
@@ -52,16 +52,16 @@ public sealed class YamuxGoldenTests
             // Real clocks jitter by some milliseconds; ours does not. What falls together has no order between the two sides.
             foreach (var moment in i.List("frames").GroupBy(f => (f.GetProperty("ms").GetInt32() + 250) / 500 * 500))
             {
-                if (moment.Key > now) time.PassAsync(TimeSpan.FromMilliseconds(moment.Key - now), TimeSpan.FromMilliseconds(500)).GetAwaiter().GetResult();
+                if (moment.Key > now) await time.AdvanceAsync(TimeSpan.FromMilliseconds(moment.Key - now), TimeSpan.FromMilliseconds(500));
                 now = moment.Key;
                 foreach (var frame in moment.Where(f => f.Text("from") != side && f.Text("header_hex") is not null)) wire.Feed(frame.Hex("header_hex"));
                 var expected = moment.Where(f => f.Text("from") == side && f.Text("header_hex") is not null).Select(f => f.Text("header_hex")!).Order().ToList();
                 // The clock advances only after the session has processed all data.
-                Eventually.HoldsAsync(() => wire.Written.Length >= taken + 12 * expected.Count && (wire.IsDrained || session.Closed.IsCompleted), $"not all was sent at {now} ms").GetAwaiter().GetResult();
+                await Eventually.HoldsAsync(() => wire.Written.Length >= taken + 12 * expected.Count && (wire.IsDrained || session.Closed.IsCompleted), $"not all was sent at {now} ms");
                 var own = Enumerable.Range(0, expected.Count).Select(n => Golden.Hex(wire.Written.AsSpan(taken + 12 * n, 12))).Order();
                 Assert.Equal(expected, own);
                 taken += 12 * expected.Count;
-                if (moment.Any(f => f.Text("from") == side && f.TryGetProperty("close_connection", out _))) session.Closed.WaitAsync(TestHosts.Deadline()).GetAwaiter().GetResult();
+                if (moment.Any(f => f.Text("from") == side && f.TryGetProperty("close_connection", out _))) await session.Closed.WaitAsync(TestHosts.Deadline());
             }
             if (i.TryGetProperty("session_closed", out var closed)) Assert.Equal(closed.GetBoolean(), session.Closed.IsCompleted);
             session.Abort(new ConnectionClosedException("The test is over."));
@@ -70,13 +70,13 @@ public sealed class YamuxGoldenTests
     // go-yamux sends two pings at one moment (measurement and keep-alive) if the first was answered within microseconds; here one serves both. So
     // the times are compared, not the ids of the pings.
     [Fact]
-    public void Two_idle_sides_ping_and_answer_at_the_recorded_moments() =>
-        Golden.ForEach(File.List("idle").Where(i => i.Text("real_side") is null), i => i.Text("name")!, i =>
+    public Task Two_idle_sides_ping_and_answer_at_the_recorded_moments() =>
+        Golden.ForEachAsync(File.List("idle").Where(i => i.Text("real_side") is null), i => i.Text("name")!, async i =>
         {
-            foreach (string side in i.List("frames").Select(f => f.Text("from")!).Distinct().ToList()) PlayIdle(i, side);
+            foreach (string side in i.List("frames").Select(f => f.Text("from")!).Distinct().ToList()) await PlayIdleAsync(i, side);
         });
 
-    private static void PlayIdle(JsonElement i, string side)
+    private static async Task PlayIdleAsync(JsonElement i, string side)
     {
         var step = TimeSpan.FromMilliseconds(500);
         var time = new VirtualTime();
@@ -90,13 +90,13 @@ public sealed class YamuxGoldenTests
         int taken = 0;
         for (int now = 0; now <= end; now += 500)
         {
-            if (now > 0) time.PassAsync(step, step).GetAwaiter().GetResult();
+            if (now > 0) await time.AdvanceAsync(step, step);
             if (now == begin) session.Start();
             var theirs = frames[now].Where(f => f.Text("from") != side && IsSyn(f)).ToList();
             foreach (var frame in theirs) wire.Feed(frame.Hex("header_hex"));
             int due = answered.Count + (now < begin ? 0 : theirs.Count);
             bool pings = frames[now].Any(f => f.Text("from") == side && IsSyn(f));
-            Eventually.HoldsAsync(() => Take(now) && answered.Count >= due && (!pings || pinged.Contains(now)) && (now < begin || wire.IsDrained), $"[{side}] no ping or answer at {now} ms").GetAwaiter().GetResult();
+            await Eventually.HoldsAsync(() => Take(now) && answered.Count >= due && (!pings || pinged.Contains(now)) && (now < begin || wire.IsDrained), $"[{side}] no ping or answer at {now} ms");
         }
         var own = frames.SelectMany(g => g.Where(f => f.Text("from") == side).Select(f => (At: g.Key, Frame: f))).ToList();
         Assert.Equal(own.Where(f => IsSyn(f.Frame)).Select(f => f.At).Distinct().Order(), pinged);

@@ -33,13 +33,13 @@ public sealed class SimulatedHostsGossipTests
         await Task.WhenAll(Enumerable.Range(0, Hosts).Select(i => hosts[i].DialAsync(hosts[(i + 1) % Hosts].Address(), TestHosts.Deadline())));
         await Eventually.HoldsAsync(() => hosts.All(h => h.Connections.Count == 2 && h.Connections.All(c => c.Identified.IsCompleted)), "not all know each other");
         network.Conditions = new LinkConditions { Delay = TimeSpan.FromMilliseconds(20), Jitter = TimeSpan.FromMilliseconds(30), Loss = 0.05 };
-        for (int i = 0; i < 400 && !gossip.All(g => g.MeshOf(Topic).Count == 2); i++) await time.PassAsync(TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10));
+        for (int i = 0; i < 400 && !gossip.All(g => g.MeshOf(Topic).Count == 2); i++) await time.AdvanceAsync(TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10));
         Assert.All(gossip, g => Assert.Equal(2, g.MeshOf(Topic).Count));
         for (int i = 0; i < Hosts; i++) gossip[i].Publish(Topic, new[] { (byte)i });
         // Half around the ring are three links of 50 ms at most, with a few retransmissions of 200 ms.
-        await time.PassAsync(TimeSpan.FromSeconds(3), TimeSpan.FromMilliseconds(10));
+        await time.AdvanceAsync(TimeSpan.FromSeconds(3), TimeSpan.FromMilliseconds(10));
         // A busy machine may be behind its clock.
-        for (int i = 0; i < 400 && subscriptions.Any(s => s.Messages.Count < Hosts); i++) await time.PassAsync(TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10));
+        for (int i = 0; i < 400 && subscriptions.Any(s => s.Messages.Count < Hosts); i++) await time.AdvanceAsync(TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(10));
         foreach (var subscription in subscriptions)
         {
             List<byte> got = [];
