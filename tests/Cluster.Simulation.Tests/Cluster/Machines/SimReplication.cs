@@ -58,8 +58,17 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
     {
         var other = await TryReachAsync(peer, cancellationToken) ?? throw new IOException("the connection failed");
         List<byte[]> pages;
-        using (var snapshot = other.Consensus.State.CreateSnapshot())
+        try
+        {
+            using var snapshot = other.Consensus.State.CreateSnapshot();
             pages = [.. StateSource.ReadPages(new CrdtSnapshotReader(snapshot))];
+        }
+        catch (InvalidOperationException refusal)
+        {
+            // A peer that is merging a state itself resets the stream.
+            throw new IOException(refusal.Message, refusal);
+        }
+
         var verifier = new StateVerifier();
         foreach (var page in pages.TakeWhile(page => verifier.Accept(page)))
             await stage(verifier.Pages - 1, page);
