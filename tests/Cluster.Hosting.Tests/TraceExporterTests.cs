@@ -78,8 +78,15 @@ public sealed class TraceExporterTests
             receiver.Listen();
         var logger = new CapturingLogger();
         using var exporter = new TraceExporter(CreateOptions(receiver), logger, LogLevel.Warning);
-        Tracing.StartRequest("test", null)!.Dispose();
-        Assert.Contains("does not accept spans", await logger.ReadAsync(), StringComparison.Ordinal);
+        var line = logger.ReadAsync();
+
+        // On a busy machine the short timeout of a batch can pass before its request is sent, so the spans keep coming.
+        await Eventually.HoldsAsync(() =>
+        {
+            Tracing.StartRequest("test", null)!.Dispose();
+            return line.IsCompleted;
+        });
+        Assert.Contains("does not accept spans", await line, StringComparison.Ordinal);
     }
 
     [Theory]
