@@ -51,20 +51,16 @@ public sealed class ConnectorProcessTests
         Assert.Contains("expected /ip4/<address>/tcp/<port>", process.Log, StringComparison.Ordinal);
     }
 
-    private static async Task UntilAnsweredAsync(Func<Task> ask)
+    private static Task UntilAnsweredAsync(Func<Task> ask) => Eventually.HoldsAsync(Patience, async () =>
     {
-        using var patience = new CancellationTokenSource(Patience);
-        while (true)
+        try
         {
-            try
-            {
-                await ask();
-                return;
-            }
-            catch (RpcException failure) when (failure.StatusCode == StatusCode.Unavailable)
-            {
-                await Task.Delay(100, patience.Token);
-            }
+            await ask();
+            return null;
         }
-    }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.Unavailable)
+        {
+            return failure.Message;
+        }
+    });
 }

@@ -28,8 +28,7 @@ public sealed class ConsulAndDaprTests(ITestOutputHelper output)
         await using var report = limit.Token.Register(() => output.WriteLine(peer.Log));
 
         // Events begin with the first position, which the file keeps.
-        while (!File.Exists(Path.Combine(peer.Folder, "published-events")))
-            await Task.Delay(20, limit.Token);
+        await Eventually.HoldsAsync(() => File.Exists(Path.Combine(peer.Folder, "published-events")));
         var cid = InlineCids.Create(93, 0);
         using var answer = await peer.Http.PostAsync(new Uri($"pins/{cid}", UriKind.Relative), null, limit.Token);
         Assert.True(answer.IsSuccessStatusCode);

@@ -45,12 +45,11 @@ public sealed partial class ObservabilityTests
         Assert.DoesNotContain("\tDEBUG\tpintracker\t", peer.Log, StringComparison.Ordinal);
     }
 
-    private static async Task EventuallyPinnedAsync(PeerProcess peer, string cid)
+    private static Task EventuallyPinnedAsync(PeerProcess peer, string cid) => Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!(await peer.Http.GetStringAsync(new Uri($"pins/{cid}", UriKind.Relative), deadline.Token)).Contains("\"pinned\"", StringComparison.Ordinal))
-            await Task.Delay(50, deadline.Token);
-    }
+        var status = await peer.Http.GetStringAsync(new Uri($"pins/{cid}", UriKind.Relative));
+        return status.Contains("\"pinned\"", StringComparison.Ordinal) ? null : status;
+    });
 
     private static void AssertOneTrace(IReadOnlyCollection<ReceivedSpan> spans)
     {

@@ -92,13 +92,12 @@ public sealed class SettingTests : IAsyncLifetime
     /// <summary>Waits for the first metric with a name, which is published soon after the start.</summary>
     private async Task<JsonNode> GetMetricAsync(string name)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (true)
+        JsonArray metrics = [];
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
         {
-            var metrics = JsonNode.Parse(await _peer.Http.GetStringAsync(new Uri($"monitor/metrics/{name}", UriKind.Relative), deadline.Token))!.AsArray();
-            if (metrics.Count > 0)
-                return metrics[0]!;
-            await Task.Delay(50, deadline.Token); // REST offers no watch of metrics
-        }
+            metrics = JsonNode.Parse(await _peer.Http.GetStringAsync(new Uri($"monitor/metrics/{name}", UriKind.Relative)))!.AsArray();
+            return metrics.Count > 0 ? null : $"there is no metric {name}";
+        });
+        return metrics[0]!;
     }
 }

@@ -92,15 +92,10 @@ public sealed class SmokeTests : IAsyncLifetime
     private static JsonNode[] Lines(string text) =>
         [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
 
-    private async Task EventuallyAsync(string cid, string status)
+    private Task EventuallyAsync(string cid, string status) => Eventually.HoldsAsync(TimeSpan.FromMinutes(3), async () =>
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        while (true)
-        {
-            var info = JsonNode.Parse(await peer.Http.GetStringAsync(new Uri($"pins/{cid}", UriKind.Relative), deadline.Token))!;
-            var now = info["peer_map"]!.AsObject().Single().Value!["status"]!.GetValue<string>();
-            if (now == status) return;
-            await Task.Delay(50, deadline.Token); // REST offers no watch of a status
-        }
-    }
+        var info = JsonNode.Parse(await peer.Http.GetStringAsync(new Uri($"pins/{cid}", UriKind.Relative)))!;
+        var now = info["peer_map"]!.AsObject().Single().Value!["status"]!.GetValue<string>();
+        return now == status ? null : $"{cid} is {now}, not {status}";
+    });
 }

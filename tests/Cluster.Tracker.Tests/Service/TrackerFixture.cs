@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Grpc.Core;
@@ -135,23 +134,12 @@ internal sealed class TrackerFixture : IAsyncDisposable
     /// <summary>Waits for a status; fails after a timeout.</summary>
     public async Task<PinInfo> UntilAsync(Cid cid, TrackerStatus status)
     {
-        var info = await StatusAsync(cid, State.Sequence);
-        for (var begun = Stopwatch.GetTimestamp(); info.Status != status && Stopwatch.GetElapsedTime(begun) < Patience;)
-        {
-            await Task.Delay(20);
-            info = await StatusAsync(cid, State.Sequence);
-        }
-
-        Assert.Equal(status, info.Status);
+        var info = new PinInfo();
+        await Eventually.HoldsAsync(async () => (info = await StatusAsync(cid, State.Sequence)).Status == status, $"{cid} is {status}");
         return info;
     }
 
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        for (var begun = Stopwatch.GetTimestamp(); !condition() && Stopwatch.GetElapsedTime(begun) < Patience;)
-            await Task.Delay(20);
-        Assert.True(condition());
-    }
+    public static Task UntilAsync(Func<bool> condition) => Eventually.HoldsAsync(condition);
 
     /// <summary>Only to end a test that hangs: no machine is so slow.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
