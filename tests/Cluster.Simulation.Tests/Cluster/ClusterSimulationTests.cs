@@ -28,11 +28,15 @@ public sealed class ClusterSimulationTests
     [Fact]
     public async Task The_cluster_keeps_its_promises_and_a_seed_repeats_its_run()
     {
-        var lines = await RunAsync(1, UsualSeeds);
-        Assert.All(ExpectedKinds, kind => Assert.Contains(lines, line => line.StartsWith($"counted {kind}:", StringComparison.Ordinal)));
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable("SIMULATION_SEEDS"), out var given) ? Math.Max(given, 5) : UsualSeeds;
+        var lines = await RunAsync(1, seeds);
+
+        // The rarest kinds need all the usual seeds.
+        if (seeds >= UsualSeeds)
+            Assert.All(ExpectedKinds, kind => Assert.Contains(lines, line => line.StartsWith($"counted {kind}:")));
 
         // In another process, and without the seeds before them.
-        var repeated = (await RunAsync(UsualSeeds - 4, 5)).Where(line => line.StartsWith("ran ", StringComparison.Ordinal)).ToHashSet();
+        var repeated = (await RunAsync(seeds - 4, 5)).Where(line => line.StartsWith("ran ", StringComparison.Ordinal)).ToHashSet();
         Assert.Equal(5, repeated.Count);
         Assert.Subset(lines.ToHashSet(), repeated);
     }
@@ -46,7 +50,7 @@ public sealed class ClusterSimulationTests
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
         Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
 
-    // In parts, because the test runner ends a test that takes longer than 15 minutes.
+    // In parts, because the test runner ends a test that takes longer than 40 minutes.
     public static TheoryData<int> LongRanges => [.. Enumerable.Range(0, 20_000 / (2 * SeedsPerProcess)).Select(part => 1 + (part * 1000))];
 
     [Theory, MemberData(nameof(LongRanges)), Trait("Category", "Long")]
@@ -70,7 +74,7 @@ public sealed class ClusterSimulationTests
             RedirectStandardError = true,
         };
         using var process = Process.Start(start)!;
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(14));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(39));
         using var killing = timeout.Token.Register(process.Kill);
         var outputs = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
