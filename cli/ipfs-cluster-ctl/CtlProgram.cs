@@ -44,6 +44,7 @@ public static class CtlProgram
             ScrubCommand.Command,
             EventsCommand.Command,
             WebhookCommands.Group,
+            SiteCommands.Group, DenyCommands.Group,
             UserCommands.Group, KeyCommands.Group,
             new("commands", "Print every command, one a line")
             {

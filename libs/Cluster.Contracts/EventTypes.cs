@@ -41,13 +41,19 @@ public static class EventTypes
     /// <summary>The same for a request that was given up.</summary>
     public const string RequestFailed = "request.failed";
 
+    /// <summary>A version of a site has become live.</summary>
+    public const string SitePublished = "site.published";
+
+    /// <summary>A version of a site did not get its copies, or its content was unpinned.</summary>
+    public const string SiteFailed = "site.failed";
+
     /// <summary>Events are missing.</summary>
     public const string Reset = "reset";
 
     private static readonly string[] All =
     [
         PinAdded, PinRemoved, PinReplicated, PinFailed, PinDegraded, PinHealed, PeerAway, PeerBack, JobEnded,
-        RequestAdded, RequestRemoved, RequestFailed, Reset,
+        RequestAdded, RequestRemoved, RequestFailed, SitePublished, SiteFailed, Reset,
     ];
 
     /// <summary>Returns the types that names of types and groups select, also in lists with commas. No name selects all.</summary>

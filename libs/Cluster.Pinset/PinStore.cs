@@ -41,6 +41,7 @@ public sealed class PinStore
         Requests = new RequestState(this);
         Owners = new OwnerIndex(this);
         Lists = new ListIndex(this);
+        Sites = new SiteState(this);
         Runs = new RunHistory(database, totals.Sequence);
         Unpins = new UnpinProgress(database, Runs);
         History = new UnpinHistory(this);
@@ -76,6 +77,9 @@ public sealed class PinStore
 
     /// <summary>The index of the Pinning Service API's lists.</summary>
     public ListIndex Lists { get; }
+
+    /// <summary>The web sites, their versions and the denied CIDs.</summary>
+    public SiteState Sites { get; }
 
     /// <summary>The users and their keys.</summary>
     public AccessState Access { get; } = new();

@@ -11,7 +11,7 @@ public sealed partial class ConsensusFolderTests
 
     /// <summary>Each feature may use those before it, which keeps the features free of cycles.</summary>
     private static readonly string[] Order =
-        ["Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Figures", "Undo", "Events", "Users"];
+        ["Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Figures", "Undo", "Events", "Users", "Sites"];
 
     private static readonly Source[] Sources =
     [

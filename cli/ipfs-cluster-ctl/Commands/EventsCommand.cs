@@ -16,9 +16,9 @@ internal static class EventsCommand
         Description = """
             Prints each new event of the cluster until it is interrupted. The types are
             pin.added, pin.removed, pin.replicated, pin.failed, pin.degraded, pin.healed,
-            peer.away, peer.back and job.ended, and request.added, request.removed and
-            request.failed for the pins of other users. With --enc json each line is one
-            event, whose id is a cursor.
+            peer.away, peer.back, job.ended, site.published and site.failed, and
+            request.added, request.removed and request.failed for the pins of other users.
+            With --enc json each line is one event, whose id is a cursor.
 
             Example:
               ipfs-cluster-ctl events --type pin.failed,pin.degraded,peer

@@ -13,14 +13,16 @@ internal static class FolderWalk
 {
     /// <summary>Lists the entries. Keeps only the names of the open folders in memory, and needs no stack for deep ones.</summary>
     /// <exception cref="CommandException">An entry cannot be added; the message names it.</exception>
-    public static IEnumerable<FoundFile> List(string path, string name, bool hidden, Action<string>? onSkipped = null)
+    public static IEnumerable<FoundFile> List(
+        string path, string name, bool hidden, Action<string>? onSkipped = null, string? includedDotName = null)
     {
+        bool IsSkipped(string entry) => !hidden && entry.StartsWith('.') && entry != includedDotName;
         var root = new FoundFile(path, name, GetStatus(path));
         yield return root;
         if (root.Status.Kind != FileKind.Folder)
             yield break;
         var open = new Stack<(FoundFile Folder, IEnumerator<string> Names)>();
-        open.Push((root, GetNames(path, hidden, onSkipped)));
+        open.Push((root, GetNames(path, IsSkipped, onSkipped)));
         while (open.TryPeek(out var current))
         {
             if (!current.Names.MoveNext())
@@ -33,7 +35,7 @@ internal static class FolderWalk
             var found = new FoundFile(child, current.Folder.Name + "/" + current.Names.Current, GetStatus(child));
             yield return found;
             if (found.Status.Kind == FileKind.Folder)
-                open.Push((found, GetNames(child, hidden, onSkipped)));
+                open.Push((found, GetNames(child, IsSkipped, onSkipped)));
         }
     }
 
@@ -63,7 +65,7 @@ internal static class FolderWalk
     public static CommandException Unrecognized(string path, string kind) =>
         new(string.Empty, $"unrecognized file type for {path}: it is {kind}; files, directories and symbolic links can be added");
 
-    private static IEnumerator<string> GetNames(string folder, bool hidden, Action<string>? onSkipped)
+    private static IEnumerator<string> GetNames(string folder, Func<string, bool> isSkipped, Action<string>? onSkipped)
     {
         string[] names;
         try
@@ -78,9 +80,9 @@ internal static class FolderWalk
         for (var i = 0; i < names.Length; i++)
             names[i] = Path.GetFileName(names[i]);
         Array.Sort(names, CompareBytes);
-        foreach (var name in names.Where(name => !hidden && name.StartsWith('.')))
+        foreach (var name in names.Where(isSkipped))
             onSkipped?.Invoke(name);
-        return names.Where(name => hidden || !name.StartsWith('.')).GetEnumerator();
+        return names.Where(name => !isSkipped(name)).GetEnumerator();
     }
 
     /// <summary>Compares as the UTF-8 bytes do: characters beyond U+FFFF come last, although their UTF-16 code units do not.</summary>

@@ -21,6 +21,9 @@ internal sealed class UploadSources
     /// <summary>The local error that ended the upload; null without one. The request then fails, too, but does not tell why.</summary>
     public CommandException? Failure { get; private set; }
 
+    /// <summary>A name that starts with a dot and is uploaded even without <c>--hidden</c>; null if there is none.</summary>
+    public string? IncludedDotName { get; set; }
+
     /// <summary>The name of the only file, folder or URL; empty if there are several, or if it is a stream.</summary>
     public string SingleName => _sources is [{ IsStream: false } only] ? only.Name : string.Empty;
 
@@ -64,7 +67,7 @@ internal sealed class UploadSources
         try
         {
             return _sources.Where(source => source.Open is null)
-                .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden))
+                .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden, onSkipped: null, IncludedDotName))
                 .Sum(static file => file.Status.Kind == FileKind.Regular ? file.Status.Size : 0);
         }
         catch (CommandException)
@@ -84,7 +87,7 @@ internal sealed class UploadSources
                 continue;
             }
 
-            using var files = FolderWalk.List(source.Path, source.Name, _hidden, CountSkipped).GetEnumerator();
+            using var files = FolderWalk.List(source.Path, source.Name, _hidden, CountSkipped, IncludedDotName).GetEnumerator();
             while (Noting(files.MoveNext))
             {
                 cancel.ThrowIfCancellationRequested();

@@ -11,6 +11,7 @@ internal static class EventOutput
         message.EventTime.ToDateTime().ToString("u", CultureInfo.InvariantCulture),
         message.Type,
         message.Job,
+        message.Site.Length > 0 ? $"{message.Site} version {message.SiteVersion}" : "",
         message.Cid,
         message.Name,
         message.Change is "" or "new" ? "" : $"changed {message.Change}",

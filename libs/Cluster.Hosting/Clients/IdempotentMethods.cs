@@ -35,6 +35,8 @@ public static class IdempotentMethods
         .. Qualify(Internal + "GraceService/", "EndGrace"),
         .. Qualify(Internal + "UndoService/", "ListRemoved"),
         .. Qualify(Public + "UserService/", "GetCaller", "ListUsers", "UpdateUser", "ListKeys"),
+        .. Qualify(Public + "SiteService/", "ListSites", "GetSite", "ListSiteVersions", "GetSiteVersion"),
+        .. Qualify(Public + "DenialService/", "CreateDenial", "ListDenials"),
         .. Qualify(Public + "WebhookService/", "ListWebhooks"),
     ];
 

@@ -57,10 +57,10 @@ public sealed class RequestHistory(PinStore store)
         }
     }
 
-    /// <summary>Adds one removed request to a batch, unless it had failed or only kept a replaced version.</summary>
+    /// <summary>Adds one removed request to a batch, unless it had failed or only kept a replaced version or that of a site.</summary>
     internal void Add(WriteBatch batch, PinningRequest request, DateTimeOffset removedAt)
     {
-        if (store.Options.HistoryTtl <= TimeSpan.Zero || request.Failure.Length > 0 || PinningRequestId.IsEntry(request.Parent.Bytes))
+        if (store.Options.HistoryTtl <= TimeSpan.Zero || request.Failure.Length > 0 || SystemRecordKinds.IsRecord(request.Parent.Bytes))
             return;
         var key = BeginKey(request.Cid).AddId(request.Id).Span;
         var time = GetTimeKey(removedAt.UtcTicks);

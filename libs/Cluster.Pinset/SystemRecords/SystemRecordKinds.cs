@@ -12,6 +12,7 @@ public static class SystemRecordKinds
         new RequestKind(),
         new CachedRecordKind((byte)'k', ClusterJob.CidPrefix, static (store, records) => store.Jobs.Load(records)),
         new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records)),
+        new SiteKind(),
     ];
 
     /// <summary>Returns whether a CID is that of a system record.</summary>

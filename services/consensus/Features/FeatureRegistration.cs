@@ -8,6 +8,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Search;
+using Cluster.Consensus.Sites;
 using Cluster.Consensus.Space;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Undo;
@@ -52,5 +53,6 @@ public static class FeatureRegistration
         services.AddSpace(options);
         services.AddEvents(identity);
         services.AddUsers(identity, options);
+        services.AddSites(options);
     }
 }

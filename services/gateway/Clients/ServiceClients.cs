@@ -50,6 +50,8 @@ public sealed class ServiceClients
         Undo = new(WithCaller(channels, ServiceName.Consensus));
         Events = new(WithCaller(channels, ServiceName.Consensus));
         Webhooks = new(WithCaller(channels, ServiceName.Consensus));
+        Sites = new(WithCaller(channels, ServiceName.Consensus));
+        Denials = new(WithCaller(channels, ServiceName.Consensus));
         Access = new(WithCaller(channels, ServiceName.Consensus));
         Signing = new(WithCaller(channels, ServiceName.Consensus));
         Users = new(WithCaller(channels, ServiceName.Consensus));
@@ -98,6 +100,12 @@ public sealed class ServiceClients
 
     /// <summary>Client for the webhooks that consensus delivers to.</summary>
     public Contracts.Api.V1.WebhookService.WebhookServiceClient Webhooks { get; }
+
+    /// <summary>Client for web sites and their versions.</summary>
+    public Contracts.Api.V1.SiteService.SiteServiceClient Sites { get; }
+
+    /// <summary>Client for the denied CIDs.</summary>
+    public Contracts.Api.V1.DenialService.DenialServiceClient Denials { get; }
 
     /// <summary>Client for the keys that the APIs accept.</summary>
     public AccessService.AccessServiceClient Access { get; }

@@ -41,6 +41,8 @@ internal static class PublicApiRegistration
             new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
             new Events.WebhookApi(peer).Service,
+            new Sites.SiteApi(peer).Service,
+            new Sites.DenialApi(peer).Service,
             new Users.UserApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Pins.PinApi(peer).Service,

@@ -13,6 +13,7 @@ export async function callAll(call) {
   const cid = await callPins(call, each);
   await callRest(call, each, peer);
   await callCopies(call, each, cid, peer);
+  await callSites(call, each);
   await call('DeletePin', { cid, 'wait.timeout': '50s' });
   await call('StartMaintenance', { peer, duration: '60s' });
   await each('ListJobs ListPeers ListPeerNames');
@@ -67,6 +68,26 @@ async function callRest(call, each, peer) {
   await call('RestListMetrics', { name: 'ping' });
   await each('RestGetVersion RestListPeers RestCheckHealth RestGetGraph RestListAlerts RestGetBandwidth RestListMetricNames');
   await each('RestCreateToken RestCollectGarbage');
+}
+
+async function callSites(call, each) {
+  const name = 'docs';
+  const [{ cid }] = (await call('Add', { path: 'site/index.html', data: btoa('<h1>Docs</h1>') })).roots;
+  await call('CreateSite', { name, hosts: ['docs.example.org'] });
+  await call('UpdateSite', { name, keep: 3 });
+  const { id: version } = await call('PublishSite', { name, cid });
+  const waitUntilLive = async (id) => {
+    while ((await call('GetSiteVersion', { name, version: id, wait: true })).state === 'SITE_VERSION_STATE_WAITING');
+  };
+  await waitUntilLive(version);
+  await waitUntilLive((await call('RollBackSite', { name, version })).id);
+  await call('ListSites');
+  await each('GetSite ListSiteVersions', { name });
+  await call('DeleteSiteVersion', { name, version });
+  await call('CreateDenial', { cid, reason: 'ticket 17' });
+  await call('ListDenials');
+  await call('DeleteSite', { name });
+  await each('DeleteDenial DeletePin', { cid });
 }
 
 async function callEvents(call) {

@@ -134,7 +134,8 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
     /// <summary>Adds (1) or removes (-1) a request.</summary>
     private void WriteRows(PinningRequest request, int change, bool isNewContent)
     {
-        _usage[request.Owner] = GetUsage(request.Owner).Add(request.IsHidden ? 0 : change, 0, request.IsHidden ? change : 0);
+        var isReplaced = PinningRequestId.IsEntry(request.Parent.Bytes);
+        _usage[request.Owner] = GetUsage(request.Owner).Add(request.IsHidden ? 0 : change, 0, isReplaced ? change : 0);
         if (request.Failure.Length == 0)
             Charge(request, change, isNewContent);
         if (!request.ExpireAt.IsZero)

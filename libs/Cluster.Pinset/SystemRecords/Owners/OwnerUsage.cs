@@ -6,7 +6,7 @@ namespace Cluster.Pinset.SystemRecords;
 /// <summary>The part of a quota that a user takes, as far as the local peer knows the sizes.</summary>
 /// <param name="Pins">The number of the user's requests that are not hidden.</param>
 /// <param name="Bytes">The sum of the sizes of the distinct contents that the user's requests keep.</param>
-/// <param name="Hidden">The number of hidden requests, which keep replaced versions.</param>
+/// <param name="Hidden">The number of hidden requests that keep replaced versions.</param>
 public readonly record struct OwnerUsage(long Pins, long Bytes, long Hidden = 0)
 {
     public OwnerUsage Add(long pins, long bytes, long hidden = 0) => new(Pins + pins, Bytes + bytes, Hidden + hidden);
@@ -28,7 +28,7 @@ public readonly record struct OwnerUsage(long Pins, long Bytes, long Hidden = 0)
         BinaryPrimitives.WriteInt64LittleEndian(row, Pins);
         BinaryPrimitives.WriteInt64LittleEndian(row[8..], Bytes);
         BinaryPrimitives.WriteInt64LittleEndian(row[16..], Hidden);
-        if (Pins + Hidden == 0)
+        if (Pins + Hidden == 0 && Bytes <= 0)
             batch.Delete(OwnerKeys.GetUsage(generation, owner));
         else
             batch.Put(OwnerKeys.GetUsage(generation, owner), row);

@@ -38,6 +38,9 @@ public sealed class RequestWriter : ISystemRecordWriter
         _lists = store.Lists.CreateWriter(transaction.Batch);
     }
 
+    /// <summary>The requests that this transaction has written or removed.</summary>
+    internal IReadOnlyCollection<PinningRequestId> ChangedIds => _changes.Keys;
+
     private WriteBatch Batch => _transaction.Batch;
 
     /// <summary>

@@ -69,6 +69,8 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             return null;
         if (Owner is null)
             return message;
+        if (message.Site.Length > 0)
+            return message.Owner == Owner ? message : null;
         if (!message.Type.StartsWith("pin.", StringComparison.Ordinal))
             return null;
 

@@ -59,12 +59,21 @@ public sealed class OwnedPinPlanner
         return Plan(user, CreateRequest(owner, request.Id, pin, 0), pin, _state.Find(request.Cid), replaced, replaced, []);
     }
 
+    /// <summary>Plans a request that keeps content for a system record. It counts against the user's bytes, but not as a pin.</summary>
+    public PlannedWrite PlanHidden(string owner, PinningRequestId id, Pin requested, Cid parent)
+    {
+        var user = GetUser(owner);
+        var pin = Check(user, requested);
+        var write = Plan(user, CreateRequest(owner, id, pin, 0) with { Parent = parent }, pin, _state.Find(pin.Cid), null, null, []);
+        return write with { Charge = write.Charge! with { Growth = write.Charge.Growth with { Pins = 0 } } };
+    }
+
     /// <summary>Plans the removal of all requests of a user for a CID.</summary>
     public PlannedWrite PlanUnpin(string owner, Cid cid)
     {
         _planner.ThrowIfFollower();
         using var snapshot = _state.CreateSnapshot();
-        var pin = (cid.IsDefined ? snapshot.Owned.Find(owner, cid) : null) ?? throw NotFound();
+        var pin = (cid.IsDefined ? snapshot.Owned.Find(owner, cid) : null) ?? throw ExplainMissingPin(owner, cid);
         return new PlannedWrite(pin, RequestPlanner.PlanRemoval([.. snapshot.Owned.ListRequests(owner, cid)]));
     }
 
@@ -191,6 +200,15 @@ public sealed class OwnedPinPlanner
         }
 
         return pin with { Options = pin.Options with { Replication = wanted.WithDefaults(defaults) } };
+    }
+
+    private ClusterException ExplainMissingPin(string owner, Cid cid)
+    {
+        var sites = _state.Sites.Current;
+        var owned = sites.Sites.Where(site => site.Owner == owner);
+        return owned.FirstOrDefault(site => sites.GetVersions(site.Id).Any(version => version.Cid == cid)) is { } kept
+            ? new(ClusterErrorKind.FailedPrecondition, $"this CID is a version of the site {kept.Name}: remove it with 'sites drop'")
+            : NotFound();
     }
 
     private User GetUser(string name) => _state.Access.Current.Users.GetValueOrDefault(name) ?? throw Forbidden($"there is no user {name}");

@@ -60,7 +60,8 @@ internal sealed class QuotaGuard(PinStore state)
             }
 
             pending.Writes.Add(write);
-            pending.Requests[write.Request.Cid] = write.Request;
+            if (!write.Request.IsHidden)
+                pending.Requests[write.Request.Cid] = write.Request;
             pending.Sum = pending.Sum.Add(write.Growth.Pins, Math.Max(0, write.Growth.Bytes));
             _pending[user.Name] = pending;
         }

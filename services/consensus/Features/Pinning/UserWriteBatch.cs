@@ -33,6 +33,7 @@ public sealed class UserWriteBatch
             return;
         }
 
+        ThrowIfDenied(write.Pin.Cid, write.Operations);
         _quotas.Reserve(charge);
         (_charges ??= []).Add(charge);
         Stage(write.Pin.Cid, traceContext, write.Operations, scope.Author ?? charge.User.Name);
@@ -44,6 +45,7 @@ public sealed class UserWriteBatch
     {
         if (!scope.MayWritePinset && !OnlyRemovesRequests(operations))
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}only administrators write the pinset directly");
+        ThrowIfDenied(content, operations);
         Stage(content, traceContext, operations, scope.Author);
     }
 
@@ -69,6 +71,18 @@ public sealed class UserWriteBatch
         }
 
         return true;
+    }
+
+    /// <summary>Rejects a new claim on denied content. An administrator may still change its pin, and everybody may unpin.</summary>
+    private void ThrowIfDenied(Cid content, ReadOnlySpan<StateOperation> operations)
+    {
+        if (_consensus.State.Sites.Current.FindDenial(content) is null)
+            return;
+        foreach (var (kind, cid, _) in operations)
+        {
+            if (cid == content && (kind == StateOperationKind.Hold || (kind == StateOperationKind.Pin && !_consensus.State.Contains(cid))))
+                throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}an administrator has denied the CID {cid}");
+        }
     }
 
     private void Stage(Cid content, string? traceContext, ReadOnlySpan<StateOperation> operations, string? author)

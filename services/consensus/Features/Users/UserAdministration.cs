@@ -211,6 +211,8 @@ public sealed class UserAdministration(
         if (request is { Unpin: true, OpenApis: false } && owned > 0 && !Access.Users.ContainsKey(request.Name))
             return owned;
         var user = GetUser(request.Name);
+        if (consensus.State.Sites.Current.Sites.FirstOrDefault(each => each.Owner == user.Name) is { } site)
+            throw Rejected($"{user.Name} owns the site {site.Name}: change its owner with 'sites set', or remove it with 'sites rm'");
         if (owned > 0 && request is { Unpin: false, KeepPins: false })
             throw Rejected($"{user.Name} has {owned} pins: give --unpin to remove them (content that others pinned stays), or --keep-pins");
         if (!request.OpenApis)

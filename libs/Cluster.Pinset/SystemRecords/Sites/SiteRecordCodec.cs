@@ -1,0 +1,129 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Ipld;
+
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>Converts sites, their versions and denials to and from meta-pins. Each reader returns null for any other pin.</summary>
+public static class SiteRecordCodec
+{
+    private const byte SiteType = (byte)'s';
+    private const byte VersionType = (byte)'v';
+    private const byte DenialType = (byte)'d';
+    private const int KeyLength = 16;
+    private const long MaxMilliseconds = 253_402_300_799_999;
+
+    /// <summary>Start of every CID: version 1, raw, an identity hash of 29 bytes. A type and a key of 16 bytes follow.</summary>
+    internal static readonly byte[] CidPrefix = [1, 0x55, 0, 29, .. "cluster-site"u8];
+
+    public static Pin ToPin(this Site site) => Create(
+        site.RecordCid,
+        site.Name,
+        site.Created,
+        ("hosts", string.Join(' ', site.Hosts)),
+        ("owner", site.Owner),
+        ("keep", site.Keep),
+        ("min", site.Replication.Minimum),
+        ("max", site.Replication.Maximum),
+        ("ipns", site.HasIpns ? 1 : 0),
+        ("follow", site.Follow));
+
+    public static Pin ToPin(this SiteVersion version) => Create(
+        version.RecordCid,
+        "site version",
+        version.Created,
+        ("site", version.SiteId.ToString("N")),
+        ("number", version.Number),
+        ("cid", version.Cid.ToString()),
+        ("author", version.Author),
+        ("live", version.HadCopies ? 1 : 0),
+        ("restored", version.RestoredNumber));
+
+    public static Pin ToPin(this DeniedCid denial) => Create(
+        denial.RecordCid,
+        "denied CID",
+        denial.Created,
+        ("cid", denial.Cid.ToString()),
+        ("reason", denial.Reason),
+        ("author", denial.Author));
+
+    public static Site? ReadSite(Pin pin) =>
+        IsType(pin, SiteType) && pin.Options.Name.Length > 0 && ReadTime(pin) is { } since
+        && ReadNumber(pin, "keep", 1, int.MaxValue) is { } keep
+        && ReadNumber(pin, "min", -1, int.MaxValue) is { } minimum && ReadNumber(pin, "max", -1, int.MaxValue) is { } maximum
+            ? new Site(new Guid(pin.Cid.Bytes[^KeyLength..], bigEndian: true), pin.Options.Name, since)
+            {
+                Hosts = ReadText(pin, "hosts").Split(' ', StringSplitOptions.RemoveEmptyEntries),
+                Owner = ReadText(pin, "owner"),
+                Keep = (int)keep,
+                Replication = new((int)minimum, (int)maximum),
+                HasIpns = ReadText(pin, "ipns") == "1",
+                Follow = ReadText(pin, "follow"),
+            }
+            : null;
+
+    public static SiteVersion? ReadVersion(Pin pin) =>
+        IsType(pin, VersionType) && Guid.TryParseExact(ReadText(pin, "site"), "N", out var site)
+        && ReadNumber(pin, "number", 1, MaxMilliseconds) is { } number && Cid.TryParse(ReadText(pin, "cid"), out var cid, out _)
+        && PinningRequestId.FromBytes(pin.Cid.Bytes[^KeyLength..]) is var id && id.Microseconds / 1000 <= MaxMilliseconds
+            ? new SiteVersion(id, site, number, cid)
+            {
+                Author = ReadText(pin, "author"),
+                HadCopies = ReadText(pin, "live") == "1",
+                RestoredNumber = ReadNumber(pin, "restored", 0, MaxMilliseconds) ?? 0,
+            }
+            : null;
+
+    public static DeniedCid? ReadDenial(Pin pin) =>
+        IsType(pin, DenialType) && Cid.TryParse(ReadText(pin, "cid"), out var cid, out _) && GetDenialCid(cid) == pin.Cid
+        && ReadTime(pin) is { } since
+            ? new DeniedCid(cid, ReadText(pin, "reason"), ReadText(pin, "author"), since)
+            : null;
+
+    /// <summary>Returns whether a CID is that of a site's record.</summary>
+    public static bool IsSite(Cid cid) => IsType(cid, SiteType);
+
+    internal static Cid GetSiteCid(Guid id) => GetCid(SiteType, id.ToByteArray(bigEndian: true));
+
+    internal static Cid GetVersionCid(PinningRequestId id)
+    {
+        Span<byte> key = stackalloc byte[PinningRequestId.Size];
+        id.Write(key);
+        return GetCid(VersionType, key);
+    }
+
+    internal static Cid GetDenialCid(Cid denied) => GetCid(DenialType, SHA256.HashData(denied.Multihash.Bytes).AsSpan(0, KeyLength));
+
+    private static Cid GetCid(byte type, ReadOnlySpan<byte> key) => Cid.FromBytes([.. CidPrefix, type, .. key]);
+
+    private static bool IsType(Pin pin, byte type) => pin.Type == PinType.Meta && IsType(pin.Cid, type);
+
+    private static bool IsType(Cid cid, byte type) => cid.Bytes.StartsWith(CidPrefix) && cid.Bytes[CidPrefix.Length] == type;
+
+    private static string ReadText(Pin pin, string key) => pin.Options.Metadata?.GetValueOrDefault(key) ?? string.Empty;
+
+    private static long? ReadNumber(Pin pin, string key, long min, long max) =>
+        long.TryParse(ReadText(pin, key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+        && number >= min && number <= max ? number : null;
+
+    private static DateTimeOffset? ReadTime(Pin pin) =>
+        ReadNumber(pin, "since", 0, MaxMilliseconds) is { } milliseconds ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds) : null;
+
+    private static Pin Create(Cid cid, string name, DateTimeOffset created, params (string Key, IConvertible Value)[] fields) => new()
+    {
+        Cid = cid,
+        Type = PinType.Meta,
+        Allocations = [],
+        MaxDepth = PinDepth.Recursive,
+        Timestamp = GoTime.FromUnix(created.ToUnixTimeSeconds()),
+        Options = new PinOptions
+        {
+            Replication = ReplicationFactors.AllPeers,
+            Name = name,
+            Metadata = Metadata.From(fields.Append((Key: "since", Value: created.ToUnixTimeMilliseconds()))
+                .Select(field => KeyValuePair.Create(field.Key, field.Value.ToString(CultureInfo.InvariantCulture)))),
+        },
+    };
+}

@@ -1,0 +1,71 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
+using Cluster.Model.PinningService;
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Consensus.Sites;
+
+/// <summary>
+/// Drops the versions that <see cref="VersionRule.ListSurplus"/> names. Like expiry it needs the <see cref="IExpiryClock"/>, because a peer
+/// that is cut off may not know that the newer versions have failed, or that the site now keeps more. Not thread-safe.
+/// </summary>
+internal sealed class PruningWorker(
+    SiteStore sites, IConsensus consensus, IExpiryClock clock, MoveCoordinator coordinator, TimeProvider timeProvider) : IWorker
+{
+    private const int PageSize = 256;
+
+    /// <summary>The most versions of a site that get a grace period, so that a burst of publications does not fill the site.</summary>
+    private const int MaxInGrace = 20;
+
+    /// <summary>The time in which all gateways learn of a new version, while readers can still get the old one.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    /// <summary>The other peers wait longer than the coordinator of moves, which may be of a release that knows no sites.</summary>
+    private static readonly TimeSpan BystanderGrace = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan UnfinishedInterval = TimeSpan.FromMinutes(1);
+
+    private Dictionary<PinningRequestId, long> _surplusSince = [];
+    private Task _changed = Task.CompletedTask;
+
+    public string Name => "site-pruning";
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        var (catalog, timestamp) = (sites.Catalog, timeProvider.GetTimestamp());
+        _changed = catalog.WhenReplaced;
+        var surplus = ListSurplus(catalog, timeProvider.GetUtcNow()).ToList();
+        _surplusSince = surplus.ToDictionary(each => each.Version.Id, each => _surplusSince.GetValueOrDefault(each.Version.Id, timestamp));
+        if (surplus.Count == 0)
+        {
+            var hasUnfinished = catalog.Versions.Values.Any(static versions => versions.Any(static version => !version.HadCopies));
+            return (hasUnfinished ? Pace.IdleFor(UnfinishedInterval) : Pace.Idle).NotBefore(MinDelay);
+        }
+
+        var grace = await coordinator.IsLocalAsync(cancellationToken) ? Grace : BystanderGrace;
+        var due = surplus.Where(each => each.Index >= MaxInGrace || timeProvider.GetElapsedTime(_surplusSince[each.Version.Id]) >= grace)
+            .Take(PageSize).Select(static each => each.Version.Id).ToHashSet();
+        if (due.Count == 0)
+            return Pace.IdleFor(RetryDelay).NotBefore(MinDelay);
+
+        await consensus.StateMergedAsync(cancellationToken);
+        if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } agreed)
+            return Pace.After(RetryDelay);
+        var now = DateTimeOffset.FromUnixTimeSeconds(agreed.UnixSeconds);
+        await sites.MaintainAsync(merged => SiteStore.PlanRemoval([.. ListStillDue(merged)]), cancellationToken);
+        return Pace.IdleFor(RetryDelay).NotBefore(MinDelay);
+
+        IEnumerable<SiteVersion> ListStillDue(SiteCatalog merged) =>
+            ListSurplus(merged, now).Select(static each => each.Version).Where(version => due.Contains(version.Id));
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
+
+    /// <summary>Returns the surplus versions of all sites, each with its place among those of its site.</summary>
+    private static IEnumerable<(int Index, SiteVersion Version)> ListSurplus(SiteCatalog catalog, DateTimeOffset now) =>
+        catalog.Versions.SelectMany(site => VersionRule.ListSurplus(catalog.FindById(site.Key), site.Value, now).Index());
+}

@@ -1,0 +1,24 @@
+using Cluster.Consensus.Serving;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+
+namespace Cluster.Consensus.Sites;
+
+/// <summary>Tells the content gateway what a name leads to and what is denied. It reads only memory. Thread-safe.</summary>
+internal sealed class ServedSites(PinStore state, ISiteNames? names = null) : IServedNames, IDenials
+{
+    public bool IsEmpty => Catalog.Denials.IsEmpty;
+
+    private SiteCatalog Catalog => state.Sites.Current;
+
+    public ServedSite? FindByHost(string host) => Describe(Catalog.FindByHost(host));
+
+    public ServedSite? FindByName(string name) => Describe(Catalog.FindByName(name));
+
+    public ServedSite? FindByIpnsName(string name) => Describe(Catalog.FindByHost(name) ?? names?.FindSite(name));
+
+    public bool IsDenied(Cid cid) => Catalog.FindDenial(cid) is not null;
+
+    private ServedSite? Describe(Site? site) => site is null ? null : new(site.Name, Catalog.GetServed(site.Id)?.Cid);
+}

@@ -1,0 +1,94 @@
+using Cluster.Consensus.Replication;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Workers;
+using Grpc.Core;
+using Ipld;
+using Records = Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Consensus.Sites;
+
+/// <summary>The contract <c>ipfscluster.api.v1.SiteService</c>. The gateway checks the caller's role and relays it.</summary>
+internal sealed class SiteApiService(
+    SiteStore sites, SiteAdministration administration, SitePublisher publisher, SiteMapper mapper, VersionCopies copies,
+    IConsensus consensus, TimeProvider timeProvider) : SiteService.SiteServiceBase
+{
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
+
+    public override async Task<Site> CreateSite(CreateSiteRequest request, ServerCallContext context) =>
+        Describe(await administration.CreateAsync(context.GetScope(), request, context.CancellationToken));
+
+    public override async Task<ListSitesResponse> ListSites(ListSitesRequest request, ServerCallContext context)
+    {
+        await consensus.SynchronizeAsync(context.CancellationToken);
+        var (catalog, scope) = (sites.Catalog, context.GetScope());
+        var visible = catalog.Sites.Where(site => SiteStore.IsVisible(scope, site)).OrderBy(site => site.Name, StringComparer.Ordinal);
+        return new() { Sites = { visible.Select(site => mapper.ToMessage(catalog, site)) } };
+    }
+
+    public override async Task<Site> GetSite(GetSiteRequest request, ServerCallContext context) =>
+        Describe(await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken));
+
+    public override async Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context) =>
+        Describe(await administration.UpdateAsync(context.GetScope(), request, context.CancellationToken));
+
+    public override async Task<DeleteSiteResponse> DeleteSite(DeleteSiteRequest request, ServerCallContext context) =>
+        new() { RemovedVersions = await administration.DeleteAsync(context.GetScope(), request.Name, context.CancellationToken) };
+
+    public override async Task<SiteVersion> PublishSite(PublishSiteRequest request, ServerCallContext context)
+    {
+        var cid = ParseCid(request.Cid);
+        return Describe(await publisher.PublishAsync(context.GetScope(), request.Name, cid, request.EndUpload, context.CancellationToken));
+    }
+
+    public override async Task<SiteVersion> RollBackSite(RollBackSiteRequest request, ServerCallContext context) =>
+        Describe(await publisher.RollBackAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken));
+
+    public override async Task<ListSiteVersionsResponse> ListSiteVersions(ListSiteVersionsRequest request, ServerCallContext context)
+    {
+        var site = await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken);
+        var catalog = sites.Catalog;
+        return new() { Versions = { catalog.GetVersions(site.Id).Select(version => mapper.ToMessage(catalog, version)) } };
+    }
+
+    public override async Task<SiteVersion> GetSiteVersion(GetSiteVersionRequest request, ServerCallContext context)
+    {
+        var site = await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken);
+
+        // Behind a load balancer, the version may have been published through another peer a moment ago.
+        if (VersionRule.Find(sites.Catalog.GetVersions(site.Id), request.Version) is null)
+            await sites.CatchUpAsync(context.CancellationToken);
+        if (request.Wait)
+            await WaitAsync(site, request.Version, context.CancellationToken);
+        var version = publisher.GetVersion(site, request.Version);
+        var message = Describe(version);
+        if (message.State == SiteVersionState.Waiting && await copies.CountAsync([version], context.CancellationToken) is [var progress])
+            message.Reason = $"{progress.Good} of {progress.Needed} copies" + (progress.Error is { } error ? $": {error}" : string.Empty);
+        return message;
+    }
+
+    public override async Task<SiteVersion> DeleteSiteVersion(DeleteSiteVersionRequest request, ServerCallContext context) =>
+        Describe(await publisher.DeleteAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken));
+
+    /// <exception cref="ClusterException">The text is no CID.</exception>
+    internal static Cid ParseCid(string text) => Cid.TryParse(text, out var cid, out _)
+        ? cid
+        : throw new ClusterException(ClusterErrorKind.InvalidArgument, $"\"{SiteSettingsRule.Shorten(text)}\" is not a CID");
+
+    private Site Describe(Records.Site site) => mapper.ToMessage(sites.Catalog, site);
+
+    private SiteVersion Describe(Records.SiteVersion version) => mapper.ToMessage(sites.Catalog, version);
+
+    private async Task WaitAsync(Records.Site site, string version, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(WaitTimeout, timeProvider, cancellationToken);
+        try
+        {
+            for (var now = sites.Catalog; VersionRule.Find(now.GetVersions(site.Id), version) is { IsWaiting: true }; now = sites.Catalog)
+                await now.WhenReplaced.WaitAsync(deadline.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The caller gets the version as it is, and may ask again.
+        }
+    }
+}

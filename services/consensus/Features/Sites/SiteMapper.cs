@@ -1,0 +1,52 @@
+using Cluster.Pinset.SystemRecords;
+using Google.Protobuf.WellKnownTypes;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Consensus.Sites;
+
+/// <summary>Turns sites and versions into the messages of the public API.</summary>
+internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames? names = null)
+{
+    public Api.Site ToMessage(SiteCatalog catalog, Site site)
+    {
+        var versions = catalog.GetVersions(site.Id);
+        return new()
+        {
+            Name = site.Name,
+            Id = site.Id.ToString("N"),
+            Hosts = { site.Hosts },
+            Owner = site.Owner,
+            Keep = site.Keep,
+            ReplicationMin = site.Replication.Minimum,
+            ReplicationMax = site.Replication.Maximum,
+            Ipns = site.HasIpns,
+            Follow = site.Follow,
+            CreateTime = site.Created.ToTimestamp(),
+            Served = catalog.GetServed(site.Id) is { } served ? ToMessage(catalog, served) : null,
+            Latest = versions is [var latest, ..] ? ToMessage(catalog, latest) : null,
+            VersionCount = versions.Length,
+            IpnsName = names?.GetIpnsName(site) ?? string.Empty,
+            NameStatus = names?.GetStatus(site) ?? string.Empty,
+            Conflicts = { SiteSettingsRule.ListConflicts(catalog, site) },
+        };
+    }
+
+    public Api.SiteVersion ToMessage(SiteCatalog catalog, SiteVersion version)
+    {
+        var failure = VersionRule.GetFailure(version, timeProvider.GetUtcNow());
+        return new()
+        {
+            Number = version.Number,
+            Id = version.Id.ToString(),
+            Cid = version.Cid.ToString(),
+            State = failure is not null ? Api.SiteVersionState.Failed
+                : version.IsLive ? Api.SiteVersionState.Live
+                : Api.SiteVersionState.Waiting,
+            Served = version.IsLive && catalog.GetServed(version.SiteId)?.Id == version.Id,
+            Reason = failure ?? string.Empty,
+            Author = version.Author,
+            CreateTime = version.Created.ToTimestamp(),
+            RestoredNumber = version.RestoredNumber,
+        };
+    }
+}

@@ -1,0 +1,101 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Consensus.Sites;
+
+/// <summary>Finds the sites that a caller may see, and lets one change at a time read and write their records. Thread-safe.</summary>
+internal sealed class SiteStore(IConsensus consensus, PinOperations pins, PinPlanner planner, TimeProvider timeProvider) : IDisposable
+{
+    /// <summary>A peer that is cut off goes on with the records that it has.</summary>
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly SemaphoreSlim _lock = new(1);
+
+    public SiteCatalog Catalog => consensus.State.Sites.Current;
+
+    public static bool IsVisible(PinScope scope, Site site) => scope.Owner is null || scope.Owner == site.Owner;
+
+    /// <summary>Plans the removal of versions with their requests, and of the contents that nothing else keeps.</summary>
+    public static StateOperation[] PlanRemoval(IReadOnlyList<SiteVersion> versions) =>
+    [
+        .. versions.Select(static version => StateOperation.Remove(version.RecordCid)),
+        .. versions.Select(static version => StateOperation.Remove(version.Id.ToEntryCid())),
+        .. versions.Select(static version => version.Cid).Distinct().Select(StateOperation.Settle),
+    ];
+
+    /// <summary>Returns the site with a name or an ID. Another user's site looks like one that does not exist.</summary>
+    /// <exception cref="ClusterException">There is no such site.</exception>
+    public Site Get(PinScope scope, string name) => Find(scope, name) ?? throw new ClusterException(
+        ClusterErrorKind.NotFound,
+        scope.Owner is { } owner
+            ? $"{owner} owns no site named {SiteSettingsRule.Shorten(name)}: see 'sites ls'"
+            : $"there is no site named {SiteSettingsRule.Shorten(name)}: see 'sites ls' and 'sites add'");
+
+    /// <summary>Returns a site as <see cref="Get"/> does, also if it was added through another peer a moment ago.</summary>
+    public async Task<Site> GetAsync(PinScope scope, string name, CancellationToken cancellationToken)
+    {
+        if (!await consensus.SynchronizeAsync(cancellationToken) && Find(scope, name) is null)
+            await CatchUpAsync(cancellationToken);
+        return Get(scope, name);
+    }
+
+    /// <summary>Runs a client's change, after the peer has fetched the changes that the other peers have acknowledged.</summary>
+    public async Task<T> ChangeAsync<T>(Func<Task<T>> change, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        await CatchUpAsync(cancellationToken);
+        await _lock.WaitAsync(cancellationToken);
+        try
+        {
+            return await change();
+        }
+        finally
+        {
+            _lock.Release();
+        }
+    }
+
+    /// <summary>Commits the operations that a worker plans from the current catalog.</summary>
+    public async Task MaintainAsync(Func<SiteCatalog, StateOperation[]> plan, CancellationToken cancellationToken)
+    {
+        await _lock.WaitAsync(cancellationToken);
+        try
+        {
+            if (plan(Catalog) is [_, ..] operations)
+                await WriteAsync(PinScope.All, operations);
+        }
+        finally
+        {
+            _lock.Release();
+        }
+    }
+
+    /// <summary>Commits within a change. It cannot be cancelled, because the next change must see its result.</summary>
+    public async Task WriteAsync(PinScope scope, params StateOperation[] operations) =>
+        await pins.WriteAsync(scope, operations[0].Cid, operations, CancellationToken.None);
+
+    /// <summary>Fetches the changes of the other peers, as far as that is possible in a short time.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(CatchUpTimeout, timeProvider, cancellationToken);
+        try
+        {
+            await consensus.CatchUpWithPeersAsync(deadline.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The records are made for concurrent changes, so the caller can go on with the local ones.
+        }
+    }
+
+    public void Dispose() => _lock.Dispose();
+
+    private Site? Find(PinScope scope, string name)
+    {
+        var catalog = Catalog;
+        var site = (Guid.TryParseExact(name, "N", out var id) ? catalog.FindById(id) : null) ?? catalog.FindByName(name);
+        return site is not null && IsVisible(scope, site) ? site : null;
+    }
+}

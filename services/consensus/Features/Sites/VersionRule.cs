@@ -1,0 +1,77 @@
+using System.Globalization;
+using Cluster.Consensus.Census;
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+
+namespace Cluster.Consensus.Sites;
+
+/// <summary>
+/// Decides how versions are numbered, when they become live and when they are dropped. It does no I/O. Every list of versions has the
+/// highest number first.
+/// </summary>
+internal static class VersionRule
+{
+    public const int MaxVersions = 100;
+
+    /// <summary>The time after which a version no longer becomes live.</summary>
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromDays(1);
+
+    /// <summary>
+    /// The time after which a version that never became live is dropped. The hour between the two lets every peer learn of a version that
+    /// became live at the last moment. Otherwise one peer could drop it while another drops its predecessor.
+    /// </summary>
+    public static readonly TimeSpan UnfinishedTtl = WaitTimeout + TimeSpan.FromHours(1);
+
+    public static long GetNextNumber(IReadOnlyList<SiteVersion> versions, DateTimeOffset now) =>
+        Math.Max(now.ToUnixTimeMilliseconds(), versions.Count > 0 ? versions[0].Number + 1 : 1);
+
+    /// <summary>Returns why a version has failed; null if it is live or may still become so.</summary>
+    public static string? GetFailure(SiteVersion version, DateTimeOffset now) => version.Failure
+        ?? (version.IsWaiting && now - version.Created >= WaitTimeout ? "the content did not get its copies within a day" : null);
+
+    /// <summary>Returns the version with a number or an ID; null if there is none.</summary>
+    public static SiteVersion? Find(IReadOnlyList<SiteVersion> versions, string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? versions.FirstOrDefault(version => version.Number == number)
+            : versions.FirstOrDefault(version => version.Id.ToString() == text);
+
+    /// <summary>Returns the newest live version whose content is not that of the served one; null if there is none.</summary>
+    public static SiteVersion? FindPrevious(IReadOnlyList<SiteVersion> versions)
+    {
+        SiteVersion[] live = [.. versions.Where(static version => version.IsLive)];
+        return live.FirstOrDefault(version => version.Cid != live[0].Cid);
+    }
+
+    /// <summary>
+    /// Returns the versions that a site no longer needs, the highest number first. The served version is never among them, because no
+    /// live version is above it.
+    /// </summary>
+    /// <param name="site">The site; null if it was removed while these versions were published through another peer.</param>
+    /// <param name="versions">Its versions.</param>
+    /// <param name="now">The current time.</param>
+    public static IEnumerable<SiteVersion> ListSurplus(Site? site, IReadOnlyList<SiteVersion> versions, DateTimeOffset now)
+    {
+        var liveAbove = 0;
+        foreach (var version in versions)
+        {
+            if (site is null || liveAbove >= site.Keep || (!version.HadCopies && now - version.Created >= UnfinishedTtl))
+                yield return version;
+            liveAbove += version.IsLive ? 1 : 0;
+        }
+    }
+
+    /// <summary>Returns the good copies of a version's content and the number that it needs to become live.</summary>
+    /// <remarks>
+    /// Gateways read only from trusted peers, so one of the copies must be on such a peer. With the factor -1 the version waits for all
+    /// trusted peers that are up, so that neither a slow follower nor a dead machine blocks publishing.
+    /// </remarks>
+    public static (int Good, int Needed) CountCopies(ReplicationFactors factors, PinCensus counted, Func<PeerId, bool> isTrusted)
+    {
+        PeerCopy[] trusted = [.. counted.Copies.Where(copy => isTrusted(copy.Peer) && copy.State != CopyState.Absent)];
+        var good = trusted.Count(static copy => copy.State is CopyState.Good or CopyState.Retained);
+        return factors.IsAllPeers
+            ? (good, Math.Max(1, trusted.Length))
+            : (good > 0 ? counted.Count.Good : 0, Math.Max(1, factors.Minimum));
+    }
+}

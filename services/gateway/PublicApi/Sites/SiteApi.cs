@@ -1,0 +1,57 @@
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi.Sites;
+
+/// <summary>Relays <c>SiteService</c> to consensus, which confines a user with the role <c>pin</c> to the sites that it owns.</summary>
+internal sealed class SiteApi(ServiceClients peer) : SiteService.SiteServiceBase
+{
+    public ApiService Service => new(SiteService.Descriptor, binder => SiteService.BindService(binder, this), new()
+    {
+        [nameof(CreateSite)] = Permission.Admin,
+        [nameof(ListSites)] = Permission.ReadOwnPins,
+        [nameof(GetSite)] = Permission.ReadOwnPins,
+        [nameof(UpdateSite)] = Permission.Admin,
+        [nameof(DeleteSite)] = Permission.Admin,
+        [nameof(PublishSite)] = Permission.WritePins,
+        [nameof(RollBackSite)] = Permission.WritePins,
+        [nameof(ListSiteVersions)] = Permission.ReadOwnPins,
+        [nameof(GetSiteVersion)] = Permission.ReadOwnPins,
+        [nameof(DeleteSiteVersion)] = Permission.WritePins,
+    });
+
+    public override Task<Site> CreateSite(CreateSiteRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.CreateSiteAsync(request, options), context);
+
+    public override Task<ListSitesResponse> ListSites(ListSitesRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.ListSitesAsync(request, options), context);
+
+    public override Task<Site> GetSite(GetSiteRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.GetSiteAsync(request, options), context);
+
+    public override Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.UpdateSiteAsync(request, options), context);
+
+    public override Task<DeleteSiteResponse> DeleteSite(DeleteSiteRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.DeleteSiteAsync(request, options), context);
+
+    public override Task<SiteVersion> PublishSite(PublishSiteRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.PublishSiteAsync(request, options), context);
+
+    public override Task<SiteVersion> RollBackSite(RollBackSiteRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.RollBackSiteAsync(request, options), context);
+
+    public override Task<ListSiteVersionsResponse> ListSiteVersions(ListSiteVersionsRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.ListSiteVersionsAsync(request, options), context);
+
+    public override Task<SiteVersion> GetSiteVersion(GetSiteVersionRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.GetSiteVersionAsync(request, options), context);
+
+    public override Task<SiteVersion> DeleteSiteVersion(DeleteSiteVersionRequest request, ServerCallContext context) =>
+        RelayAsync(options => peer.Sites.DeleteSiteVersionAsync(request, options), context);
+
+    private Task<T> RelayAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> send, ServerCallContext context) =>
+        peer.UnaryAsync(context.Method, send, ServiceClients.CallDeadline, context.CancellationToken);
+}
