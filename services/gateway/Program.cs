@@ -19,6 +19,8 @@ public static class Program
         service.Services.AddHostedService(provider => provider.GetRequiredService<RestApiHostedService>());
         service.Services.AddHostedService<IpfsProxyHostedService>();
         service.Services.AddHostedService<PinningServiceHostedService>();
+        if (service.Configuration.RunsContentApi)
+            service.Services.AddHostedService<ContentHostedService>();
         PinEventRegistration.Add(service);
         if (service.Configuration.RunsRestApi)
         {

@@ -9,6 +9,20 @@ public sealed class SettingEffectsTests
     /// <summary>Every key of <c>service.json</c>. A new key needs a row here.</summary>
     private const string Table = """
         allocator.balanced.allocate_by                       effect
+        api.content.domain                                   effect
+        api.content.idle_timeout                             effect
+        api.content.ipfs_gateway_multiaddress                effect
+        api.content.listen_multiaddress                      effect
+        api.content.log_file                                 effect
+        api.content.max_header_bytes                         effect
+        api.content.names_secret_file                        effect
+        api.content.peer_gateways                            effect
+        api.content.public_url                               effect
+        api.content.read_header_timeout                      effect
+        api.content.serve                                    effect
+        api.content.ssl_cert_file                            effect
+        api.content.ssl_key_file                             effect
+        api.content.write_timeout                            effect
         api.ipfsproxy.extract_headers_extra                  effect
         api.ipfsproxy.extract_headers_path                   effect
         api.ipfsproxy.extract_headers_ttl                    effect

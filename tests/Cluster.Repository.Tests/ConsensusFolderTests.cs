@@ -11,7 +11,9 @@ public sealed partial class ConsensusFolderTests
 
     /// <summary>Each feature may use those before it, which keeps the features free of cycles.</summary>
     private static readonly string[] Order =
-        ["Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Figures", "Undo", "Events", "Users", "Sites"];
+    [
+        "Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Figures", "Undo", "Events", "Users", "Serving", "Sites",
+    ];
 
     private static readonly Source[] Sources =
     [

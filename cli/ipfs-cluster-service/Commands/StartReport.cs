@@ -20,7 +20,9 @@ internal static class StartReport
         var rest = configuration.RestApi;
         var api = configuration.RunsRestApi ? rest.HttpListenAddresses.Select(ToLocal).FirstOrDefault() : null;
         var scheme = rest.SslCertFile.Length > 0 ? "https" : "http";
-        var gateway = rest.Console.Gateways is [var first, ..] ? first : variables.GetValueOrDefault("CLUSTER_RESTAPI_CONSOLE_GATEWAYS");
+        var gateway = configuration.GetLinkGateways(Environment.MachineName) is [var first, ..]
+            ? first
+            : variables.GetValueOrDefault("CLUSTER_RESTAPI_CONSOLE_GATEWAYS");
         var host = api is null || api.ToString() == DefaultApi ? "" : $" --host {api}";
         var console = rest.Console.Enabled && api is not null && api.TryGetTcpEndPoint(out var at) ? $"{scheme}://{at}/console" : null;
         (string Label, string? Value)[] rows =

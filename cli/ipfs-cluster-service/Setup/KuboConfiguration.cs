@@ -79,7 +79,7 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
             resolvers.Remove(domain);
     }
 
-    /// <summary>Sets the addresses that the peer's settings name, and keeps a local repository from asking routers.</summary>
+    /// <summary>Applies the peer's settings, and keeps a local repository from asking routers.</summary>
     public void Apply(ClusterConfiguration configuration)
     {
         if (IsLocal && Get("Routing.Type") is null)
@@ -90,6 +90,12 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
             Set("Addresses.Gateway", gateway.ToString());
         if (configuration.Kubo.SwarmPort is > 0 and var port)
             SetTexts("Addresses.Swarm", GetTexts("Addresses.Swarm").Select(text => Port().Replace(text, Invariant($"{port}"))));
+        if (!configuration.RunsContentApi)
+            return;
+
+        // Readers must cause no fetch, and must not get a damaged block as if it were good.
+        Set("Gateway.NoFetch", true);
+        Set("Datastore.HashOnRead", true);
     }
 
     public override string ToString() => _root.ToString();

@@ -55,7 +55,7 @@ internal sealed class KuboSetup(
             notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
             serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
             serviceEnvironment["CLUSTER_IPFSPROXY_NODEMULTIADDRESS"] = configuration.IpfsHttp.NodeAddress.ToString();
-            if (configuration.RestApi.Console.Gateways.Count == 0 && FindGatewayUrl(kubo) is { } gateway)
+            if (configuration.GetLinkGateways(Environment.MachineName).Count == 0 && FindGatewayUrl(kubo) is { } gateway)
                 serviceEnvironment["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"] = gateway;
             return new(binary, CreateEnvironment(network), api)
             {

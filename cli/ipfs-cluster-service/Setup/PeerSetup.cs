@@ -88,6 +88,19 @@ internal sealed class PeerSetup(
         },
     };
 
+    /// <summary>Turns the content gateway on. Its port is four above the REST API's, so that peers on one machine do not collide.</summary>
+    private static ClusterConfiguration AddContentApi(ClusterConfiguration configuration)
+    {
+        if (configuration.RunsContentApi || configuration.RestApi.HttpListenAddresses is not [var rest, ..]
+            || !rest.TryGetTcpEndPoint(out var at) || at.Port is 0 or > ushort.MaxValue - 4)
+        {
+            return configuration.WithContentApi();
+        }
+
+        var address = Multiaddr.Parse(FormattableString.Invariant($"/ip4/127.0.0.1/tcp/{at.Port + 4}"));
+        return configuration.WithContentApi() with { ContentApi = configuration.ContentApi with { ListenAddresses = [address] } };
+    }
+
     private bool HasRun(ClusterConfiguration configuration) =>
         Directory.Exists(DatabaseFolder.Get(folder.Root, configuration, "tracker")) || Directory.Exists(configuration.DefaultDataPath);
 
@@ -138,7 +151,7 @@ internal sealed class PeerSetup(
         var replicas = options.WithIpfs ? configuration.Replicas with { GcInterval = day, UnpinGrace = day } : configuration.Replicas;
         configuration = configuration with { Cluster = cluster, IpfsHttp = connector, Replicas = replicas };
         configuration = InitCommand.ApplyEnvironment(configuration, context);
-        return !options.WithIpfs ? configuration : configuration with
+        return !options.WithIpfs ? configuration : AddContentApi(configuration) with
         {
             Kubo = configuration.Kubo with { Network = network },
             IpfsProxy = configuration.IpfsProxy with { NodeAddress = configuration.IpfsHttp.NodeAddress },

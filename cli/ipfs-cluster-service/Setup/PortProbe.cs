@@ -13,6 +13,7 @@ internal static class PortProbe
     [
         .. Check(configuration.Cluster.ListenAddresses, "cluster.listen_multiaddress"),
         .. Findings.GetApis(configuration).SelectMany(static api => Check(api.Addresses, "the address of " + api.Name)),
+        .. Check(configuration.RunsContentApi ? configuration.ContentApi.ListenAddresses : [], "api.content.listen_multiaddress"),
     ];
 
     public static IEnumerable<Finding> Check(KuboConfiguration kubo) =>

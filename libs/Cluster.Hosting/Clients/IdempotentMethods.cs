@@ -19,6 +19,7 @@ public static class IdempotentMethods
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
         .. Qualify(Internal, "SetupService", "SigningService", "SizeService", "State", "Tracker"),
         .. Qualify(Internal, "IpnsService", "RoutingService"),
+        .. Qualify(Internal, "ServingService", "TunnelService"),
         .. Qualify(Public, "EventService"),
     ];
 

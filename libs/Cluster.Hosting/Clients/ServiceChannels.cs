@@ -28,7 +28,7 @@ public sealed class ServiceChannels : IDisposable
     private readonly ServiceTls? tls;
     private readonly TimeProvider clock;
     private readonly ConsulAgent? consul;
-    private readonly ConcurrentDictionary<ServiceName, Lazy<Entry>> entries = new();
+    private readonly ConcurrentDictionary<(ServiceName Service, bool IsBulk), Lazy<Entry>> entries = new();
 
     /// <summary>Channels of a peer.</summary>
     /// <param name="endpoints">Where the services are.</param>
@@ -48,11 +48,10 @@ public sealed class ServiceChannels : IDisposable
 
     /// <summary>Returns the call invoker for generated clients: <c>new Tracker.TrackerClient(channels.For(ServiceName.Tracker))</c>.</summary>
     /// <remarks>A unary call without a deadline gets <see cref="DeadlineInterceptor.Default"/>.</remarks>
-    public CallInvoker For(ServiceName service)
-    {
-        ArgumentNullException.ThrowIfNull(service);
-        return entries.GetOrAdd(service, static (name, self) => new Lazy<Entry>(() => self.Open(name)), this).Value.Invoker;
-    }
+    public CallInvoker For(ServiceName service) => GetInvoker(service, isBulk: false);
+
+    /// <summary>Returns a call invoker for downloads. It has a connection of its own, on which each stream buffers little.</summary>
+    public CallInvoker ForBulk(ServiceName service) => GetInvoker(service, isBulk: true);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -64,7 +63,13 @@ public sealed class ServiceChannels : IDisposable
         }
     }
 
-    private Entry Open(ServiceName service)
+    private CallInvoker GetInvoker(ServiceName service, bool isBulk)
+    {
+        ArgumentNullException.ThrowIfNull(service);
+        return entries.GetOrAdd((service, isBulk), static (key, self) => new Lazy<Entry>(() => self.Open(key.Service, key.IsBulk)), this).Value.Invoker;
+    }
+
+    private Entry Open(ServiceName service, bool isBulk)
     {
         var endpoint = endpoints.GetTarget(service);
         var handler = new SocketsHttpHandler
@@ -76,7 +81,7 @@ public sealed class ServiceChannels : IDisposable
             KeepAlivePingDelay = endpoint is ServiceEndpoint.Tcp ? TimeSpan.FromSeconds(20) : Timeout.InfiniteTimeSpan,
             KeepAlivePingTimeout = TimeSpan.FromSeconds(10),
             // A list of many items must not wait for window updates: 1 MiB a stream.
-            InitialHttp2StreamWindowSize = 1 << 20,
+            InitialHttp2StreamWindowSize = isBulk ? 192 << 10 : 1 << 20,
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,

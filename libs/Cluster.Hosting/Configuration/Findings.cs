@@ -43,6 +43,16 @@ public static class Findings
                     $"set {api.Name}.basic_auth_credentials, create a key, or listen on 127.0.0.1");
             }
         }
+
+        var content = configuration.ContentApi;
+        if (configuration is { RunsContentApi: true, RunsRestApi: true, RestApi.BasicAuthCredentials: null } && hasKeys == false
+            && (content.PublicUrl.Length > 0 || !content.ListenAddresses.All(IsLocal)))
+        {
+            yield return Create(
+                "access",
+                "api.content is public and api.restapi has no passwords: a served page that is opened on this machine can list all pins",
+                "create a key, or set api.restapi.basic_auth_credentials");
+        }
     }
 
     /// <summary>Returns the APIs that run, with their listen addresses.</summary>

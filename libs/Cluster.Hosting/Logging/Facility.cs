@@ -10,7 +10,7 @@ public static class Facility
     {
         "cluster", "service", "restapi", "restapilog", "pinsvcapi", "pinsvcapilog", "ipfsproxy", "ipfsproxylog", "crdt", "raft",
         "dsstate", "config", "pintracker", "optracker", "ipfshttp", "monitor", "diskinfo", "tags", "allocator", "adder", "singledags",
-        "shardingdags", "pstoremgr", "apitypes",
+        "shardingdags", "pstoremgr", "apitypes", "content", "contentlog",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Facilities of libraries, which have their own level unless they are named.</summary>

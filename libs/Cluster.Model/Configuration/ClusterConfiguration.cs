@@ -53,6 +53,8 @@ public sealed record ClusterConfiguration
 
     public KuboSection Kubo { get; init; } = new();
 
+    public ContentApiSection ContentApi { get; init; } = new();
+
     /// <summary>Known components in the file, as <c>section.component</c>.</summary>
     public IReadOnlySet<string> Present { get; init; } = new HashSet<string>();
 
@@ -73,6 +75,8 @@ public sealed record ClusterConfiguration
     public bool RunsPinSvcApi => Present.Contains("api.pinsvcapi");
 
     public bool RunsIpfsProxy => Present.Contains("api.ipfsproxy");
+
+    public bool RunsContentApi => Present.Contains("api.content");
 
     public bool RunsDiskInformer => Present.Contains("informer.disk");
 
@@ -113,6 +117,14 @@ public sealed record ClusterConfiguration
 
     /// <summary>Whether the file has a component, for example <c>api.restapi</c>.</summary>
     public bool Runs(string component) => Present.Contains(component);
+
+    /// <summary>Returns the configuration with the content gateway turned on.</summary>
+    public ClusterConfiguration WithContentApi() => this with { Present = Present.Append("api.content").ToHashSet(StringComparer.Ordinal) };
+
+    /// <summary>Returns the gateways for links: those of <c>console.gateways</c>, or else the peer's own content gateway.</summary>
+    /// <param name="hostName">The name of this machine.</param>
+    public IReadOnlyList<string> GetLinkGateways(string hostName) =>
+        RestApi.Console.Gateways.Count == 0 && RunsContentApi && ContentApi.GetLinkUrl(hostName) is { } url ? [url] : RestApi.Console.Gateways;
 
     /// <summary>Returns the file as v1.1.6 writes it, without a final line end.</summary>
     public string ToJson() => ConfigurationWriter.Write(this, everything: false, display: false);

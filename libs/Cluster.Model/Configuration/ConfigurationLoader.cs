@@ -60,6 +60,8 @@ public static class ConfigurationLoader
         var context = new LoadingContext(configurationContext);
         if (!configurationContext.Environment.Keys.Any(key => key.StartsWith("CLUSTER_", StringComparison.Ordinal)))
             return configuration;
+        if (!string.IsNullOrWhiteSpace(configurationContext.Environment.GetValueOrDefault(ContentApiSection.ListenVariable)))
+            configuration = configuration.WithContentApi();
         return configuration with
         {
             Cluster = SectionLoading.ApplyEnvironment(configuration.Cluster, context),
@@ -83,6 +85,7 @@ public static class ConfigurationLoader
             LevelDb = SectionLoading.ApplyEnvironment(configuration.LevelDb, context),
             Replicas = SectionLoading.ApplyEnvironment(configuration.Replicas, context),
             Kubo = SectionLoading.ApplyEnvironment(configuration.Kubo, context),
+            ContentApi = SectionLoading.ApplyEnvironment(configuration.ContentApi, context),
             Log = [.. configuration.Log, .. context.Log],
         };
     }
@@ -223,6 +226,7 @@ public static class ConfigurationLoader
             LevelDb = Load<LevelDbSection>(),
             Replicas = Load<ReplicasSection>(),
             Kubo = Load<KuboSection>(),
+            ContentApi = Load<ContentApiSection>(),
             Unknown = unknown,
             Log = context.Log,
         };

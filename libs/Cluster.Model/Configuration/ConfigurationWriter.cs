@@ -27,7 +27,7 @@ internal static class ConfigurationWriter
         foreach (var section in Sections)
         {
             var components = known
-                .Where(c => c.Section == section && (everything || configuration.Runs($"{c.Section}.{c.Component}")))
+                .Where(c => c.Section == section && ((everything && c.Component != "content") || configuration.Runs($"{c.Section}.{c.Component}")))
                 .Concat(configuration.Unknown.Where(u => u.Section == section)
                     .Select(u => (u.Section, u.Component, Write: (Action<SettingsWriter>)(w => w.Json(u.Json)))))
                 .OrderBy(c => c.Component, StringComparer.Ordinal)

@@ -8,6 +8,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Search;
+using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Space;
 using Cluster.Consensus.Status;
@@ -53,6 +54,7 @@ public static class FeatureRegistration
         services.AddSpace(options);
         services.AddEvents(identity);
         services.AddUsers(identity, options);
+        services.AddServing();
         services.AddSites(options);
     }
 }

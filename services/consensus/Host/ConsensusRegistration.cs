@@ -10,6 +10,7 @@ using Cluster.Consensus.Placement;
 using Cluster.Consensus.RaftReplication;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
+using Cluster.Consensus.Serving;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Lifetime;
@@ -74,6 +75,8 @@ internal static class ConsensusRegistration
         // The handlers come before the host listens: a peer without them would count as v1.1.6.
         parts.AddHostedService<PeerRpcHostedService>();
         parts.AddHostedService<Libp2pPeerListener>();
+        parts.AddSingleton(p => ActivatorUtilities.CreateInstance<LocalIpfsGateway>(p, configuration));
+        parts.AddHostedService<ContentProtocol>();
         parts.AddHostedService<PeeringHostedService>();
         mode.AddHostedServices(parts);
         parts.AddFeatures(identity, settings);
@@ -96,6 +99,7 @@ internal static class ConsensusRegistration
         service.MapGrpc<SetupApiService>();
         service.MapGrpc<StateService>();
         service.MapGrpc<PeerNetworkService>();
+        service.MapGrpc<TunnelApiService>();
     }
 
     /// <summary>Adds the libp2p side of the interfaces through which the features reach other peers.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Content.Holders;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;
 using Cluster.IpfsUploads;
@@ -32,6 +33,7 @@ public sealed class ServiceClients
     private readonly IBatchedClusterClient _calls;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
+    private readonly Lazy<HolderFinder> _holders;
     private ByteString? _localPeerId;
 
     /// <summary>Creates the clients.</summary>
@@ -57,6 +59,7 @@ public sealed class ServiceClients
         Users = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
+        _holders = new(() => new(channels.For(ServiceName.Consensus), channels.ForBulk(ServiceName.Consensus), timeProvider, logger));
         _calls = calls;
         _timeProvider = timeProvider;
         _logger = logger;
@@ -121,6 +124,9 @@ public sealed class ServiceClients
 
     /// <summary>Client for calls to other peers.</summary>
     public PeerNetwork.PeerNetworkClient Network { get; }
+
+    /// <summary>The way to the peers that hold pinned content.</summary>
+    internal HolderFinder Holders => _holders.Value;
 
     /// <summary>The local IPFS daemon without the connector between, for the blocks of adds; null if its address is invalid.</summary>
     public LocalIpfsDaemon? LocalIpfs { get; init; }

@@ -239,6 +239,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     {
         if (!exchange.TryReadTarget()) return RefuseAsync(exchange, 400, "400 Bad Request");
         if (IsHeadTooLarge(exchange)) return RefuseAsync(exchange, 431, "431 Request Header Fields Too Large");
+        if (options.Handler is { } handler) return handler(exchange);
         bool isPublicApi = exchange.Path.StartsWith(Contracts.ApiJson.PathPrefix, StringComparison.Ordinal);
         exchange.ExtraHeaders = isPublicApi ? publicApiHeaders : options.ExtraHeaders;
         IHeaderDictionary request = exchange.RequestHeaders;
@@ -333,6 +334,8 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         kestrel.AllowHostHeaderOverride = true;
         // v1.1.6 accepts any byte in a header.
         kestrel.RequestHeaderEncodingSelector = static header => Hosting.AuthorityEncoding.Select(header) ?? Encoding.Latin1;
+        // Relayed headers hold the names of files, as the IPFS daemon sent them.
+        if (options.Handler is not null) kestrel.ResponseHeaderEncodingSelector = static _ => Encoding.Latin1;
         KestrelServerLimits limits = kestrel.Limits;
         limits.MaxRequestBodySize = null;
         limits.MinRequestBodyDataRate = null;

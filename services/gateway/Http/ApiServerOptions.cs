@@ -47,6 +47,9 @@ public sealed record ApiServerOptions
     /// <summary>Handles requests that no route matches, exactly as they were received; null responds with 404 or 405.</summary>
     public RequestHandler? Fallback { get; init; }
 
+    /// <summary>Handles every request in place of the routes, credentials, CORS rules and redirects; null for an API with routes.</summary>
+    public RequestHandler? Handler { get; init; }
+
     /// <summary>Finds the route of a web page for a path that the API does not have; null if no pages are served.</summary>
     public Func<RequestContext, Route?>? FindPage { get; init; }
 

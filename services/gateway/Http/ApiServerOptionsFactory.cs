@@ -62,6 +62,25 @@ public static class ApiServerOptionsFactory
         };
     }
 
+    /// <summary>Creates the options of the content gateway, which has no credentials and answers pages of every origin.</summary>
+    /// <exception cref="IOException">A name does not resolve or a certificate cannot be read.</exception>
+    public static async Task<ApiServerOptions> FromAsync(ContentApiSection section, ApiErrors errors, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(section);
+        return new ApiServerOptions
+        {
+            Name = "content",
+            Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
+            Certificates = section.Tls is { } tls ? ReadCertificates(tls.Certificate, tls.Key) : null,
+            ReadHeaderTimeout = section.ReadHeaderTimeout.ToTimeSpan(),
+            WriteTimeout = section.WriteTimeout.ToTimeSpan(),
+            IdleTimeout = section.IdleTimeout.ToTimeSpan(),
+            MaxHeaderBytes = section.MaxHeaderBytes,
+            Errors = errors,
+            Cors = null,
+        };
+    }
+
     private static async Task<IReadOnlyList<EndPoint>> EndpointsOfAsync(IEnumerable<Multiaddr> addresses, CancellationToken cancellation)
     {
         var endpoints = new List<EndPoint>();

@@ -61,6 +61,14 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
         return slots.EnterAsync(this, timeProvider, cancellationToken);
     }
 
+    /// <summary>Takes a slot without waiting, and keeps it until the request ends.</summary>
+    /// <exception cref="LimitException">All slots belong to requests that make progress.</exception>
+    public void Enter(SharedBudget slots)
+    {
+        HasSlot = true;
+        slots.Take(this, 1);
+    }
+
     /// <summary>Awaits a read from the client or a write to it.</summary>
     public ValueTask<T> WaitForClientAsync<T>(ValueTask<T> transfer) => transfer.IsCompleted ? transfer : WaitAsync(transfer);
 
@@ -84,6 +92,7 @@ internal sealed class BudgetLease(RequestBudgets budgets, TimeProvider timeProvi
             return;
         budgets.Lists.Release(this);
         budgets.Uploads.Release(this);
+        budgets.Downloads.Release(this);
     }
 
     private async ValueTask<T> WaitAsync<T>(ValueTask<T> transfer)

@@ -1,7 +1,7 @@
 namespace Cluster.Gateway.Http;
 
 /// <summary>The budgets that bound the memory of concurrent requests (docs/reference/limits.md).</summary>
-internal sealed class RequestBudgets(long maxBytes = 32 << 20, int maxLists = 16, int maxUploads = 128)
+internal sealed class RequestBudgets(long maxBytes = 32 << 20, int maxLists = 16, int maxUploads = 128, int maxDownloads = 1024)
 {
     /// <summary>The budgets of all APIs of this process.</summary>
     public static RequestBudgets Shared { get; } = new();
@@ -12,4 +12,7 @@ internal sealed class RequestBudgets(long maxBytes = 32 << 20, int maxLists = 16
     public SharedBudget Lists { get; } = new(maxLists, "concurrent lists");
 
     public SharedBudget Uploads { get; } = new(maxUploads, "concurrent uploads");
+
+    /// <summary>Responses of the content gateway. They have a budget of their own, so that readers cannot keep the APIs busy.</summary>
+    public SharedBudget Downloads { get; } = new(maxDownloads, "concurrent downloads");
 }

@@ -122,7 +122,8 @@ public sealed class SetupTests : IDisposable
         var kubo = JsonNode.Parse(repository.ReadConfiguration().ToString())!;
         Assert.Equal(network == "public", kubo["Bootstrap"]!.AsArray().Count > 0);
         Assert.Equal(network == "public", kubo["Swarm"]!["AddrFilters"] is JsonArray { Count: > 0 });
-        Assert.Equal($"http://127.0.0.1:{_ports.First + 1}", _services["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"]);
+        Assert.Equal(("true", "true"), (kubo["Gateway"]!["NoFetch"]!.ToString(), kubo["Datastore"]!["HashOnRead"]!.ToString()));
+        Assert.DoesNotContain("CLUSTER_RESTAPI_CONSOLE_GATEWAYS", _services.Keys);
         Assert.Contains($"is {network}, not {other}", await RejectAsync(Options() with { Network = other }));
     }
 

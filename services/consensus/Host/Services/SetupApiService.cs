@@ -14,7 +14,8 @@ namespace Cluster.Consensus.Services;
 
 /// <summary>The gRPC service behind <c>doctor</c> and <c>invite</c>.</summary>
 internal sealed class SetupApiService(
-    ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry)
+    ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry,
+    Serving.LocalIpfsGateway gateway)
     : SetupService.SetupServiceBase
 {
     private const int MaxLocalAddresses = 8;
@@ -29,6 +30,8 @@ internal sealed class SetupApiService(
         response.Findings.Add(WorkerFindings.Create(workers.GetStatuses()));
         if (await expiry.RunAsync(context.CancellationToken) is { } waiting)
             response.Findings.Add(waiting);
+        if (await gateway.DiagnoseAsync(context.CancellationToken) is { } unserved)
+            response.Findings.Add(unserved);
         return response;
     }
 

@@ -9,7 +9,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Content;
 
-/// <summary>Reads pinned content through the local IPFS daemon, which fetches the blocks that it lacks from other peers.</summary>
+/// <summary>Reads pinned content from a peer that holds it, or else through the local IPFS daemon.</summary>
 internal sealed class ContentReader(ServiceClients peer)
 {
     // Together with one count of the copies, this stays below the ten seconds that the API promises.
@@ -56,9 +56,7 @@ internal sealed class ContentReader(ServiceClients peer)
     public async Task<ContentInfo> DescribeAsync(ContentTarget target, CancellationToken cancellationToken)
     {
         var request = new V1.StatFileRequest { Cid = target.Root.ToByteString(), Path = target.Path };
-        using var watcher = Watch(target, cancellationToken);
-        var entry = await watcher.WaitAsync(
-            peer.UnaryAsync("StatFile", call => peer.Files.StatFileAsync(request, call), ServiceClients.ListDeadline, watcher.Token));
+        var entry = (await ReadPartsAsync(target, new() { Stat = request }, cancellationToken).FirstAsync(cancellationToken)).Stat;
         var type = entry.Cid.IsEmpty ? EntryType.Unspecified : entry.Directory ? EntryType.Directory : EntryType.File;
         return new()
         {
@@ -84,13 +82,13 @@ internal sealed class ContentReader(ServiceClients peer)
             Car = form.Car,
             Tar = form.Tar,
         };
-        return StreamAsync("ReadFile", call => peer.Files.ReadFile(request, call), target, cancellationToken);
+        return ReadPartsAsync(target, new() { Read = request }, cancellationToken).Select(static part => part.Read);
     }
 
     public IAsyncEnumerable<ContentEntry> ListAsync(ContentTarget target, CancellationToken cancellationToken)
     {
         var request = new V1.ListFilesRequest { Cid = target.Root.ToByteString(), Path = target.Path };
-        return StreamAsync("ListFiles", call => peer.Files.ListFiles(request, call), target, cancellationToken).Select(ToEntry);
+        return ReadPartsAsync(target, new() { List = request }, cancellationToken).Select(static part => ToEntry(part.List));
     }
 
     private static ContentEntry ToEntry(V1.ListFilesResponse entry) => new()
@@ -105,6 +103,34 @@ internal sealed class ContentReader(ServiceClients peer)
             _ => EntryType.File,
         },
     };
+
+    private IAsyncEnumerable<V1.HolderPart> ReadPartsAsync(ContentTarget target, V1.HolderRead request, CancellationToken cancellationToken)
+    {
+        return new HolderReader(peer.Holders, target.Root, ReadLocally, RequireCopyAsync, peer.Time).ReadAsync(request, cancellationToken);
+
+        IAsyncEnumerable<V1.HolderPart> ReadLocally(V1.HolderRead read, CancellationToken token) => read switch
+        {
+            { Read: { } file } => StreamAsync("ReadFile", call => peer.Files.ReadFile(file, call), target, token)
+                .Select(static data => new V1.HolderPart { Read = data }),
+            { List: { } list } => StreamAsync("ListFiles", call => peer.Files.ListFiles(list, call), target, token)
+                .Select(static entry => new V1.HolderPart { List = entry }),
+            _ => StatAsync(read.Stat, target, token),
+        };
+
+        async Task RequireCopyAsync(CancellationToken token)
+        {
+            if (await _statuses.ReadAsync(target.Root.ToString(), null, token) is { GoodCopies: 0 } status)
+                throw StallWatcher.CreateNoCopyError(status);
+        }
+    }
+
+    private async IAsyncEnumerable<V1.HolderPart> StatAsync(
+        V1.StatFileRequest request, ContentTarget target, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var watcher = Watch(target, cancellationToken);
+        var stat = peer.UnaryAsync("StatFile", call => peer.Files.StatFileAsync(request, call), ServiceClients.ListDeadline, watcher.Token);
+        yield return new() { Stat = await watcher.WaitAsync(stat) };
+    }
 
     private StallWatcher Watch(ContentTarget target, CancellationToken cancellationToken) =>
         new(token => _statuses.ReadAsync(target.Root.ToString(), null, token), peer.Time, cancellationToken);

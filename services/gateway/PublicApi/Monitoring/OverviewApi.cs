@@ -44,7 +44,7 @@ internal sealed class OverviewApi(
             ? (await _overview.GetAsync(context.CancellationToken)).Clone()
             : new Overview { CreateTime = clients.Time.GetUtcNow().ToTimestamp() };
         overview.Caller = new() { User = CurrentCaller.Value?.User ?? string.Empty, Role = CallerRole.ToString().ToLowerInvariant() };
-        overview.Gateways.Add(configuration.RestApi.Console.Gateways);
+        overview.Gateways.Add(configuration.GetLinkGateways(Environment.MachineName));
         overview.PinningServiceUrl = SeesCluster ? GetPinningServiceUrl?.Invoke() ?? string.Empty : string.Empty;
         overview.Release = Hosting.Release.Description;
         overview.Follower = configuration.Cluster.FollowerMode;

@@ -1,0 +1,64 @@
+using System.Runtime.CompilerServices;
+using Cluster.Consensus.PeerCalls;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Serving;
+
+/// <summary>Reads files from the local IPFS daemon for the public API of a peer that has no copy. Thread-safe.</summary>
+internal sealed class FilesHandler(V1.FileService.FileServiceClient connector)
+{
+    public static PeerMethod<V1.HolderRead, V1.HolderPart> Method { get; } = new()
+    {
+        Protocol = "/cluster-micro/files/1.0.0",
+        Request = FrameCodec.Of(V1.HolderRead.Parser),
+        Response = FrameCodec.Of(V1.HolderPart.Parser),
+        Timeout = TimeSpan.FromMinutes(1),
+        MaxStreamsPerPeer = 32,
+        IsStreaming = true,
+    };
+
+    public async IAsyncEnumerable<V1.HolderPart> HandleAsync(
+        PeerId caller, V1.HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await using var parts = ReadAsync(request, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        while (true)
+        {
+            V1.HolderPart part;
+            try
+            {
+                if (!await parts.MoveNextAsync())
+                    yield break;
+                part = parts.Current;
+            }
+            catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+            {
+                part = new() { Error = new() { Code = (int)error.StatusCode, Message = error.Status.Detail } };
+            }
+
+            yield return part;
+        }
+    }
+
+    private async IAsyncEnumerable<V1.HolderPart> ReadAsync(
+        V1.HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (request.Read is not null)
+        {
+            using var call = connector.ReadFile(request.Read, cancellationToken: cancellationToken);
+            await foreach (var data in call.ResponseStream.ReadAllAsync(cancellationToken))
+                yield return new() { Read = data };
+        }
+        else if (request.List is not null)
+        {
+            using var call = connector.ListFiles(request.List, cancellationToken: cancellationToken);
+            await foreach (var entry in call.ResponseStream.ReadAllAsync(cancellationToken))
+                yield return new() { List = entry };
+        }
+        else
+        {
+            yield return new() { Stat = await connector.StatFileAsync(request.Stat ?? new(), cancellationToken: cancellationToken) };
+        }
+    }
+}

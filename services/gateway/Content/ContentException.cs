@@ -1,0 +1,9 @@
+namespace Cluster.Gateway.Content;
+
+/// <summary>An error of the content gateway itself, with the status and the text that the reader gets.</summary>
+internal sealed class ContentException(int status, string message) : Exception(message)
+{
+    public int Status => status;
+
+    public static ContentException CreateDenied() => new(410, "the operator of this gateway has taken this content down");
+}

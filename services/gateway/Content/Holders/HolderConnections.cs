@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Text;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Cluster.Hosting.Workers;
+using Google.Protobuf;
+using Grpc.Core;
+using KuboRpc;
+using Libp2p;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Gateway.Content.Holders;
+
+/// <summary>
+/// Pools HTTP connections to the gateways of the holders' IPFS daemons: directly for the local one and for those of <c>peer_gateways</c>,
+/// and through a tunnel for the others. Each new connection is probed, so that no reader ever reaches a gateway that would fetch content,
+/// also after it restarts with other settings. Thread-safe.
+/// </summary>
+internal sealed class HolderConnections(
+    TunnelService.TunnelServiceClient tunnels, IReadOnlyDictionary<PeerId, Uri> peerGateways, TimeProvider timeProvider, ILogger logger)
+    : IDisposable
+{
+    private const string Fetches = "its IPFS daemon needs the setting Gateway.NoFetch";
+
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(9);
+
+    private readonly ConcurrentDictionary<ByteString, HttpMessageInvoker> _clients = new();
+
+    // Each probe makes such a gateway search the network, so it is not repeated for every reader.
+    private readonly ExpiringCache<ByteString, bool> _fetching = new(TimeSpan.FromSeconds(10), timeProvider);
+
+    public bool HasUrl(ContentHolder holder) => !holder.Local && peerGateways.Count > 0 && peerGateways.ContainsKey(holder.Peer.ToPeerId());
+
+    /// <summary>Sends a request, and returns when the headers of the response have arrived.</summary>
+    /// <exception cref="HttpRequestException">The connection failed.</exception>
+    public Task<HttpResponseMessage> SendAsync(ContentHolder holder, HttpRequestMessage request, CancellationToken cancellationToken) =>
+        _clients.GetOrAdd(holder.Peer, static (_, state) => state.Self.CreateClient(state.Holder), (Self: this, Holder: holder))
+            .SendAsync(request, cancellationToken);
+
+    public void Dispose()
+    {
+        foreach (var client in _clients.Values)
+            client.Dispose();
+    }
+
+    private static async Task<Stream> ConnectAsync(Uri url, CancellationToken cancellationToken)
+    {
+        var connection = await KuboGateway.ConnectAsync(KuboEndpoint.Tcp(url.IdnHost, url.Port), cancellationToken);
+        if (url.Scheme == Uri.UriSchemeHttp)
+            return connection;
+        var secured = new SslStream(connection);
+        try
+        {
+            await secured.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = url.IdnHost }, cancellationToken);
+            return secured;
+        }
+        catch
+        {
+            await secured.DisposeAsync();
+            throw;
+        }
+    }
+
+    private HttpMessageInvoker CreateClient(ContentHolder holder) => new(new SocketsHttpHandler
+    {
+        ConnectCallback = (_, cancellationToken) => OpenProbedAsync(holder, cancellationToken),
+
+        // An idle tunnel takes one of the holder's streams.
+        PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
+        MaxResponseDrainSize = 64 * 1024,
+        RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+        ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        UseProxy = false,
+        ActivityHeadersPropagator = null,
+    });
+
+    private async ValueTask<Stream> OpenProbedAsync(ContentHolder holder, CancellationToken cancellationToken)
+    {
+        if (_fetching.TryGet(holder.Peer, out _))
+            throw new IOException(Fetches);
+        using var deadline = new Deadline(ConnectTimeout, timeProvider, cancellationToken);
+        Stream? connection = null;
+        try
+        {
+            connection = await OpenAsync(holder, deadline.Token);
+            if (!await KuboGateway.IsNoFetchAsync(connection, timeProvider, deadline.Token))
+            {
+                _fetching.Set(holder.Peer, true, timeProvider.GetTimestamp());
+                ContentLog.GatewayFetches(logger, holder.Peer.ToPeerId());
+                throw new IOException(Fetches);
+            }
+
+            (var probed, connection) = (connection, null);
+            return probed;
+        }
+        catch (Exception error) when (error is RpcException or AuthenticationException or OperationCanceledException)
+        {
+            throw new IOException((error as RpcException)?.Status.Detail ?? error.Message, error);
+        }
+        finally
+        {
+            if (connection is not null)
+                await connection.DisposeAsync();
+        }
+    }
+
+    private async Task<Stream> OpenAsync(ContentHolder holder, CancellationToken cancellationToken)
+    {
+        if (HasUrl(holder))
+            return await ConnectAsync(peerGateways[holder.Peer.ToPeerId()], cancellationToken);
+        if (!holder.Local)
+            return new TunnelStream(tunnels.OpenTunnel(cancellationToken: CancellationToken.None), holder.Peer);
+        var gateway = await tunnels.GetIpfsGatewayAsync(new(), cancellationToken: cancellationToken);
+        return await KuboGateway.ConnectAsync(KuboEndpoint.Parse(gateway.Address), cancellationToken);
+    }
+}

@@ -1,0 +1,40 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+
+namespace Cluster.Gateway.Content.Holders;
+
+/// <summary>The reasons why a peer does not deliver.</summary>
+internal enum HolderFault
+{
+    /// <summary>The peer or its IPFS daemon does not respond, or cannot serve at all.</summary>
+    Unavailable,
+
+    /// <summary>The peer has no whole copy, or not yet.</summary>
+    Incomplete,
+
+    /// <summary>The copy is damaged or lacks a block.</summary>
+    Damaged,
+
+    /// <summary>The peer runs v1.1.6 or an earlier release.</summary>
+    Unsupported,
+
+    /// <summary>The IPFS daemon answered 500, which may be the fault of the copy or of the content itself.</summary>
+    ServerError,
+}
+
+/// <summary>The failure of one peer. The message continues a sentence that begins with the peer's name.</summary>
+internal sealed class HolderException(ContentHolder holder, HolderFault fault, string reason) : Exception(reason)
+{
+    public ContentHolder Holder => holder;
+
+    public HolderFault Fault => fault;
+
+    /// <summary>The buffered response of a <see cref="HolderFault.ServerError"/>.</summary>
+    public HttpResponseMessage? Response { get; init; }
+
+    public static HolderException CreateUnavailable(ContentHolder holder, string error) =>
+        new(holder, HolderFault.Unavailable, $"is unavailable ({error})");
+
+    /// <summary>Returns the sentence, without a full stop.</summary>
+    public string Describe() => $"peer \"{(holder.PeerName.Length > 0 ? holder.PeerName : holder.Peer.ToPeerId())}\" {Message}";
+}

@@ -1,0 +1,148 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Gateway.Content.Holders;
+
+/// <summary>
+/// The way to the holders of a pin, which the content gateway and the public API share. It asks consensus whether a root may be served and
+/// who has a whole copy, and remembers the answers for a second. Thread-safe.
+/// </summary>
+internal sealed class HolderFinder
+{
+    private static readonly TimeSpan AnswerTtl = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(9);
+
+    private readonly ServingService.ServingServiceClient _serving;
+    private readonly ClusterScrubService.ClusterScrubServiceClient _scrubs;
+    private readonly ExpiringCache<LocateRequest, ContentLocation> _locations;
+    private readonly ExpiringCache<(ByteString Peer, ByteString Root), bool> _wholeCopies;
+    private readonly ExpiringCache<string, bool> _denials;
+    private readonly ExpiringCache<(ByteString Peer, ByteString Root), bool> _scrubbed;
+    private readonly TimeProvider _timeProvider;
+    private readonly ILogger _logger;
+
+    /// <param name="consensus">The channel for short calls.</param>
+    /// <param name="bulk">The channel to the same service for content.</param>
+    /// <param name="timeProvider">The clock.</param>
+    /// <param name="logger">The log.</param>
+    public HolderFinder(CallInvoker consensus, CallInvoker bulk, TimeProvider timeProvider, ILogger logger)
+    {
+        (_serving, _scrubs, Files, Tunnels) = (new(consensus), new(consensus), new(bulk), new(bulk));
+        (_locations, _wholeCopies, _denials) = (new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider));
+        _scrubbed = new(TimeSpan.FromHours(1), timeProvider);
+        (_timeProvider, _logger) = (timeProvider, logger);
+        Order = new(timeProvider);
+        Race = new(Order, timeProvider);
+    }
+
+    public HolderOrder Order { get; }
+
+    public HolderRace Race { get; }
+
+    /// <summary>The client for <c>ReadFromHolder</c>.</summary>
+    public ServingService.ServingServiceClient Files { get; }
+
+    public TunnelService.TunnelServiceClient Tunnels { get; }
+
+    /// <summary>Returns the verdict on a root, and its holders. The caller must change neither the request nor the result.</summary>
+    /// <exception cref="RpcException">The consensus service is unavailable.</exception>
+    public async ValueTask<ContentLocation> LocateAsync(LocateRequest request, CancellationToken cancellationToken)
+    {
+        if (_locations.TryGet(request, out var known))
+            return known;
+        var started = _timeProvider.GetTimestamp();
+        var location = await _serving.LocateAsync(request, Limit(cancellationToken));
+
+        // A CID that is unknown now may be added the next moment, and its link must then work at once.
+        if (location.Verdict == ServingVerdict.Unknown ? request.Cid.IsEmpty : location.Verdict != ServingVerdict.Unpublished)
+            _locations.Set(request, location, started);
+        return location;
+    }
+
+    /// <summary>Asks a peer whether its copy is whole.</summary>
+    /// <param name="holder">The peer.</param>
+    /// <param name="root">The pinned CID.</param>
+    /// <param name="acceptsStatus">Whether the pin status of an older peer is enough.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="HolderException">It is not, or the peer cannot tell.</exception>
+    public async ValueTask CheckAsync(ContentHolder holder, ByteString root, bool acceptsStatus, CancellationToken cancellationToken)
+    {
+        if (_wholeCopies.TryGet((holder.Peer, root), out var isByStatus) && (acceptsStatus || !isByStatus))
+            return;
+        var started = _timeProvider.GetTimestamp();
+        CheckHolderResponse response;
+        try
+        {
+            var request = new CheckHolderRequest { Peer = holder.Peer, Cid = root, AcceptStatus = acceptsStatus };
+            response = await _serving.CheckHolderAsync(request, Limit(cancellationToken));
+        }
+        catch (RpcException error)
+        {
+            throw HolderException.CreateUnavailable(holder, error.Status.Detail);
+        }
+
+        if (response.State is HolderState.Whole or HolderState.ReportsPinned)
+        {
+            _wholeCopies.Set((holder.Peer, root), response.State == HolderState.ReportsPinned, started);
+            return;
+        }
+
+        // The error of a dial lists private addresses, which are not for readers.
+        ContentLog.HolderNotUsed(_logger, holder.Peer.ToPeerId(), root.ToCid(), response.State, response.Error);
+        throw response.State switch
+        {
+            HolderState.Incomplete => new HolderException(holder, HolderFault.Incomplete, "has no whole copy yet"),
+            HolderState.Damaged => new HolderException(holder, HolderFault.Damaged, "has a damaged copy"),
+            HolderState.Unsupported => new HolderException(
+                holder, HolderFault.Unsupported, "runs an older version, whose gateway must be named in api.content.peer_gateways"),
+            _ => new HolderException(holder, HolderFault.Unavailable, "is unavailable"),
+        };
+    }
+
+    /// <summary>Returns whether any of some CIDs is denied.</summary>
+    /// <exception cref="RpcException">The consensus service is unavailable.</exception>
+    public async ValueTask<bool> IsAnyDeniedAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    {
+        var key = string.Join(',', cids);
+        if (_denials.TryGet(key, out var isDenied))
+            return isDenied;
+        var started = _timeProvider.GetTimestamp();
+        var request = new CheckDenialsRequest { Cids = { cids.Select(static cid => cid.ToByteString()) } };
+        isDenied = (await _serving.CheckDenialsAsync(request, Limit(cancellationToken))).Denied;
+        _denials.Set(key, isDenied, started);
+        return isDenied;
+    }
+
+    /// <exception cref="RpcException">The consensus service, or a peer that may have the block, is unavailable.</exception>
+    public async Task<SearchBlockResponse> SearchBlockAsync(SearchBlockRequest request, CancellationToken cancellationToken) =>
+        await Files.SearchBlockAsync(request, Limit(cancellationToken));
+
+    /// <summary>Has a peer scrub a copy from which a read has failed, at most once an hour. It does not wait for that.</summary>
+    public void RequestScrub(ContentHolder holder, ByteString root)
+    {
+        if (_scrubbed.TryGet((holder.Peer, root), out _))
+            return;
+        _scrubbed.Set((holder.Peer, root), true, _timeProvider.GetTimestamp());
+        _ = ScrubAsync(holder, root);
+    }
+
+    private static CallOptions Limit(CancellationToken cancellationToken) => new(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+
+    private async Task ScrubAsync(ContentHolder holder, ByteString root)
+    {
+        try
+        {
+            var request = new ScrubPeersRequest { Peer = holder.Peer, Scrub = new() { Cid = root, Start = true } };
+            await _scrubs.ScrubPeersAsync(request, Limit(CancellationToken.None));
+        }
+        catch (RpcException error)
+        {
+            ContentLog.ScrubNotStarted(_logger, holder.Peer.ToPeerId(), root.ToCid(), error.Status.Detail);
+        }
+    }
+}

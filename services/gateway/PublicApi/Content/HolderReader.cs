@@ -1,0 +1,168 @@
+using System.Runtime.CompilerServices;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Content;
+using Cluster.Gateway.Content.Holders;
+using Cluster.Hosting.Workers;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Gateway.PublicApi.Content;
+
+/// <summary>
+/// One read of the public API from a peer that has a whole copy, so that the local IPFS daemon stores nothing. It uses the holder's RPC API
+/// and needs no setting. If no holder can deliver, as with older peers or shards, the local IPFS daemon is asked instead. Not thread-safe.
+/// </summary>
+/// <param name="holders">The way to the holders.</param>
+/// <param name="root">The pinned CID.</param>
+/// <param name="readLocally">Reads through the local IPFS daemon.</param>
+/// <param name="requireCopyAsync">Counts the copies, and throws if there is none.</param>
+/// <param name="timeProvider">The clock.</param>
+internal sealed class HolderReader(
+    HolderFinder holders,
+    Cid root,
+    Func<HolderRead, CancellationToken, IAsyncEnumerable<HolderPart>> readLocally,
+    Func<CancellationToken, Task> requireCopyAsync,
+    TimeProvider timeProvider)
+{
+    // Together with one count of the copies, this stays below the ten seconds that the API promises.
+    private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(5);
+
+    // After a longer search, there is no time left to wait for the local IPFS daemon before counting.
+    private static readonly TimeSpan QuickFailure = TimeSpan.FromSeconds(2);
+
+    /// <summary>Streams the parts. If the holder fails within a file, another one sends the rest.</summary>
+    public async IAsyncEnumerable<HolderPart> ReadAsync(HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var isFile = request.Read is { Car: false, Tar: false };
+        for (var resumes = 0; ; resumes++)
+        {
+            await using var read = await OpenAsync(request, cancellationToken);
+            var sent = 0L;
+            while (read.HasPart)
+            {
+                sent += read.Part.Read?.Data.Length ?? 0;
+                yield return read.Part;
+                try
+                {
+                    await read.MoveNextAsync(isFile && read.Holder is { Local: false }, cancellationToken);
+                }
+                catch (RpcException) when (isFile && read.Holder is not null && resumes < ContentRelay.MaxResumes)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    holders.Order.MarkFailed(read.Holder);
+                    break;
+                }
+            }
+
+            if (!read.HasPart || (sent > 0 && sent == request.Read.Length))
+                yield break;
+            request = request.Clone();
+            request.Read.Offset += sent;
+            request.Read.Length -= request.Read.Length > 0 ? sent : 0;
+        }
+    }
+
+    private async Task<OpenRead> OpenAsync(HolderRead request, CancellationToken cancellationToken)
+    {
+        var started = timeProvider.GetTimestamp();
+        var candidates = await LocateAsync(cancellationToken);
+        var result = await holders.Race.RunAsync(candidates, OpenTimeout, (holder, token) => OpenAtAsync(holder, request, token), cancellationToken);
+        if (result.Value is { } read)
+            return read;
+        if (timeProvider.GetElapsedTime(started) > QuickFailure)
+            await requireCopyAsync(cancellationToken);
+        return await OpenRead.StartAsync(null, token => readLocally(request, token), timeProvider, cancellationToken);
+    }
+
+    private async Task<IReadOnlyList<ContentHolder>> LocateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await holders.LocateAsync(new() { Cid = root.ToByteString() }, cancellationToken)).Holders;
+        }
+        catch (RpcException error) when (error.StatusCode is StatusCode.Unimplemented or StatusCode.Unavailable)
+        {
+            // The consensus service is an older one in a container of its own, or is not ready. The local way needs neither.
+            return [];
+        }
+    }
+
+    private async Task<OpenRead> OpenAtAsync(ContentHolder holder, HolderRead request, CancellationToken cancellationToken)
+    {
+        await holders.CheckAsync(holder, root.ToByteString(), acceptsStatus: false, cancellationToken);
+        try
+        {
+            return await OpenRead.StartAsync(
+                holder, token => holder.Local ? readLocally(request, token) : ReadRemoteAsync(holder, request, token), timeProvider, cancellationToken);
+        }
+        catch (RpcException error) when (error.StatusCode is not (StatusCode.NotFound or StatusCode.FailedPrecondition))
+        {
+            throw HolderException.CreateUnavailable(holder, error.Status.Detail);
+        }
+    }
+
+    private async IAsyncEnumerable<HolderPart> ReadRemoteAsync(
+        ContentHolder holder, HolderRead request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var call = holders.Files.ReadFromHolder(new(request) { Peer = holder.Peer }, cancellationToken: cancellationToken);
+        await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
+            yield return part.Error is { } error ? throw new RpcException(new((StatusCode)error.Code, error.Message)) : part;
+    }
+
+    /// <summary>A stream that is positioned on a part, or at its end.</summary>
+    private sealed class OpenRead : IDisposable, IAsyncDisposable
+    {
+        private readonly Deadline _ended;
+        private readonly IAsyncEnumerator<HolderPart> _parts;
+
+        private OpenRead(ContentHolder? holder, Func<CancellationToken, IAsyncEnumerable<HolderPart>> read, TimeProvider timeProvider)
+        {
+            Holder = holder;
+            _ended = new(Timeout.InfiniteTimeSpan, timeProvider, CancellationToken.None);
+            _parts = read(_ended.Token).GetAsyncEnumerator(_ended.Token);
+        }
+
+        /// <summary>The holder; null if the local IPFS daemon fetches the content.</summary>
+        public ContentHolder? Holder { get; }
+
+        public bool HasPart { get; private set; }
+
+        public HolderPart Part => _parts.Current;
+
+        public static async Task<OpenRead> StartAsync(
+            ContentHolder? holder,
+            Func<CancellationToken, IAsyncEnumerable<HolderPart>> read,
+            TimeProvider timeProvider,
+            CancellationToken cancellationToken)
+        {
+            var open = new OpenRead(holder, read, timeProvider);
+            try
+            {
+                await open.MoveNextAsync(limitsSilence: false, cancellationToken);
+                return open;
+            }
+            catch
+            {
+                await open.DisposeAsync();
+                throw;
+            }
+        }
+
+        public async ValueTask MoveNextAsync(bool limitsSilence, CancellationToken cancellationToken)
+        {
+            _ended.Restart(limitsSilence ? ContentRelay.SilenceTimeout : Timeout.InfiniteTimeSpan);
+            await using (cancellationToken.Register(() => _ended.Restart(TimeSpan.Zero)))
+                HasPart = await _parts.MoveNextAsync();
+            _ended.Suspend();
+        }
+
+        public void Dispose() => _ = DisposeAsync().AsTask();
+
+        public async ValueTask DisposeAsync()
+        {
+            await _parts.DisposeAsync();
+            _ended.Dispose();
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using System.Net;
+using System.Threading.Channels;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Content;
+using Cluster.Gateway.Content.Holders;
+using Cluster.Gateway.Tests.Http;
+using Cluster.Model.Configuration;
+using Cluster.Testing.Services;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Ipld;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Gateway.Tests.Serving;
+
+/// <summary>A content gateway for the domain <c>example.net</c>, with one pin on two other peers.</summary>
+internal sealed class ContentFixture : IAsyncDisposable
+{
+    private readonly ScrubRecorder _scrubs = new();
+    private GrpcTestServer _consensus = null!;
+    private ContentGateway _gateway = null!;
+
+    public static Cid Root { get; } = Cid.Parse(FakeHolder.Root);
+
+    public FakeServingService Serving { get; } = new();
+
+    public FakeHolder First { get; } = new("one");
+
+    public FakeHolder Second { get; } = new("two");
+
+    public HolderFinder Holders { get; private set; } = null!;
+
+    public TestApiServer Server { get; private set; } = null!;
+
+    public HttpClient Http { get; } = new(new SocketsHttpHandler { AllowAutoRedirect = false });
+
+    public ChannelReader<ScrubPeersRequest> Scrubs => _scrubs.Requests.Reader;
+
+    /// <summary>Starts the gateway. Its default clock stands still, so that no time limit passes on a busy machine.</summary>
+    public static async Task<ContentFixture> StartAsync(
+        TimeProvider? timeProvider = null, ServedContent serve = ServedContent.Pins, int maxDownloads = 1024)
+    {
+        var (fixture, time) = (new ContentFixture(), timeProvider ?? new FakeTimeProvider());
+        await Task.WhenAll(fixture.First.StartAsync(), fixture.Second.StartAsync());
+        fixture.Serving.Holders.AddRange(fixture.First, fixture.Second);
+        fixture.Serving.Pins[Root] = ServingVerdict.Pinned;
+        fixture._consensus = await GrpcTestServer.StartAsync(fixture.Serving);
+        var channel = fixture._consensus.Channel.Intercept(fixture._scrubs);
+        fixture.Holders = new(channel, channel, time, NullLogger.Instance);
+        var section = new ContentApiSection
+        {
+            Domain = "example.net",
+            PeerGateways = fixture.Serving.Holders.ToDictionary(holder => holder.Description.Peer.ToPeerId(), holder => holder.Url),
+        };
+        fixture._gateway = new(section, serve, fixture.Holders, time, NullLogger.Instance);
+        fixture.Server = await TestApiServer.StartAsync(
+            time,
+            options => options with
+            {
+                Handler = fixture._gateway.HandleAsync,
+                Errors = new ContentErrors(),
+                Budgets = new(maxDownloads: maxDownloads),
+            },
+            null);
+        return fixture;
+    }
+
+    /// <summary>Sends a target as it is written, with headers in the form "Name: value". Returns when the head has arrived.</summary>
+    public Task<HttpResponseMessage> GetAsync(string target, params string[] headers)
+    {
+        var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
+        var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{Server.Endpoint}{target}", options));
+        foreach (var header in headers.Where(line => line.Length > 0).Select(line => line.Split(": ", 2)))
+            request.Headers.TryAddWithoutValidation(header[0], header[1]);
+        return Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+    }
+
+    /// <summary>Returns the status and the text of a response.</summary>
+    public async Task<string> ReadAsync(string target, params string[] headers)
+    {
+        using var response = await GetAsync(target, headers);
+        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+    }
+
+    public async Task<byte[]> DownloadAsync(params string[] headers)
+    {
+        using var response = await GetAsync($"/ipfs/{Root}", headers);
+        Assert.True(response.StatusCode is HttpStatusCode.OK or HttpStatusCode.PartialContent, $"{response}");
+        return await response.Content.ReadAsByteArrayAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Http.Dispose();
+        await Server.DisposeAsync();
+        _gateway.Dispose();
+        await First.DisposeAsync();
+        await Second.DisposeAsync();
+        await _consensus.DisposeAsync();
+    }
+
+    private sealed class ScrubRecorder : Interceptor
+    {
+        public Channel<ScrubPeersRequest> Requests { get; } = Channel.CreateUnbounded<ScrubPeersRequest>();
+
+        public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(
+            TIn request, ClientInterceptorContext<TIn, TOut> context, AsyncUnaryCallContinuation<TIn, TOut> continuation)
+        {
+            if (request is ScrubPeersRequest scrub)
+                Requests.Writer.TryWrite(scrub);
+            return continuation(request, context);
+        }
+    }
+}

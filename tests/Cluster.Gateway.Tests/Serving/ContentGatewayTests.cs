@@ -1,0 +1,162 @@
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Content;
+using Cluster.Model.Configuration;
+using Ipld;
+
+namespace Cluster.Gateway.Tests.Serving;
+
+/// <summary>Tests of what the gateway admits, asks its holders for, and passes on.</summary>
+public sealed class ContentGatewayTests
+{
+    private const string Root = FakeHolder.Root;
+    private const string Link = "/ipfs/" + Root;
+    private const string Other = "bafkreifzjut3te2nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e";
+
+    [Theory]
+    [InlineData($"/ipfs/{Other}", "", "404 ")]
+    [InlineData($"/ipfs/{Other}?format=raw", "", "404 ")]
+    [InlineData($"/ipfs/{Other}", "Cache-Control: only-if-cached", "412 ")]
+    [InlineData("/", $"Host: {Other}.ipfs.example.net", "404 ")]
+    [InlineData($"{Link}/..%2f{Other}", "", "400 the path must")]
+    [InlineData($"{Link}/../{Other}", "", "400 the path must")]
+    [InlineData("/ipfs/QmInvalid", "", "400 invalid path \"/ipfs/QmInvalid\"")]
+    [InlineData("/ipns/example.org", "", "404 no site")]
+    [InlineData("/ipfs/?uri=https://example.org", "", "400 ")]
+    [InlineData("/ipfs/bafkqabtimvwgy3yk", "", "404 ")]
+    [InlineData("/api/v1/pins", "", "404 ")]
+    [InlineData("/console", "", "404 ")]
+    [InlineData("/hosts?domain=example.org", "", "404 ")]
+    public async Task Anything_but_a_pin_is_refused_without_asking_a_holder(string target, string header, string expected)
+    {
+        await using var content = await ContentFixture.StartAsync();
+
+        Assert.StartsWith(expected, await content.ReadAsync(target, header));
+        Assert.Empty(content.First.Requests);
+    }
+
+    [Theory]
+    [InlineData(ServingVerdict.Denied, "410 ")]
+    [InlineData(ServingVerdict.Sharded, "501 .*ipfs-cluster-ctl get")]
+    [InlineData(ServingVerdict.Direct, "501 .*format=raw")]
+    [InlineData(ServingVerdict.Unknown, "404 ")]
+    public async Task A_changed_verdict_counts_after_a_second(ServingVerdict verdict, string expected)
+    {
+        var timeProvider = new FakeTimeProvider();
+        await using var content = await ContentFixture.StartAsync(timeProvider);
+        await content.DownloadAsync();
+
+        content.Serving.Pins[ContentFixture.Root] = verdict;
+        timeProvider.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Matches("^" + expected, await content.ReadAsync(Link));
+    }
+
+    [Fact]
+    public async Task A_new_pin_is_served_at_once_after_a_404()
+    {
+        await using var content = await ContentFixture.StartAsync();
+        content.Serving.Pins.Clear();
+        Assert.StartsWith("404 ", await content.ReadAsync(Link));
+
+        content.Serving.Pins[ContentFixture.Root] = ServingVerdict.Pinned;
+
+        Assert.Equal(FakeHolder.File, await content.DownloadAsync());
+    }
+
+    [Fact]
+    public async Task Only_known_headers_and_parameters_reach_the_holder()
+    {
+        await using var content = await ContentFixture.StartAsync();
+
+        using var response = await content.GetAsync(
+            $"{Link}//a%20b/%ff?uri=ipfs://x&filename=%C3%A4+b&x=1", "X-Forwarded-Host: other.example", "Cookie: a=b", "Accept: */*");
+
+        var (target, headers) = Assert.Single(content.First.Requests);
+        Assert.Equal($"{Link}/a%20b/%FF?filename=%C3%A4+b", target);
+        Assert.Equal(new Dictionary<string, string> { ["Host"] = "127.0.0.1", ["Accept"] = "*/*" }, headers);
+        Assert.Equal(ResponseRules.Sandbox, response.GetHeader("Content-Security-Policy"));
+        Assert.Equal("*", response.GetHeader("Access-Control-Allow-Origin"));
+    }
+
+    [Theory]
+    [InlineData("/ipfs/QmbWqxBEKC3P8tqsKc98xmWNzrzDtRLMiMPL8wBuTGsMnR/a?b=c", "Host: example.net:81", $"http://{Root}.ipfs.example.net:81/a?b=c")]
+    [InlineData(Link, "X-Forwarded-Host: example.net|X-Forwarded-Proto: https", $"https://{Root}.ipfs.example.net/")]
+    [InlineData("/ipns/my-docs.example.org/", "Host: example.net", "http://my--docs-example-org.ipns.example.net/")]
+    [InlineData($"/ipfs/?uri=ipfs%3A%2F%2F{Root}%2Fa", "", $"{Link}/a")]
+    [InlineData($"{Link}?format=car", "Host: example.net", "")]
+    [InlineData(Link, "Host: files.example.net", "")]
+    public async Task Links_on_the_domain_are_redirected_to_their_own_origin(string target, string headers, string expected)
+    {
+        await using var content = await ContentFixture.StartAsync();
+
+        using var response = await content.GetAsync(target, headers.Split('|'));
+
+        Assert.Equal((expected == "" ? 200 : 301, expected), ((int)response.StatusCode, response.GetHeader("Location")));
+    }
+
+    [Theory]
+    [InlineData("Docs.Example.org.:443", "/health", $"{Root}.ipfs.localhost:8080", "/health")]
+    [InlineData("docs.example.net", "/ipfs/a", $"{Root}.ipfs.localhost:8080", "/ipfs/a")]
+    [InlineData("docs-example-org.ipns.example.net", "/", $"{Root}.ipfs.localhost:8080", "/")]
+    [InlineData("127.0.0.1", "/ipns/docs.example.org/a", "127.0.0.1", $"{Link}/a")]
+    public async Task A_site_is_served_under_its_names_and_cached_for_a_minute(string host, string path, string upstreamHost, string target)
+    {
+        await using var content = await ContentFixture.StartAsync(serve: ServedContent.Sites);
+        content.Serving.Sites["docs.example.org"] = content.Serving.Sites["docs"] = ContentFixture.Root;
+
+        using var response = await content.GetAsync(path, $"Host: {host}");
+
+        var request = Assert.Single(content.First.Requests);
+        Assert.Equal((upstreamHost, target), (request.Headers["Host"], request.Target));
+        Assert.Equal(("public, max-age=60", ""), (response.GetHeader("Cache-Control"), response.GetHeader("Last-Modified")));
+        Assert.Equal(host == "127.0.0.1", response.Headers.Contains("Content-Security-Policy"));
+        Assert.Equal("200 ", await content.ReadAsync("/hosts?domain=docs.example.org"));
+        Assert.StartsWith("404 this gateway serves only sites", await content.ReadAsync(Link));
+    }
+
+    [Theory]
+    [InlineData("X-Ipfs-Roots", Other, "404 this path leads out")]
+    [InlineData("X-Ipfs-Roots", $"{Root},{Other}", "410 ")]
+    [InlineData("ETag", $"\"{Other}\"", "410 ")]
+    public async Task A_response_from_outside_the_root_or_from_a_denied_CID_is_withheld(string header, string value, string expected)
+    {
+        await using var content = await ContentFixture.StartAsync();
+        content.Serving.Denied.Add(Cid.Parse(Other));
+        content.First.Respond = context =>
+        {
+            context.ResponseHeaders[header] = value;
+            return context.AnswerTextAsync(200, "text/plain", "secret");
+        };
+
+        Assert.StartsWith(expected, await content.ReadAsync(Link + "/a"));
+    }
+
+    [Theory]
+    [InlineData(ServedContent.Blocks, ServingVerdict.Unknown, "206 world")]
+    [InlineData(ServedContent.Pins, ServingVerdict.Direct, "206 world")]
+    [InlineData(ServedContent.Pins, ServingVerdict.Sharded, "206 world")]
+    [InlineData(ServedContent.Pins, ServingVerdict.Unknown, "404 ")]
+    [InlineData(ServedContent.Blocks, ServingVerdict.Denied, "410 ")]
+    public async Task A_single_block_is_served_for_a_root_or_where_blocks_are_served(ServedContent serve, ServingVerdict verdict, string expected)
+    {
+        await using var content = await ContentFixture.StartAsync(serve: serve);
+        (content.Serving.Pins[Cid.Parse(Other)], content.Serving.Blocks[Cid.Parse(Other)]) = (verdict, "hello world"u8.ToArray());
+
+        Assert.StartsWith(expected, await content.ReadAsync($"/ipfs/{Other}", "Accept: application/vnd.ipld.raw", "Range: bytes=6-"));
+        Assert.DoesNotContain("world", await content.ReadAsync($"/ipfs/{Other}"));
+        Assert.Equal("200 ", await content.ReadAsync("/ipfs/bafkqaaa?format=raw"));
+    }
+
+    [Theory]
+    [InlineData("POST", 405)]
+    [InlineData("OPTIONS", 200)]
+    public async Task Only_reading_methods_exist(string method, int status)
+    {
+        await using var content = await ContentFixture.StartAsync();
+
+        using var response = await content.Http.SendAsync(new(new(method), $"http://{content.Server.Endpoint}{Link}"));
+
+        Assert.Equal(status, (int)response.StatusCode);
+        Assert.Empty(content.First.Requests);
+    }
+}

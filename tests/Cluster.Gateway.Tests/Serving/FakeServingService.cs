@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Gateway.Tests.Serving;
+
+/// <summary>The part of consensus that knows pins, sites, denials and holders.</summary>
+internal sealed class FakeServingService : ServingService.ServingServiceBase
+{
+    public List<FakeHolder> Holders { get; } = [];
+
+    public ConcurrentDictionary<Cid, ServingVerdict> Pins { get; } = [];
+
+    /// <summary>The root of each host, site name or IPNS name.</summary>
+    public ConcurrentDictionary<string, Cid> Sites { get; } = [];
+
+    public HashSet<Cid> Denied { get; } = [];
+
+    public ConcurrentDictionary<Cid, byte[]> Blocks { get; } = [];
+
+    public bool IsDown { get; set; }
+
+    public override Task<ContentLocation> Locate(LocateRequest request, ServerCallContext context)
+    {
+        if (IsDown)
+            throw new RpcException(new(StatusCode.Unavailable, "the peer is starting"));
+        var root = request.Cid.IsEmpty
+            ? ((string[])[request.IpnsName, request.Host, request.Site]).Select(Sites.GetValueOrDefault).FirstOrDefault(cid => cid.IsDefined)
+            : request.Cid.ToCid();
+        var verdict = Denied.Contains(root) ? ServingVerdict.Denied : Pins.GetValueOrDefault(root, ServingVerdict.Unknown);
+        return Task.FromResult(new ContentLocation
+        {
+            Verdict = verdict,
+            Root = root.ToByteString(),
+            Holders = { Holders.Select(holder => holder.Description) },
+            HasDenials = Denied.Count > 0,
+        });
+    }
+
+    public override Task<CheckHolderResponse> CheckHolder(CheckHolderRequest request, ServerCallContext context) =>
+        Task.FromResult(new CheckHolderResponse { State = Find(request.Peer).Check() });
+
+    public override Task<CheckDenialsResponse> CheckDenials(CheckDenialsRequest request, ServerCallContext context) =>
+        Task.FromResult(new CheckDenialsResponse { Denied = request.Cids.Any(cid => Denied.Contains(cid.ToCid())) });
+
+    public override Task<SearchBlockResponse> SearchBlock(SearchBlockRequest request, ServerCallContext context) => Task.FromResult(
+        Blocks.TryGetValue(request.Cid.ToCid(), out var data) ? new SearchBlockResponse { Data = ByteString.CopyFrom(data) } : new());
+
+    public override async Task ReadFromHolder(HolderRead request, IServerStreamWriter<HolderPart> responseStream, ServerCallContext context)
+    {
+        var holder = Find(request.Peer);
+        var rest = FakeHolder.File.Skip((int)request.Read.Offset);
+        foreach (var (index, part) in (request.Read.Length > 0 ? rest.Take((int)request.Read.Length) : rest).Chunk(1000).Index())
+        {
+            if (index * 1000 >= holder.BreaksAfter)
+                throw new RpcException(new(StatusCode.Unavailable, "the connection was lost"));
+            await responseStream.WriteAsync(new() { Read = new() { Data = ByteString.CopyFrom(part) } });
+        }
+    }
+
+    private FakeHolder Find(ByteString peer) => Holders.Single(holder => holder.Description.Peer == peer);
+}
