@@ -28,17 +28,18 @@ public sealed class LocalCluster : IAsyncDisposable
     private readonly FaultProxy _network = new();
     private string? _secret;
     private Action<JsonObject>? _configure;
+    private Action<JsonNode>? _configureKubo;
 
     /// <summary>The present peers.</summary>
     public IReadOnlyList<ClusterMember> Members => _members;
 
     /// <summary>Starts a cluster and waits until every peer sees all others.</summary>
-    public static async Task<LocalCluster> StartAsync(int peers, Action<JsonObject>? configure = null)
+    public static async Task<LocalCluster> StartAsync(int peers, Action<JsonObject>? configure = null, Action<JsonNode>? configureKubo = null)
     {
-        var cluster = new LocalCluster { _configure = configure };
+        var cluster = new LocalCluster { _configure = configure, _configureKubo = configureKubo };
         try
         {
-            var daemons = await Task.WhenAll(Enumerable.Range(1, peers).Select(StartDaemonAsync));
+            var daemons = await Task.WhenAll(Enumerable.Range(1, peers).Select(cluster.StartDaemonAsync));
             for (var i = 0; i < peers; i++)
                 await cluster.AddAsync(daemons[i]);
             foreach (var member in cluster._members)
@@ -140,9 +141,9 @@ public sealed class LocalCluster : IAsyncDisposable
         await Task.WhenAll(_members.Select(member => member.Ipfs.DisposeAsync().AsTask()));
     }
 
-    private static Task<IpfsDaemon> StartDaemonAsync(int number) =>
+    private Task<IpfsDaemon> StartDaemonAsync(int number) =>
         // Free space decides: the first peer has the most, as in the recorded clusters.
-        IpfsDaemon.StartAsync(new IpfsDaemonOptions { StorageMax = Math.Max(4 - number, 1) * 10_000_000_000L });
+        IpfsDaemon.StartAsync(new IpfsDaemonOptions { StorageMax = Math.Max(4 - number, 1) * 10_000_000_000L, ConfigureKubo = _configureKubo });
 
     private static string Difference(string[] lists)
     {

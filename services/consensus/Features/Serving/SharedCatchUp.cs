@@ -10,13 +10,13 @@ namespace Cluster.Consensus.Serving;
 internal sealed class SharedCatchUp(IConsensus consensus, TimeProvider timeProvider, ILogger logger)
 {
     private static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
     private Task? _next;
     private long _lastStart;
 
-    /// <summary>Waits for a round that begins after this call, or for a second at most.</summary>
+    /// <summary>Waits for a round that begins after this call, or for two seconds at most.</summary>
     public Task WaitAsync(CancellationToken cancellationToken)
     {
         lock (_lock)

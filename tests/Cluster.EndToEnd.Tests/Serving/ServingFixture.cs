@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.EndToEnd.Tests.Serving;
+
+/// <summary>Three peers with content gateways. The first two hold everything that is added, and the third holds nothing.</summary>
+public sealed class ServingFixture : IAsyncLifetime, IDisposable
+{
+    private const int ContentPortOffset = 5;
+
+    private readonly PortReservation _ports = PortReservation.Take();
+    private readonly ConcurrentDictionary<string, int> _kuboPorts = [];
+    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false }) { Timeout = TimeSpan.FromMinutes(2) };
+    private LocalCluster? _cluster;
+    private int _daemons;
+
+    public LocalCluster Cluster => _cluster ?? throw new InvalidOperationException("the cluster has not been started");
+
+    public ClusterMember[] Holders => [.. Cluster.Members.Take(2)];
+
+    /// <summary>The peer without copies.</summary>
+    public ClusterMember Relay => Cluster.Members[2];
+
+    /// <summary>Whether a Kubo that starts now has no <c>Gateway.NoFetch</c>.</summary>
+    public bool KuboFetches { get; set; }
+
+    public static string GetUrl(ClusterMember member) => $"http://127.0.0.1:{member.Peer.RestPort + ContentPortOffset}";
+
+    public async Task InitializeAsync()
+    {
+        if (!KuboCommand.IsInstalled)
+            return;
+        _cluster = await LocalCluster.StartAsync(3, Configure, ConfigureKubo);
+        await WaitUntilServedAsync(await AddAsync(("first", "first"u8.ToArray())));
+    }
+
+    /// <summary>Adds files, in one directory if there are several, through the first peer. Returns the root.</summary>
+    public async Task<string> AddAsync(params (string Name, byte[] Data)[] files)
+    {
+        using var body = new MultipartFormDataContent();
+        foreach (var (name, data) in files)
+            body.Add(new ByteArrayContent(data), "file", name);
+        var query = $"replication=2&user-allocations={Holders[0].Id},{Holders[1].Id}&wrap-with-directory={(files.Length > 1 ? "true" : "false")}";
+        using var response = await Holders[0].Peer.Http.PostAsync(new Uri($"add?{query}", UriKind.Relative), body);
+        var lines = (await response.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        response.EnsureSuccessStatusCode();
+        Assert.Empty(response.TrailingHeaders.SelectMany(trailer => trailer.Value).Where(error => error.Length > 0).ToArray());
+        return JsonNode.Parse(lines[^1])!["cid"]!.GetValue<string>();
+    }
+
+    /// <summary>Sends a target as it is written, with headers in the form "Name: value". Returns when the head has arrived.</summary>
+    public async Task<HttpResponseMessage> GetAsync(ClusterMember member, string target, params string[] headers)
+    {
+        var url = new Uri(GetUrl(member) + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        using var request = new HttpRequestMessage(HttpMethod.Get, url);
+        foreach (var header in headers.Select(line => line.Split(": ", 2)))
+            request.Headers.TryAddWithoutValidation(header[0], header[1]);
+        return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+    }
+
+    /// <summary>Returns the status and the text of a response of the peer without copies.</summary>
+    public async Task<string> ReadAsync(string target, params string[] headers)
+    {
+        using var response = await GetAsync(Relay, target, headers);
+        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+    }
+
+    public async Task<byte[]> DownloadAsync(ClusterMember member, string target)
+    {
+        using var response = await GetAsync(member, target);
+        if (response.StatusCode != HttpStatusCode.OK)
+            Assert.Fail($"{member}: {response}\n{await response.Content.ReadAsStringAsync()}\n{Cluster.Logs()}");
+        return await response.Content.ReadAsByteArrayAsync();
+    }
+
+    /// <summary>Waits until some peers, or all of them, serve a root.</summary>
+    public Task WaitUntilServedAsync(string cid, params ClusterMember[] members) => Eventually.HoldsAsync(
+        TimeSpan.FromMinutes(2),
+        async () =>
+        {
+            foreach (var member in members.Length > 0 ? members : Cluster.Members)
+            {
+                using var response = await GetAsync(member, $"/ipfs/{cid}?format=raw");
+                if (!response.IsSuccessStatusCode)
+                    return $"{member}: {await response.Content.ReadAsStringAsync()}";
+            }
+
+            return null;
+        },
+        Cluster.Logs);
+
+    public async Task DisposeAsync()
+    {
+        if (_cluster is not null)
+            await _cluster.DisposeAsync();
+    }
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _ports.Dispose();
+    }
+
+    private static void Configure(JsonObject json)
+    {
+        LocalCluster.DisableRepinning(json);
+        var rest = int.Parse(json["api"]!["restapi"]!["http_listen_multiaddress"]!.GetValue<string>().Split('/')[^1]);
+        json["api"]!["content"] = new JsonObject
+        {
+            ["listen_multiaddress"] = $"/ip4/127.0.0.1/tcp/{rest + ContentPortOffset}",
+            ["domain"] = "example.net",
+            ["serve"] = "blocks",
+        };
+    }
+
+    private void ConfigureKubo(JsonNode json)
+    {
+        var port = _kuboPorts.GetOrAdd(json["Identity"]!["PeerID"]!.ToString(), _ => _ports.First + Interlocked.Increment(ref _daemons));
+        json["Addresses"]!["Gateway"] = $"/ip4/127.0.0.1/tcp/{port}";
+        json["Gateway"]!["NoFetch"] = !KuboFetches;
+        json["Datastore"]!["HashOnRead"] = true;
+    }
+}
