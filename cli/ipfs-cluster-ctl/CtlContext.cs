@@ -104,7 +104,7 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
     public static async Task<int> FailAsync(Invocation invocation, string doing, string text, int exitCode)
     {
         await invocation.Output.FlushAsync(CancellationToken.None);
-        await invocation.Error.WriteAsync(TerminalText.Escape($"{$"error {doing}".TrimEnd()}: {text}") + "\n");
+        await invocation.Error.WriteAsync(TerminalText.Escape(SecretText.Hide($"{$"error {doing}".TrimEnd()}: {text}")) + "\n");
         return exitCode;
     }
 

@@ -64,7 +64,7 @@ public static class CtlProgram
             Options =
             [
                 Option.Text("Multiaddress of a peer's API; several, with commas, are tried in turn", "host", "l") with { Default = DefaultHost },
-                Option.Text("Cluster secret in hex, for a --host with /p2p/ID", "secret"),
+                Option.Text("Cluster secret in hex, for a --host with /p2p/ID", "secret") with { IsSecret = true },
                 Option.Boolean("Connect with TLS, as a --host that ends in /https does", "https", "s"),
                 Option.Boolean("Accept any TLS certificate", "no-check-certificate"),
                 Option.Text("Print results as text or json", "encoding", "enc") with { Default = "text" },
@@ -72,8 +72,8 @@ public static class CtlProgram
                 Option.Boolean("Log requests and responses", "debug", "d"),
                 Option.Text(
                     "Log in as USER:PASSWORD; turns TLS on unless --force-http is given",
-                    "basic-auth") with { Environment = "CLUSTER_CREDENTIALS" },
-                Option.Text("Log in with a key; turns TLS on for other machines unless --force-http is given", "key") with { Environment = "CLUSTER_API_KEY" },
+                    "basic-auth") with { Environment = "CLUSTER_CREDENTIALS", IsSecret = true },
+                Option.Text("Log in with a key; turns TLS on for other machines unless --force-http is given", "key") with { Environment = "CLUSTER_API_KEY", IsSecret = true },
                 Option.Boolean("Send the credentials without TLS", "force-http", "f"),
             ],
             Commands = commands,

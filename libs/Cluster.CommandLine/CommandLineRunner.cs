@@ -180,7 +180,10 @@ public static class CommandLineRunner
         var replacement = program.AdviseOnFormer?.Invoke([.. root.Arguments]);
         if (replacement is not null || program.HelpForUnknownCommandCode is not { } helped)
             return await NoTopicAsync(name, program.Name, program.Commands, channels, replacement);
-        await WriteHelpForScriptsAsync(channels, Help.ForApplication(program));
+
+        // No script relies on the help after a typing error, and it would bury the suggestion.
+        if (Spelling.FindNearest(name, program.Commands.Select(static command => command.Name)) is null)
+            await WriteHelpForScriptsAsync(channels, Help.ForApplication(program));
         await NoTopicAsync(name, program.Name, program.Commands, channels);
         return helped;
     }
@@ -191,7 +194,8 @@ public static class CommandLineRunner
         var channels = parent.Channels;
         var group = command.Subcommands.Count > 0;
         var parsed = ParsedOptions.Parse([.. command.Options, Help.HelpOption], arguments, mixed: !group, channels.Environment);
-        if (parsed.Unknown is var (index, option) && Advise(program, path, arguments, index, option) is { } replacement)
+        var shown = SecretText.HideValues(arguments, program.Options);
+        if (parsed.Unknown is var (index, option) && Advise(program, path, shown, index, option) is { } replacement)
             return await RejectAsync($"--{option}", replacement, channels);
         if (parsed.Error is { } wrong)
         {
@@ -214,7 +218,8 @@ public static class CommandLineRunner
                 await invocation.NoteAsync(DescribeUnknown(parsed, path, command.Options) + " It is taken as an argument.");
             if (parsed.Arguments.Count > command.MaxArguments)
             {
-                var ignored = string.Join(' ', parsed.Arguments.Skip(command.MaxArguments).Select(UsageAdvice.Quote));
+                var extra = SecretText.HideValues(parsed.Arguments, program.Options).Skip(command.MaxArguments);
+                var ignored = string.Join(' ', extra.Select(UsageAdvice.Quote));
                 await invocation.NoteAsync($"ignoring {ignored}, because the usage is \"{$"{path} {command.Arguments}".TrimEnd()}\".");
             }
 
@@ -259,7 +264,8 @@ public static class CommandLineRunner
     private static string DescribeUnknown(ParsedOptions parsed, string path, IReadOnlyList<Option> options)
     {
         var name = parsed.Unknown!.Value.Name;
-        return $"{UsageAdvice.Dash(name)} is not an option of \"{path}\". {UsageAdvice.ForOption(name, path, options)}";
+        var typed = UsageAdvice.IsShortOptions(name, options) ? "-" + name : UsageAdvice.Dash(name);
+        return $"{typed} is not an option of \"{path}\". {UsageAdvice.ForOption(name, path, options)}";
     }
 
     private static async Task<int> RejectAsync(string option, string advice, StandardStreams channels)
@@ -271,7 +277,7 @@ public static class CommandLineRunner
     private static async Task FailAsync(StandardStreams channels, string text)
     {
         await channels.Output.FlushAsync(CancellationToken.None);
-        await channels.Error.WriteAsync($"error: {TerminalText.Escape(text)}\n");
+        await channels.Error.WriteAsync($"error: {TerminalText.Escape(SecretText.Hide(text))}\n");
     }
 
     private static Task WriteHelpAsync(StandardStreams channels, string text) =>

@@ -80,7 +80,7 @@ public sealed class Invocation
     public async Task NoteAsync(string text)
     {
         await Output.FlushAsync(CancellationToken.None);
-        await Error.WriteAsync($"note: {TerminalText.Escape(text)}\n");
+        await Error.WriteAsync($"note: {TerminalText.Escape(SecretText.Hide(text))}\n");
     }
 
     /// <summary>Returns standard input for a command that reads it to its end. A user who has piped nothing is told why it waits.</summary>

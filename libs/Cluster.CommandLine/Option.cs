@@ -30,6 +30,9 @@ public sealed record Option(OptionKind Kind, string[] Names, string Usage)
 
     public bool Hidden { get; init; }
 
+    /// <summary>Whether no message may repeat the value.</summary>
+    public bool IsSecret { get; init; }
+
     /// <summary>Whether a duration without a unit is a number of seconds, as some help texts say.</summary>
     public bool DefaultsToSeconds { get; init; }
 

@@ -30,12 +30,17 @@ public static class UsageAdvice
     internal static string ForOption(string name, string path, IReadOnlyList<Option> options)
     {
         var visible = options.Where(static option => !option.Hidden).SelectMany(static option => option.Names).ToList();
-        if (name.Length > 1 && name.Distinct().Count() == name.Length && name.All(letter => visible.Contains(letter.ToString())))
+        if (IsShortOptions(name, options))
             return $"Write short options apart: {string.Join(' ', name.Select(static letter => "-" + letter))}.";
         return Spelling.FindNearest(name, visible) is { } nearest
             ? $"Did you mean {Dash(nearest)}?"
             : $"\"{path} --help\" lists the options.";
     }
+
+    /// <summary>Returns whether a name is several short options in one word, as other programs accept them.</summary>
+    internal static bool IsShortOptions(string name, IReadOnlyList<Option> options) => name.Length > 1
+        && name.Distinct().Count() == name.Length
+        && name.All(letter => options.Any(option => !option.Hidden && option.Names.Contains(letter.ToString())));
 
     /// <summary>Explains a value that does not fit the type of its option.</summary>
     internal static string ForValue(Option option, string name, string value) =>

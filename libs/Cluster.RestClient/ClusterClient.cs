@@ -283,13 +283,19 @@ public sealed partial class ClusterClient
         try
         {
             using var json = GoJsonSyntax.Parse(body);
-            return new ClusterApiException(ExplainUnknownCall(request, ApiJsonReader.ReadApiError(json.RootElement)));
+            return new ClusterApiException(KeepFormerCode(request, ExplainUnknownCall(request, ApiJsonReader.ReadApiError(json.RootElement))));
         }
         catch (FormatException)
         {
             return new ClusterApiException(new ApiError(status, Encoding.UTF8.GetString(body)));
         }
     }
+
+    // v1.1.6 rejects these writes with 500, and the scripts that read the output of ipfs-cluster-ctl know that code.
+    private static ApiError KeepFormerCode(HttpRequest request, ApiError error) =>
+        error.Code is 400 or 409 && request.Method != "GET" && request.Target.Split('/') is ["", "pins" or "peers", _, ..]
+            ? error with { Code = 500 }
+            : error;
 
     private static string UrlOf(RestEndpoint endpoint, HttpRequest request) => $"{endpoint.Scheme}://{endpoint.Authority}{request.Target}";
 

@@ -55,6 +55,9 @@ public sealed class SupervisedPeer : IDisposable
     /// <summary>Canceled by the first signal.</summary>
     public CancellationToken Stop => _signals.Stop;
 
+    /// <summary>After <see cref="RunAsync"/>, the first reason why a service could not start; null if none is known.</summary>
+    public string? StartFailure { get; private set; }
+
     /// <summary>Runs the services until a signal, or until one of them stops the peer. The caller holds the lock of the folder.</summary>
     /// <param name="start">The peer.</param>
     /// <param name="environment">The environment of this process.</param>
@@ -75,6 +78,9 @@ public sealed class SupervisedPeer : IDisposable
     {
         var endpoints = new ServiceEndpoints(start.Folder.Root, environment.GetValueOrDefault);
         endpoints.CreateSocketFolder();
+
+        // A peer that was killed may have left one.
+        _ = StartFailureFile.Take(endpoints);
         var variables = ServiceVariables(start, environment);
         if (start.ConfigurationText is not null)
         {
@@ -97,6 +103,7 @@ public sealed class SupervisedPeer : IDisposable
         await trimmer.StartAsync(_signals.Stop);
         var code = await _supervisor.RunAsync(_signals.Stop);
         await trimmer.StopAsync(CancellationToken.None);
+        StartFailure = StartFailureFile.Take(endpoints) ?? _supervisor.StartFailure;
         Directory.Delete(endpoints.SocketFolder, recursive: true);
         return code;
     }

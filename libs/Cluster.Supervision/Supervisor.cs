@@ -64,6 +64,9 @@ internal sealed class Supervisor
     /// <summary>Called after the log has said that the peer is ready.</summary>
     public Action? OnAnnounced { get; init; }
 
+    /// <summary>Why the supervisor itself gave the start up; null if it did not.</summary>
+    public string? StartFailure { get; private set; }
+
     /// <summary>Runs until <paramref name="stop"/>, or until a service ends the peer.</summary>
     /// <returns>The exit code: 0 after a stop or when the peer left its cluster, 1 when it could not start, 65 when its data is damaged.
     /// It is also 1 when the peer was to leave its cluster at this stop and did not complete that.</returns>
@@ -120,6 +123,7 @@ internal sealed class Supervisor
         catch (Exception error)
         {
             SupervisorLog.CannotStart(service, ServiceName.Consensus, error.Message);
+            StartFailure ??= error.Message;
             ended.TrySetResult(1);
         }
 
@@ -202,7 +206,9 @@ internal sealed class Supervisor
         }
         catch (Win32Exception error)
         {
-            SupervisorLog.CannotStart(service, name, $"{Path.Combine(AppContext.BaseDirectory, name.Executable)}: {Reason(error)}");
+            var reason = $"{Path.Combine(AppContext.BaseDirectory, name.Executable)}: {Reason(error)}";
+            SupervisorLog.CannotStart(service, name, reason);
+            StartFailure ??= reason;
             if (!ready)
                 ended.TrySetResult(1);
             return null;

@@ -45,6 +45,7 @@ internal static class HttpScenarios
         try
         {
             if (kind == "pinning") await PinningScenario.AdaptAsync(relaxed);
+            else await MistakeScenario.AdaptAsync(relaxed);
             if (scenario == "add-shard.json") await ShardScenario.AdaptAsync(relaxed);
             (code, lines) = await ScenarioRunner.ReplayAsync(relaxed);
         }

@@ -25,7 +25,7 @@ public sealed class AddCommandTests : IDisposable
         var run = await TerminalRun.InProcessAsync(peer, "add -Q -", input: "from a pipe");
 
         Assert.Equal(new CtlResult(0, Cid + "\n", ""), run);
-        Assert.Matches("(?s)&name=&.*\r\n\r\nfrom a pipe\r\n", peer.Requests.Single());
+        Assert.Matches("(?s)&name=stdin&.*\r\n\r\nfrom a pipe\r\n", peer.Requests.Single());
     }
 
     [Theory]

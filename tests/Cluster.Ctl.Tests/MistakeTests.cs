@@ -19,7 +19,7 @@ public sealed class MistakeTests
     [InlineData("frobnicate", 3, "\"ipfs-cluster-ctl --help\" lists the commands.")]
     [InlineData("doctor", 3, "\"ipfs-cluster-service doctor\"")]
     [InlineData("add --recursiv x", 1, "Did you mean --recursive?")]
-    [InlineData("add -rw x", 1, "apart: -r -w.")]
+    [InlineData("add -rw x", 1, "error: -rw is not an option of \"ipfs-cluster-ctl add\". Write short options apart: -r -w.")]
     [InlineData("add --name", 1, "--name needs a value")]
     [InlineData("add --expire-in 30d x", 1, "write 720h.")]
     [InlineData("keys create --expire-in 2w alice", 1, "write 336h.")]
@@ -61,6 +61,49 @@ public sealed class MistakeTests
         Assert.Contains(advice, piped.Error);
         Assert.Equal((2, ""), (json.Exit, json.Error));
         Assert.Equal(new CtlResult(2, "", $"error: {message}\n{piped.Error}"), shown);
+    }
+
+    [Theory]
+    [InlineData("pin ls --key hunter2", "ipfs-cluster-ctl --key SECRET pin ls")]
+    [InlineData("status --key=hunter2", "ipfs-cluster-ctl --key=SECRET status")]
+    [InlineData("add x --basic-auth me:hunter2", "--basic-auth SECRET add x")]
+    [InlineData("id --host /ip4/127.0.0.1/tcp/1 -secret hunter2", "id -secret SECRET")]
+    [InlineData("cmk_hunter2hunter2hunter2 id", "\"cmk_...\" is not a command")]
+    [InlineData("status cmk_hunter2hunter2hunter2", "\"cmk_...\" is not a CID")]
+    public async Task A_misplaced_secret_is_not_repeated(string command, string advice)
+    {
+        await using var peer = new StubPeer();
+
+        var run = await TerminalRun.InProcessAsync(peer, command);
+
+        Assert.Contains(advice, run.Error);
+        Assert.DoesNotContain("hunter2", run.Output + run.Error);
+    }
+
+    [Theory]
+    [InlineData(400)]
+    [InlineData(409)]
+    public async Task A_script_sees_a_rejected_pin_with_the_code_of_v1_1_6(int code)
+    {
+        await using var peer = new StubPeer(Json($$"""{"code":{{code}},"message":"no"}""", code));
+
+        var run = await TerminalRun.InProcessAsync(peer, "pin add " + Cid, width: null);
+
+        Assert.Equal((2, "An error occurred:\n  Code: 500\n  Message: no\n"), (run.Exit, run.Output));
+    }
+
+    [Theory]
+    [InlineData(
+        "not enough peers to allocate CID. Needed at least: 1. Wanted at most: 2. Available candidates: 0. See logs for more info. More.",
+        "not enough peers: the pin is 1 short of its minimum of copies, and no peer can take a new one. More.")]
+    [InlineData("pin.ExpireAt set before current time", "the expiry of the pin is in the past")]
+    [InlineData($@"failed to dial: failed to dial {Id}: all dials failed\n  * [/ip4/10.0.0.1/tcp/1] dial backoff", "it cannot be reached")]
+    [InlineData($@"failed to dial: failed to dial {Id}: all dials failed\n  * a\n  * b\nWrong key.", "it cannot be reached. Wrong key.")]
+    public async Task A_terminal_shows_the_errors_of_the_peer_in_plain_words(string message, string shown)
+    {
+        await using var peer = new StubPeer(Json($$"""{"code":500,"message":"{{message}}"}""", 500));
+
+        Assert.StartsWith($"error: {shown}\n", (await TerminalRun.InProcessAsync(peer, "pin add " + Cid)).Error);
     }
 
     [Fact]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 // Acts as the service whose name it is started with. STUB_<SERVICE> selects its behaviour: "refuse" cannot start, "leave" ends the peer
-// once it is ready, "hang" does not stop, "crash" exits immediately, "fail" exits with 1 when it is stopped.
+// once it is ready, "hang" does not stop, "crash" exits immediately, "fail" exits with 1 when it is stopped, "busy" finds its port in use.
 var name = Path.GetFileName(File.ReadAllText("/proc/self/cmdline").Split('\0')[0]);
 var service = ServiceName.All.Single(s => s.Executable == name);
 var behaviour = Environment.GetEnvironmentVariable("STUB_" + service.Name.ToUpperInvariant());
@@ -15,6 +15,8 @@ return await ServiceHost.RunAsync(service, args, builder =>
 {
     if (behaviour == "refuse")
         throw new StartupException($"creating the {service} stub", "it refuses");
+    if (behaviour == "busy")
+        throw new StartupException($"creating the {service} stub", "address already in use");
     if (service == ServiceName.Consensus)
         builder.MapGrpc<ReadyCluster>();
     if (behaviour == "fail")

@@ -41,11 +41,34 @@ public sealed class StartReportTests
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         var address = $"/ip4/127.0.0.1/tcp/{((IPEndPoint)other.LocalEndpoint).Port}";
-        var variables = new Dictionary<string, string> { ["STUB_GATEWAY"] = "refuse", ["CLUSTER_LISTENMULTIADDRESS"] = address };
+        var variables = new Dictionary<string, string> { ["STUB_GATEWAY"] = "busy", ["CLUSTER_LISTENMULTIADDRESS"] = address };
         await using var run = ServiceProcessFixture.Start(await ServiceProcessFixture.InitialisedAsync(), ["daemon"], variables);
 
         Assert.Equal(1, await run.ExitAsync());
         Assert.StartsWith($"The peer did not start: cannot listen on {address}: address already", run.Text.TrimEnd().Split('\n')[^1]);
+    }
+
+    [Fact]
+    public async Task A_start_that_fails_ends_with_the_error_of_the_service()
+    {
+        var variables = new Dictionary<string, string> { ["STUB_TRACKER"] = "refuse" };
+        await using var run = ServiceProcessFixture.Start(await ServiceProcessFixture.InitialisedAsync(), ["daemon"], variables);
+
+        Assert.Equal(1, await run.ExitAsync());
+        Assert.StartsWith("The peer did not start: error creating the tracker stub: it refuses.", run.Text.TrimEnd().Split('\n')[^1]);
+    }
+
+    [Theory]
+    [InlineData("state import", "put --force after the command")]
+    [InlineData("state cleanup", "put --force after the command")]
+    [InlineData("init", "nothing was changed")]
+    public async Task A_question_without_an_answer_is_explained(string command, string advice)
+    {
+        var folder = await ServiceProcessFixture.InitialisedAsync();
+        var script = $"'{ServiceProcessFixture.Program}' --config '{folder}' {command} </dev/null 2>&1";
+        using var process = Process.Start(new ProcessStartInfo("sh", ["-c", script]) { RedirectStandardOutput = true })!;
+
+        Assert.Contains(advice, await process.StandardOutput.ReadToEndAsync());
     }
 
     [Theory]
@@ -53,6 +76,8 @@ public sealed class StartReportTests
     [InlineData("daemon --with-ipf", "Did you mean --with-ipfs?")]
     [InlineData("init --with-ipfs", "daemon --init --with-ipfs")]
     [InlineData("daemon", "Create one with \"ipfs-cluster-service daemon --init --with-ipfs\"")]
+    [InlineData("daemon invite1-AAAAAAAAAAAAAAAAAAAAAAAA", "ignoring invite1-...,")]
+    [InlineData("--config /proc/version daemon", "is a file. --config takes the directory")]
     [InlineData("invite", "Create one with")]
     [InlineData("daemon --bootstrap 10.0.0.1:9096", "/ip4/10.0.0.1/tcp/9096/p2p/ID")]
     public async Task A_mistyped_command_gets_advice(string command, string advice)
@@ -61,5 +86,6 @@ public sealed class StartReportTests
 
         Assert.Equal(1, await run.ExitAsync());
         Assert.Contains(advice, run.Text);
+        Assert.False(command == "deamon" && run.Text.Contains("COMMANDS"), run.Text);
     }
 }

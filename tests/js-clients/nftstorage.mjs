@@ -106,7 +106,9 @@ const outcome = async (recorded) => {
 let failed = 0
 for (const recorded of cases) {
   const name = `#${recorded.seq} ${recorded.call}`
-  const expected = recorded.result ?? recorded.error
+  // v1.1.6 answers a wrong chunker and a broken CAR file with 500.
+  const mistake = recorded.error?.status === 500 && recorded.call.startsWith('add')
+  const expected = mistake ? { ...recorded.error, message: '400: Bad Request', status: 400 } : recorded.result ?? recorded.error
   if (recorded.call.startsWith('statusAll') && !expected.status) {
     // What is listed depends on everything that was done to the recorded peer before: here it only has to be a list.
     const listed = await outcome(recorded)

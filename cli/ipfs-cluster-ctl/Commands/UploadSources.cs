@@ -8,6 +8,7 @@ namespace Cluster.Ctl.Commands;
 internal sealed class UploadSources
 {
     private const string StandardInput = "-";
+    private const string StandardInputName = "stdin";
     private const int MaxNamesShown = 3;
 
     private readonly List<Source> _sources = [];
@@ -24,8 +25,9 @@ internal sealed class UploadSources
     /// <summary>A name that starts with a dot and is uploaded even without <c>--hidden</c>; null if there is none.</summary>
     public string? IncludedDotName { get; set; }
 
-    /// <summary>The name of the only file, folder or URL; empty if there are several, or if it is a stream.</summary>
-    public string SingleName => _sources is [{ IsStream: false } only] ? only.Name : string.Empty;
+    /// <summary>The name of the only file, folder or URL, or "stdin"; empty if there are several, or if it is another pipe.</summary>
+    public string SingleName =>
+        _sources is [({ IsStream: false } or { Name: StandardInputName }) and var only] ? only.Name : string.Empty;
 
     /// <summary>Checks every given path before anything is sent.</summary>
     /// <exception cref="CommandException">A path cannot be added.</exception>
@@ -38,7 +40,7 @@ internal sealed class UploadSources
         {
             if (argument == StandardInput)
             {
-                sources._sources.Add(new("stdin", string.Empty) { Open = _ => Task.FromResult(input), IsStream = true });
+                sources._sources.Add(new(StandardInputName, string.Empty) { Open = _ => Task.FromResult(input), IsStream = true });
             }
             else if (IsUrl(argument) && Uri.TryCreate(argument, UriKind.Absolute, out var url))
             {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 
 namespace Cluster.Ctl.Output;
@@ -25,8 +26,11 @@ internal static class CopyOutput
         : Sort(summary.Peers.Where(peer => peer.Error.Length > 0).Select(FormatPeer));
 
     public static string FormatPin(CountedPin pin) =>
-        Join(pin.Cid, pin.Name, FormatState(pin.Health, string.Empty), $"{pin.Good} of {pin.Needed} copies")
+        Join(pin.Cid, pin.Name, FormatState(pin.Health, string.Empty), FormatCount(pin.Good, pin.Needed))
         + Sort(pin.Copies.Select(FormatCopy));
+
+    public static string FormatCount(int good, int needed) =>
+        good > needed ? $"{good} copies (min {needed})" : $"{good} of {needed} copies";
 
     private static string FormatCopy(CountedCopy copy)
     {
@@ -55,7 +59,7 @@ internal static class CopyOutput
     }
 
     private static string FormatState(Enum state, string error) => JsonNamingPolicy.SnakeCaseUpper.ConvertName(state.ToString())
-        + (error.Length > 0 ? ": " + error.ReplaceLineEndings(" ") : string.Empty);
+        + (error.Length > 0 ? ": " + ErrorWording.Simplify(error).ReplaceLineEndings(" ") : string.Empty);
 
     private static string FormatPrefix(PeerName peer) => $"    > {TerminalText.Escape(peer.Name.Length > 0 ? peer.Name : peer.Id),-20} : ";
 

@@ -15,7 +15,7 @@ internal static class EventOutput
         message.Cid,
         message.Name,
         message.Change is "" or "new" ? "" : $"changed {message.Change}",
-        message.NeededCopies > 0 ? $"{message.GoodCopies} of {message.NeededCopies} copies" : "",
+        message.NeededCopies > 0 ? CopyOutput.FormatCount(message.GoodCopies, message.NeededCopies) : "",
         message.PeerName.Length > 0 ? message.PeerName : message.Peer,
         message.Owner.Length > 0 && message.Owner != message.Author ? $"of {message.Owner}" : "",
         message.Author.Length > 0 ? $"by {message.Author}" : "",

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cluster.Contracts;
 using Cluster.Model;
 
 namespace Cluster.Ctl.Output;
@@ -27,8 +28,8 @@ internal static partial class PeerErrors
         ("404 page not found", NotRestApi),
         ("invalid character '<'", NotRestApi),
         ("not part of the pinset", "\"pin ls\" lists the pins, and \"pin ls --removed\" those that were unpinned."),
-        ("not enough peers", "Ask for fewer copies with --rmin, or add a peer. \"peers ls\" shows which are offline or full."),
-        ("replication_factor_m", "--rmin must be at least 1 and at most --rmax, or both must be -1 for all peers."),
+        (ErrorWording.NotEnoughPeers, "Ask for fewer copies with --rmin, or add a peer. \"peers ls\" shows which are offline or full."),
+        ("replication_factor_m", "Give --rmin from 1 to the value of --rmax, or -1 for both."),
         ("ExpireAt set before", "--expire-in needs a time in the future, such as 72h."),
         ("cannot remove peers", "In CRDT mode, run \"peers drain NAME --wait\" and then stop the peer."),
         ("already pinned in recursive mode", "To keep only the root block, remove the pin first with \"pin rm\"."),
@@ -47,7 +48,9 @@ internal static partial class PeerErrors
 
     /// <summary>Returns the message on one line, without the request that it quotes.</summary>
     public static string Describe(ApiError error) =>
-        Request().Replace(error.Message, "").ReplaceLineEndings(" ").Trim() is { Length: > 0 } text ? text : "the request failed";
+        ErrorWording.Simplify(Request().Replace(error.Message, "")).ReplaceLineEndings(" ").Trim() is { Length: > 0 } text
+            ? text
+            : "the request failed";
 
     /// <summary>Returns what to do about an error; null if its message says all that is known.</summary>
     public static string? Advise(ApiError error) => error switch

@@ -122,8 +122,9 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
 
     private static string FormatSize(Api.PinStatus? count) => count?.SizeBytes > 0 ? HumanReadable.Bytes((ulong)count.SizeBytes) : "-";
 
-    private static string FormatCopies(Api.PinStatus? count) =>
-        count is { Found: true } ? $"{count.GoodCopies} of {count.NeededCopies}" : "-";
+    private static string FormatCopies(Api.PinStatus? count) => count is not { Found: true } ? "-"
+        : count.GoodCopies > count.NeededCopies ? $"{count.GoodCopies} (min {count.NeededCopies})"
+        : $"{count.GoodCopies} of {count.NeededCopies}";
 
     private string FormatTime(GoTime time) => time.IsZero ? "" : $"{time.ToStoredPrecision()} ({HumanReadable.Age(time, _now)})";
 

@@ -22,14 +22,27 @@ internal static class Confirmation
             {
                 case "y" or "Y":
                     return true;
-                case "n" or "N" or "":
+                case "n" or "N":
                     return false;
+                case "":
+                    return await ExplainAsync(invocation);
                 default:
                     await invocation.Output.WriteAsync("Please press either 'y' or 'n'\n");
                     break;
             }
         }
 
+        return await ExplainAsync(invocation);
+    }
+
+    /// <summary>Tells a user who has not answered that nothing was done. The exit code is 0 all the same, as in v1.1.6.</summary>
+    private static async Task<bool> ExplainAsync(Invocation invocation)
+    {
+        if (invocation.Channels is { IsTerminal: true, IsInputTerminal: false })
+            await invocation.Output.WriteAsync("\n");
+        await invocation.NoteAsync(
+            "nothing was changed, because the question was not answered with y. "
+            + "In a script, or with data on standard input, put --force after the command.");
         return false;
     }
 }

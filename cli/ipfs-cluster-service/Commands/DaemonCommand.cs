@@ -125,8 +125,8 @@ internal static class DaemonCommand
             },
             invocation.Channels.Environment,
             run.Loggers);
-        if (exitCode == 1 && !wasReady)
-            await invocation.Error.WriteAsync(StartReport.DescribeFailure(configuration));
+        if (exitCode != 0 && !wasReady)
+            await invocation.Error.WriteAsync(StartReport.DescribeFailure(configuration, peer.StartFailure));
         return exitCode;
     }
 

@@ -39,10 +39,16 @@ internal static class StartReport
     }
 
     /// <summary>Explains a failed start. The services have ended by now, so a port that is still in use is not theirs.</summary>
-    public static string DescribeFailure(ClusterConfiguration configuration) => "The peer did not start: "
-        + (PortProbe.Check(configuration).FirstOrDefault() is { } port
-            ? $"{port.Description}. Another peer may be running; {port.Cure} in service.json.\n"
-            : "the last error above has the cause. \"ipfs-cluster-service doctor\" checks the settings.\n");
+    /// <param name="configuration">The configuration of the peer.</param>
+    /// <param name="reason">The error of the service that failed first; null if it is not known.</param>
+    public static string DescribeFailure(ClusterConfiguration configuration, string? reason)
+    {
+        var mayBePort = reason is null || reason.Contains("already in use", StringComparison.OrdinalIgnoreCase);
+        if (mayBePort && PortProbe.Check(configuration).FirstOrDefault() is { } port)
+            return $"The peer did not start: {port.Description}. Another peer may be running; {port.Cure} in service.json.\n";
+        var cause = TerminalText.Escape((reason ?? "the first error above has the cause").ReplaceLineEndings(" ").TrimEnd('.', ' '));
+        return $"The peer did not start: {cause}. \"ipfs-cluster-service doctor\" checks the settings and the data.\n";
+    }
 
     private static string DescribeNetwork(string? network, ClusterConfiguration configuration) => network switch
     {

@@ -9,6 +9,8 @@ internal static class StartupAdvice
     /// <summary>Returns the advice; null if the message of the error is enough.</summary>
     public static string? Find(StartupException error, ConfigurationFolder folder)
     {
+        if (File.Exists(folder.Root))
+            return $"{folder.Root} is a file. --config takes the directory that holds service.json.";
         var isStopped = error.Reason.StartsWith("no peer is running", StringComparison.Ordinal);
         if ((isStopped || error.Operation == "loading configurations") && !ConfigurationFolder.MayExist(folder.Configuration))
         {

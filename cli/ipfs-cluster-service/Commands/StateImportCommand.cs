@@ -52,7 +52,9 @@ internal static class StateImportCommand
         {
             using var progress = TransferProgress.Create(
                 invocation.Error, dataOnTerminal: input is not FileStream && !Console.IsInputRedirected, "bytes", input is FileStream { CanSeek: true } file ? file.Length : 0);
-            var counted = new CountingStream(input, done => progress?.Report(done));
+
+            // The import logs where it keeps the old state as soon as the input is read, so the line must be gone by then.
+            var counted = new CountingStream(input, done => progress?.Report(done), () => progress?.Dispose());
             count = await StateManager.ImportAsync(peer, counted, options, logger, cancellationToken);
         }
         catch (Exception error) when (error is FormatException or IOException or StorageException or UnauthorizedAccessException)

@@ -1,7 +1,7 @@
 namespace Cluster.Service.State;
 
-/// <summary>A stream that reports the number of read bytes.</summary>
-internal sealed class CountingStream(Stream input, Action<long> read) : Stream
+/// <summary>A stream that reports the number of read bytes, and the end of its input.</summary>
+internal sealed class CountingStream(Stream input, Action<long> read, Action ended) : Stream
 {
     private long _count;
 
@@ -37,7 +37,10 @@ internal sealed class CountingStream(Stream input, Action<long> read) : Stream
     private int AddCount(int bytes)
     {
         _count += bytes;
-        read(_count);
+        if (bytes > 0)
+            read(_count);
+        else
+            ended();
         return bytes;
     }
 }

@@ -49,9 +49,10 @@ public static class ServiceHost
     public static async Task<int> RunAsync(ServiceName service, string[] arguments, Func<ServiceBuilder, Task> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
+        ServiceOptions? options = null;
         try
         {
-            var options = ServiceOptions.Read(service, arguments, ServiceOptions.ProcessEnvironment());
+            options = ServiceOptions.Read(service, arguments, ServiceOptions.ProcessEnvironment());
             using var output = LogOutput.FromEnvironment(options.Variable, TimeProvider.System, buffered: true);
             await using var application = await BuildAsync(options, output, configure, CancellationToken.None);
             return await RunAsync(application);
@@ -59,12 +60,17 @@ public static class ServiceHost
         catch (StartupException error)
         {
             await Console.Error.WriteLineAsync(error.Message);
+            StartFailureFile.Write(options, error.Message);
             return error.IsDamage ? StartupException.DamageExitCode : StartupException.ExitCode;
         }
         catch (Exception error)
         {
-            await Console.Error.WriteLineAsync($"error starting the {service} service: {ErrorText.Describe(error)}");
-            return IsTemporary(error) ? 1 : StartupException.ExitCode;
+            var message = $"error starting the {service} service: {ErrorText.Describe(error)}";
+            await Console.Error.WriteLineAsync(message);
+            if (IsTemporary(error))
+                return 1;
+            StartFailureFile.Write(options, message);
+            return StartupException.ExitCode;
         }
     }
 

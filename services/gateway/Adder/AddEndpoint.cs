@@ -38,13 +38,13 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         GatewayLog.Adding(logger, exchange.LoggedTarget);
         using AddResponse response = AddResponse.Create(exchange, parameters, write);
         await response.BeginAsync().ConfigureAwait(false);
-        string? failure = await AddAsync(exchange, parameters, boundary, response).ConfigureAwait(false);
-        if (failure is not null) GatewayLog.AddFailed(logger, failure);
+        ApiError? failure = await AddAsync(exchange, parameters, boundary, response).ConfigureAwait(false);
+        if (failure is not null) GatewayLog.AddFailed(logger, failure.Message);
         await response.EndAsync(failure).ConfigureAwait(false);
     }
 
-    /// <summary>Adds and pins the upload. Returns the error text for the client, or null.</summary>
-    private async ValueTask<string?> AddAsync(RequestContext exchange, AddParameters parameters, string boundary, AddResponse response)
+    /// <summary>Adds and pins the upload. Returns the error for the client, or null.</summary>
+    private async ValueTask<ApiError?> AddAsync(RequestContext exchange, AddParameters parameters, string boundary, AddResponse response)
     {
         CancellationToken cancellationToken = exchange.Aborted;
         parameters = parameters with { Length = exchange.RequestHeaders.ContentLength ?? 0 };
@@ -66,16 +66,25 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 // The server sends it with the status of a denied pin.
                 throw;
             }
-            catch (Exception error) when (!cancellationToken.IsCancellationRequested && GetErrorMessage(error) is not null)
+            catch (Exception error) when (!cancellationToken.IsCancellationRequested && GetErrorMessage(error) is { } message)
             {
-                return GetErrorMessage(error);
+                return new ApiError(GetStatus(exchange, error), message);
             }
             catch (LimitException error) when (exchange.HasStarted)
             {
-                return error.Message;
+                return new ApiError(error.Status, error.Message);
             }
         }
     }
+
+    private static int GetStatus(RequestContext exchange, Exception error) => error switch
+    {
+        // The IPFS proxy reports every failed command with 500, as Kubo does.
+        _ when exchange.Errors is not RestErrors => 500,
+        RpcException rpc => RestErrors.GetStatus(exchange, rpc),
+        AddException { IsMistake: false } => 500,
+        _ => 400,
+    };
 
     /// <summary>Returns the error text for an invalid upload or a cluster error; null for unexpected exceptions.</summary>
     internal static string? GetErrorMessage(Exception error) => error switch

@@ -19,4 +19,7 @@ public sealed class AddException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>Whether the upload itself is at fault, so that sending it again cannot help.</summary>
+    public bool IsMistake { get; init; }
 }

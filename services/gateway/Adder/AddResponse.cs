@@ -24,7 +24,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
     public abstract ValueTask WriteAsync(AddedOutput added, CancellationToken cancellationToken);
 
     /// <summary>Completes the response, with an error if there is one.</summary>
-    public abstract ValueTask EndAsync(string? error);
+    public abstract ValueTask EndAsync(ApiError? error);
 
     /// <inheritdoc/>
     public abstract void Dispose();
@@ -49,9 +49,9 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
             return _body.FlushAsync(cancellationToken);
         }
 
-        public override async ValueTask EndAsync(string? error)
+        public override async ValueTask EndAsync(ApiError? error)
         {
-            KeyValuePair<string, string>[] trailers = error is null ? [] : [new("X-Stream-Error", error)];
+            KeyValuePair<string, string>[] trailers = error is null ? [] : [new("X-Stream-Error", error.Message)];
             await _body.EndAsync(trailers, Exchange.Aborted).ConfigureAwait(false);
             Exchange.Count(_body.Sent);
         }
@@ -70,7 +70,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
 
         public override async ValueTask WriteAsync(AddedOutput added, CancellationToken cancellationToken)
         {
-            if (_objects.Length > MaxBytes) throw new AddException("too many files for a buffered response: split the upload");
+            if (_objects.Length > MaxBytes) throw new AddException("too many files for a buffered response: split the upload") { IsMistake = true };
             PooledBufferWriter item = Exchange.Scratch;
             if (isArray) item.Append(_objects.Length == 0 ? (byte)'[' : (byte)',');
             Write(item, added);
@@ -85,14 +85,14 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
             }
         }
 
-        public override ValueTask EndAsync(string? error)
+        public override ValueTask EndAsync(ApiError? error)
         {
             if (error is null) return SendAsync();
-            if (!isArray) return Exchange.SendErrorAsync(500, error);
+            if (!isArray) return Exchange.SendErrorAsync(error.Code, error.Message);
             // The IPFS proxy too has the REST API's error object here, as in v1.1.6.
             PooledBufferWriter document = Exchange.Scratch;
-            ApiJsonWriter.WriteError(document, 500, error);
-            return Exchange.AnswerJsonAsync(500, document);
+            ApiJsonWriter.Write(document, error);
+            return Exchange.AnswerJsonAsync(error.Code, document);
         }
 
         public override void Dispose() => _objects.Dispose();

@@ -154,7 +154,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         bool isWhole = _completeness?.IsWhole(roots) ?? true;
         // Any number of parts could be kept for one request.
         if (!isWhole && Meter is { IsLimited: true })
-            throw new AddException("with a quota of bytes, a CAR file must hold a whole DAG of dag-pb, dag-cbor or raw blocks");
+            throw new AddException("with a quota of bytes, a CAR file must hold a whole DAG of dag-pb, dag-cbor or raw blocks") { IsMistake = true };
         await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
         Pin[] pins = [.. roots.Select(root => CreatePin(root, Parameters.Options, PinType.Data, -1, default, Allocations))];
         Meter?.Release();
@@ -170,7 +170,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
     private void ThrowIfTooManyRoots()
     {
         if (Roots.Count > UploadClaims.MaxRoots && !Parameters.NoPin)
-            throw new AddException($"an upload can pin at most {UploadClaims.MaxRoots} top-level files: split it, or use wrap-with-directory=true");
+            throw new AddException($"an upload can pin at most {UploadClaims.MaxRoots} top-level files: split it, or use wrap-with-directory=true") { IsMistake = true };
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Rest;
 using Google.Protobuf;
@@ -42,7 +43,7 @@ internal static class ApiStatus
         if (error.Trailers.Get(DetailsTrailer) is not null)
             return error;
         if (!ServiceClients.IsConnectionError(error))
-            return Create(error.StatusCode, GetName(error.StatusCode), RestErrors.MessageFor(error));
+            return Create(error.StatusCode, GetName(error.StatusCode), ErrorWording.Simplify(RestErrors.MessageFor(error)));
         var retry = new RetryInfo { RetryDelay = new Duration { Seconds = 1 } };
         return Create(StatusCode.Unavailable, "SERVICE_RESTARTING", RestErrors.MessageFor(error), retry);
     }

@@ -13,9 +13,16 @@ public sealed class RestErrors : ApiErrors
     /// <summary>Text by which clients recognise a CID that is not in the pinset.</summary>
     public const string NotPinned = "pin is not part of the pinset";
 
-    /// <summary>Maps the error of a service to 404 if the CID is not in the pinset, to 403 for a denial, otherwise to 500.</summary>
+    /// <inheritdoc/>
     public override (int Status, string Message)? Map(Exception exception) =>
-        exception is RpcException error ? (error.Status.Detail.StartsWith(NotPinned, StringComparison.Ordinal) ? 404 : Denials.IsDenial(error.Status) ? 403 : 500, MessageFor(error)) : null;
+        exception is RpcException error ? (GetStatus(error), MessageFor(error)) : null;
+
+    /// <inheritdoc/>
+    public override ValueTask SendAsync(RequestContext context, int status, string message)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return context.SendErrorAsync(AsksForTooManyCopies(context, message) ? 409 : status, message);
+    }
 
     /// <inheritdoc/>
     public override void Write(IBufferWriter<byte> output, int status, string message) => ApiJsonWriter.WriteError(output, status, message);
@@ -27,4 +34,22 @@ public sealed class RestErrors : ApiErrors
         if (ServiceClients.IsConnectionError(error)) return $"a service of this peer is unavailable, try again: {error.Status.Detail}";
         return error.Status.Detail.Length > 0 ? error.Status.Detail : error.StatusCode.ToString();
     }
+
+    /// <summary>Returns the status for the error of a service in a request.</summary>
+    internal static int GetStatus(RequestContext context, RpcException error) =>
+        AsksForTooManyCopies(context, error.Status.Detail) ? 409 : GetStatus(error);
+
+    // Clients take a 404 for "not pinned", so a path that leads nowhere is a 400.
+    private static int GetStatus(RpcException error) => error.StatusCode switch
+    {
+        _ when error.Status.Detail.StartsWith(NotPinned, StringComparison.Ordinal) => 404,
+        _ when Denials.IsDenial(error.Status) => 403,
+        StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.OutOfRange or StatusCode.NotFound => 400,
+        _ => 500,
+    };
+
+    /// <summary>A lack of peers is the client's mistake only if it has chosen the number of copies.</summary>
+    private static bool AsksForTooManyCopies(RequestContext context, string message) =>
+        message.StartsWith(ErrorWording.NotEnoughPeers, StringComparison.Ordinal)
+        && (context.Query.Get("replication") is not ("" or "0") || context.Query.Get("replication-min") is not ("" or "0"));
 }

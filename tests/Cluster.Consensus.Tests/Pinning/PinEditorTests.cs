@@ -46,6 +46,33 @@ public sealed class PinEditorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_edit_keeps_the_time_at_which_the_pin_was_made()
+    {
+        var made = GoTime.FromUnix(_peer.Clock.Start.AddDays(-1).ToUnixTimeSeconds());
+        await _peer.ForceAsync(await _peer.PinAsync(Request(1, Full)) with { Timestamp = made });
+
+        var shown = await EditAsync(PinScope.All, new() { Name = "new" }, Field.Name);
+
+        Assert.All([shown, _peer.State.Find(Cid(1))!], pin => Assert.Equal(made.UnixSeconds, pin.Timestamp.UnixSeconds));
+    }
+
+    [Theory]
+    [InlineData(-1, -1, Field.ReplicationFactorMin, 2, "2/2")]
+    [InlineData(-1, -1, Field.ReplicationFactorMax, 2, "2/2")]
+    [InlineData(1, 3, Field.ReplicationFactorMin, 2, "2/3")]
+    [InlineData(1, 2, Field.ReplicationFactorMin, 3, "3/3")]
+    [InlineData(1, 2, Field.ReplicationFactorMax, 3, "1/3")]
+    [InlineData(2, 2, Field.ReplicationFactorMin, -1, "-1/-1")]
+    public async Task One_factor_can_be_edited_alone(int min, int max, Field field, int value, string expected)
+    {
+        await _peer.PinAsync(Request(1, Factors(min, max)));
+
+        await EditAsync(PinScope.All, field == Field.ReplicationFactorMin ? Factors(value, 0) : Factors(0, value), field);
+
+        Assert.Equal(expected, _peer.State.Find(Cid(1))!.Options.Replication.ToString());
+    }
+
+    [Fact]
     public async Task Concurrent_edits_all_take_effect_and_higher_factors_get_holders()
     {
         await _peer.PinAsync(Request(1, Full));

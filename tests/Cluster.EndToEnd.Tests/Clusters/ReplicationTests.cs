@@ -80,7 +80,7 @@ public sealed class ReplicationTests(ThreePeerFixture three)
     {
         var cid = InlineCids.Create(2501, 1);
         using var answer = await three.Second.Peer.Http.PostAsync(new Uri($"pins/{cid}?replication-min=4&replication-max=4", UriKind.Relative), null);
-        Assert.Equal(HttpStatusCode.InternalServerError, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Conflict, answer.StatusCode);
         var message = JsonNode.Parse(await answer.Content.ReadAsStringAsync())!["message"]!.GetValue<string>();
         Assert.Contains("not enough peers to allocate CID", message, StringComparison.Ordinal);
         Assert.Contains("Needed at least: 4", message, StringComparison.Ordinal);

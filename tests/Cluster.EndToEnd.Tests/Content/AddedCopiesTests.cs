@@ -91,7 +91,7 @@ public sealed class AddedCopiesTests(ThreePeerFixture peers) : IClassFixture<Thr
         var cid = await peers.Third.Ipfs.AddFileAsync(_file, "pin-name=mine");
         await AddAsync($"shard=true&shard-size=10000000&{Allocate(peers.Third)}", _file);
         var (status, text) = await PostAsync("add?stream-channels=false&replication=3", new ByteArrayContent(_file));
-        Assert.True(status == HttpStatusCode.InternalServerError, text);
+        Assert.True(status == HttpStatusCode.BadRequest, text);
         Assert.False(await peers.First.Ipfs.HasPinAsync(cid) || await peers.Second.Ipfs.HasPinAsync(cid));
         Assert.Contains("mine", await peers.Third.Ipfs.CallAsync($"pin/ls?arg={cid}&type=recursive&names=true"));
         Assert.Equal(1, await Daemons.CountCopiesAsync(cid, _file));

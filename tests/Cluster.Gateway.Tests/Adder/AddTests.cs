@@ -220,7 +220,7 @@ public sealed class AddTests
         Assert.Equal(200, streamed.Status);
         Assert.Equal([error], streamed.Trailers.Select(t => t.Value));
         RawAnswer buffered = peer.Request("POST", $"/add?stream-channels=false&{query}", body, Multipart);
-        Assert.Equal(500, buffered.Status);
+        Assert.Equal(400, buffered.Status);
         Assert.Contains(error.Replace("'", "'"), buffered.Body);
         Assert.Empty(peer.Cluster.Pins);
     }

@@ -13,8 +13,8 @@ public sealed class InputLimitTests
 
     [Theory]
     [InlineData(ImportPath.MaxDepth, 200, "\"name\":\"d\"")]
-    [InlineData(ImportPath.MaxDepth + 1, 500, "is more than 512 levels deep")]
-    [InlineData(8000, 500, "is more than 512 levels deep")]
+    [InlineData(ImportPath.MaxDepth + 1, 400, "is more than 512 levels deep")]
+    [InlineData(8000, 400, "is more than 512 levels deep")]
     public async Task Paths_have_a_maximum_depth(int depth, int status, string text)
     {
         await using var peer = await FakePeer.StartAsync();

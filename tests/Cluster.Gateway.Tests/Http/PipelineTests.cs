@@ -67,7 +67,11 @@ public sealed class PipelineTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData("rest", StatusCode.NotFound, RestErrors.NotPinned, 404)]
-    [InlineData("rest", StatusCode.InvalidArgument, "wrong", 500)]
+    [InlineData("rest", StatusCode.InvalidArgument, "wrong", 400)]
+    [InlineData("rest", StatusCode.FailedPrecondition, "not now", 400)]
+    [InlineData("rest", StatusCode.NotFound, "no link named a", 400)]
+    [InlineData("rest", StatusCode.ResourceExhausted, "not enough peers for the default", 500)]
+    [InlineData("rest", StatusCode.Internal, "broken", 500)]
     [InlineData("proxy", StatusCode.NotFound, RestErrors.NotPinned, 500)]
     [InlineData("pinning", StatusCode.NotFound, "missing", 404)]
     [InlineData("pinning", StatusCode.InvalidArgument, "wrong", 400)]

@@ -42,11 +42,11 @@ public sealed class RelayTests
     public void Fuzzed_heads_change_by_a_length_at_most() => FuzzRunner.Run(Fuzz, [Encoding.Latin1.GetBytes($"{Head}\r\n{Head}")], 2000, 6);
 
     [Theory]
-    [InlineData(500, "X-Forwarded-For: ::1")]
-    [InlineData(500, "Via: 1.1 proxy")]
-    [InlineData(500, "X-Expects-Trailers: 1")]
-    [InlineData(500, "Sec-Fetch-Site: same-origin")]
-    [InlineData(500, "Connection: close\r\nUser-Agent: curl/8")]
+    [InlineData(409, "X-Forwarded-For: ::1")]
+    [InlineData(409, "Via: 1.1 proxy")]
+    [InlineData(409, "X-Expects-Trailers: 1")]
+    [InlineData(409, "Sec-Fetch-Site: same-origin")]
+    [InlineData(409, "Connection: close\r\nUser-Agent: curl/8")]
     [InlineData(200, "Connection: close\r\nUser-Agent: go-ipfs-cmds/http")]
     [InlineData(200, "User-Agent: curl/8")]
     [InlineData(200, "Via: 1.1 proxy\r\nTE: trailers")]

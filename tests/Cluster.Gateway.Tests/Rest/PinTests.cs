@@ -50,8 +50,8 @@ public sealed class PinTests
     {
         await using FakePeer peer = await FakePeer.StartAsync();
         Cluster.Gateway.Tests.Http.RawAnswer answer = peer.Request("POST", $"/pins/{Cid}?replication=5");
-        Assert.Equal(500, answer.Status);
-        Assert.Equal("{\"code\":500,\"message\":\"not enough peers to allocate CID.\"}\n", answer.Body);
+        Assert.Equal(409, answer.Status);
+        Assert.Equal("{\"code\":409,\"message\":\"not enough peers to allocate CID.\"}\n", answer.Body);
     }
 
     [Fact]

@@ -29,17 +29,38 @@ internal sealed class PinEditor(PinOperations operations)
             ThrowIfNotEditable(pin, request.Fields);
             var given = request.Options.ToModel();
             var options = request.Fields.Aggregate(pin.Options with { PinUpdate = default }, (old, field) => Apply(old, field, given));
+            options = options with { Replication = CompleteFactors(options.Replication, pin.Options.Replication, request.Fields) };
 
             // A pin that names its holders is not allocated again, so a rename moves nothing and works while a holder is down.
             var keepsHolders = scope.Owner is null && options.Replication == pin.Options.Replication;
             pin = keepsHolders ? pin : pin with { Allocations = [], LeavingPeers = [] };
-            return await operations.PinAsync(scope, pin with { Options = options }, cancellationToken);
+            var write = await operations.PlanPinAsync(scope, pin with { Options = options }, uploadedBytes: null, cancellationToken);
+
+            // A user's request keeps its ID, which holds the time.
+            return await operations.WriteAsync(scope, scope.Owner is null ? KeepTime(write, pin.Timestamp) : write, cancellationToken);
         }
         finally
         {
             turn.Release();
         }
     }
+
+    /// <summary>If only one factor is edited, the other stays unless it contradicts the new value. Clearing one clears both.</summary>
+    private static ReplicationFactors CompleteFactors(ReplicationFactors edited, ReplicationFactors old, ICollection<Field> fields) =>
+        (fields.Contains(Field.ReplicationFactorMin), fields.Contains(Field.ReplicationFactorMax)) switch
+        {
+            (true, false) when edited.Minimum != 0 => (edited with { Maximum = 0 }).CompleteWith(old),
+            (false, true) when edited.Maximum != 0 => (edited with { Minimum = 0 }).CompleteWith(old),
+            (true, false) or (false, true) => default,
+            _ => edited,
+        };
+
+    private static PlannedWrite KeepTime(PlannedWrite write, GoTime time) => write with
+    {
+        Pin = write.Pin with { Timestamp = time },
+        Operations = Array.ConvertAll(write.Operations, operation =>
+            operation.Pin is { } pin && pin.Cid == write.Pin.Cid ? operation with { Pin = pin with { Timestamp = time } } : operation),
+    };
 
     private static void ThrowIfNotEditable(Pin pin, IEnumerable<Field> fields)
     {

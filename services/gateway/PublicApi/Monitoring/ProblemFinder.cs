@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 
 namespace Cluster.Gateway.PublicApi.Monitoring;
@@ -6,6 +7,8 @@ namespace Cluster.Gateway.PublicApi.Monitoring;
 internal static class ProblemFinder
 {
     private const int FullPercent = 90;
+    private const string PeerAdvice = "Check that it runs, and that the other peers can reach it.";
+    private const string IpfsAdvice = "Run \"ipfs-cluster-service doctor\" on that machine.";
 
     /// <summary>Completes an overview.</summary>
     /// <param name="overview">It has all figures, and may have problems already.</param>
@@ -58,9 +61,9 @@ internal static class ProblemFinder
         // The count may be older than the outage.
         var (name, held) = (GetName(peer), copies is null ? 0 : copies.Absent + copies.Good + copies.Retained);
         if (peer.State == PeerState.Unreachable)
-            yield return Create(ProblemType.PeerAway, peer, held, $"{name} does not answer: {peer.Error}");
+            yield return Create(ProblemType.PeerAway, peer, held, $"{name} does not answer. {PeerAdvice}");
         else if (peer.State == PeerState.IpfsDown)
-            yield return Create(ProblemType.IpfsDown, peer, held, $"The IPFS daemon of {name} does not answer: {peer.Error}");
+            yield return Create(ProblemType.IpfsDown, peer, held, $"The IPFS daemon of {name} does not answer. {IpfsAdvice}");
         else if (copies is { Error.Length: > 0 })
             yield return Create(ProblemType.NotCounted, peer, 0, $"The copies of {name} are not counted: {copies.Error}");
         if ((peer.Counts?.Failed ?? copies?.Failed) is > 0 and long failed)
@@ -81,6 +84,6 @@ internal static class ProblemFinder
             : Verdict.Warning,
         Peer = peer is null ? null : new() { Id = peer.Id, Name = peer.Name },
         Count = count,
-        Message = FormattableString.Invariant(message),
+        Message = ErrorWording.Simplify(FormattableString.Invariant(message)),
     };
 }

@@ -21,6 +21,7 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
     public Route[] Routes =>
     [
         new("POST", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true },
+        new("PUT", Path, Permission.Public, UploadAsync) { AllowsAnyOrigin = true },
         new("OPTIONS", Path, Permission.Public, SendPreflightAsync) { AllowsAnyOrigin = true },
     ];
 
@@ -41,7 +42,7 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
     {
         var headers = context.ResponseHeaders;
         headers.AccessControlAllowOrigin = "*";
-        headers.AccessControlAllowMethods = "POST";
+        headers.AccessControlAllowMethods = "POST, PUT";
         headers.AccessControlAllowHeaders = "*";
         headers.AccessControlMaxAge = "3600";
         context.SendEmpty(204, json: false);

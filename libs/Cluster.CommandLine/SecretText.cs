@@ -1,0 +1,31 @@
+using System.Text.RegularExpressions;
+
+namespace Cluster.CommandLine;
+
+/// <summary>Keeps secrets out of the messages that quote a command line, which end up in CI logs and bug reports.</summary>
+public static partial class SecretText
+{
+    private const string Placeholder = "SECRET";
+
+    /// <summary>Hides the keys and invites in a message, wherever the user has typed them.</summary>
+    public static string Hide(string text) => KeyOrInvite().Replace(text, "${prefix}...");
+
+    /// <summary>Returns a command line with a placeholder for the value of each secret option.</summary>
+    internal static List<string> HideValues(IEnumerable<string> arguments, IEnumerable<Option> options)
+    {
+        var names = options.Where(static option => option.IsSecret).SelectMany(static option => option.Names).ToHashSet();
+        var (shown, isValue) = (new List<string>(), false);
+        foreach (var argument in arguments)
+        {
+            var parts = argument.Split('=', 2);
+            var isOption = !isValue && argument.StartsWith('-') && names.Contains(parts[0].TrimStart('-'));
+            shown.Add(isValue ? Placeholder : isOption && parts.Length == 2 ? $"{parts[0]}={Placeholder}" : argument);
+            isValue = isOption && parts.Length == 1;
+        }
+
+        return shown;
+    }
+
+    [GeneratedRegex(@"(?<prefix>\bcmk_|\binvite1-)[\w-]{16,}")]
+    private static partial Regex KeyOrInvite();
+}
