@@ -54,6 +54,12 @@ public sealed class ComposeFixture(Containers containers) : IAsyncLifetime
             ["CLUSTER_IMAGE"] = containers.ClusterImage,
         });
 
+    /// <summary>Runs a line of a shell in the clone, where <c>docker compose</c> is the program of that name on this engine.</summary>
+    public Task<(int ExitCode, string Output, string Error)> TypeAsync(string project, string line) => Command.TryRunAsync(
+        "bash",
+        ["-o", "pipefail", "-c", $"docker() {{ docker-\"$@\"; }}; cd \"$0\"; exec 2>&1; {line}", Context.Folder],
+        new Dictionary<string, string>(_variables) { ["COMPOSE_PROJECT_NAME"] = project });
+
     /// <summary>Runs Docker Compose with a file of the clone and returns what it printed.</summary>
     public Task<string> RunAsync(string project, string file, string[] arguments) =>
         Command.RunAsync("docker-compose", ["-p", project, "-f", Path.Combine(Context.Folder, file), .. arguments], _variables);

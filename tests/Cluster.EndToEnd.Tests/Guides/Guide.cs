@@ -5,16 +5,10 @@ namespace Cluster.EndToEnd.Tests.Guides;
 /// <summary>A page of the manual as the steps that its reader takes. docs/internals/developing.md describes the notation.</summary>
 internal sealed partial record Guide(string Name, IReadOnlyList<Guide.Step> Steps)
 {
-    private static readonly string Folder = Path.Combine(RepositoryPaths.Root, "docs");
+    public bool IsSlow => Has("slow");
 
-    public bool IsSlow => Steps.Any(static step => step is Instruction { Verb: "slow" });
-
-    public static IEnumerable<Guide> ReadAll() => Directory.EnumerateFiles(Folder, "*.md", SearchOption.AllDirectories)
-        .Order(StringComparer.Ordinal)
-        .Select(static file => Read(Path.GetRelativePath(Folder, file)))
-        .Where(static guide => guide.Steps.Count > 0);
-
-    public static Guide Read(string name) => Parse(name, File.ReadAllText(Path.Combine(Folder, name)));
+    /// <summary>Whether the page is left to the tests of deploy/, which have a container engine.</summary>
+    public bool NeedsContainers => Has("containers");
 
     public static Guide Parse(string name, string page)
     {
@@ -27,10 +21,14 @@ internal sealed partial record Guide(string Name, IReadOnlyList<Guide.Step> Step
                 steps.AddRange(ParseCommands(part["text"].Value, fails: steps is [.., Instruction { Verb: "fails" }]));
             else if (part["language"].Value == "json" && steps is [.., Instruction { Verb: "configure" } configure])
                 steps[^1] = new Settings(configure.Arguments.Split(' '), part["text"].Value);
+            else if (steps is [.., Instruction { Verb: "save" } save] && save.Arguments.Split(' ') is [var machine, var path])
+                steps[^1] = new SavedFile(machine, path, part["text"].Value);
         }
 
         return new Guide(name, steps);
     }
+
+    private bool Has(string verb) => Steps.OfType<Instruction>().Any(step => step.Verb == verb);
 
     private static IEnumerable<Command> ParseCommands(string block, bool fails)
     {
@@ -59,6 +57,9 @@ internal sealed partial record Guide(string Name, IReadOnlyList<Guide.Step> Step
 
     /// <summary>An addition to the <c>service.json</c> of some machines.</summary>
     internal sealed record Settings(string[] Machines, string Json) : Step;
+
+    /// <summary>Text that the reader adds to a file.</summary>
+    internal sealed record SavedFile(string Machine, string Path, string Text) : Step;
 
     /// <summary>An action that the page describes in words, such as switching a machine off.</summary>
     internal sealed record Instruction(string Verb, string Arguments) : Step;

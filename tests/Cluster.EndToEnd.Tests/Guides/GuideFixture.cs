@@ -37,45 +37,61 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
     {
         Guide.Command command => TypeAsync(command),
         Guide.Settings settings => ConfigureAsync(settings),
+        Guide.SavedFile file => RunAsync(file.Machine, $"cat >>{file.Path} <<'END'\n{file.Text}END"),
+        Guide.Instruction { Verb: "system" } system => CreateSystemAsync(system.Arguments),
+        Guide.Instruction { Verb: "packages" } packages => ProvidePackagesAsync(packages.Arguments.Split(' ')),
+        Guide.Instruction { Verb: "unit" } unit => StartUnitAsync(unit.Arguments),
+        Guide.Instruction { Verb: "serve" } serve => ServeHomeAsync(serve.Arguments),
+        Guide.Instruction { Verb: "kubo" } kubo when kubo.Arguments.Split(' ') is [var name, var member] => StartKuboAsync(name, member),
         Guide.Instruction { Verb: "slow" or "fails" } => Task.CompletedTask,
         Guide.Instruction { Verb: "cluster" } cluster => StartClusterAsync(cluster.Arguments.Split(' ')),
         Guide.Instruction { Verb: "start" } start => StartAsync(start.Arguments, Daemon),
         Guide.Instruction { Verb: "stop" } stop => StopAsync(stop.Arguments),
         Guide.Instruction { Verb: "destroy" } destroy => _machines[destroy.Arguments].DisposeAsync().AsTask(),
-        Guide.Instruction { Verb: "run" } run when run.Arguments.Split(' ', 2) is [var name, var command] =>
-            _machines[name].RunAsync(InShell(command)),
+        Guide.Instruction { Verb: "run" } run when run.Arguments.Split(' ', 2) is [var name, var command] => RunAsync(name, command),
         Guide.Instruction { Verb: "wait" } wait when wait.Arguments.Split(' ', 2) is [var name, var command] =>
-            _machines[name].ObserveAsync(InShell(command), static _ => true),
+            _machines[name].ObserveAsync(InShell(name, command), static _ => true),
         _ => throw new InvalidOperationException($"The guide has a step that the test does not know: {step}"),
     };
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var machine in _machines.Values)
+        foreach (var machine in _machines.Values.Concat(_servers))
             await machine.DisposeAsync();
+        foreach (var system in _systems.Values)
+            await system.DisposeAsync();
         await network.DisposeAsync();
     }
 
-    /// <summary>Wraps a command so that variables last from one command to the next, as in the reader's shell.</summary>
-    private static string InShell(string command) =>
-        $"set +e -a; stty cols 140; [ ! -e ~/.variables ] || . ~/.variables\n{command}\ncode=$?; export -p >~/.variables; exit $code";
-
     [GeneratedRegex(@"(?<beginning>[\w-]+)\.\.\.")]
     private static partial Regex Abbreviation();
+
+    [GeneratedRegex(@"ipfs-cluster-service daemon|ipfs-cluster-follow \S+ run")]
+    private static partial Regex PeerStart();
+
+    /// <summary>Wraps a command so that variables last from one command to the next, as in the reader's shell.</summary>
+    private string InShell(string name, string command)
+    {
+        var script =
+            $"set +e -a; stty cols 140; [ ! -e ~/.variables ] || . ~/.variables\n{command}\ncode=$?; export -p >~/.variables; exit $code";
+        return _systems.TryGetValue(name, out var system) ? system.Enter(script) : script;
+    }
+
+    private Task<string> RunAsync(string name, string command) => _machines[name].RunAsync(InShell(name, command));
 
     private async Task TypeAsync(Guide.Command command)
     {
         var machine = _machines[command.Machine];
         var text = Abbreviation().Replace(command.Text, match => Complete(match.Groups["beginning"].Value));
         var (exitCode, output) = (0, "");
-        if (text.Contains("ipfs-cluster-service daemon"))
+        if (PeerStart().IsMatch(text))
         {
             await StartAsync(command.Machine, text);
             output = machine.Log;
         }
         else
         {
-            (exitCode, output) = await machine.TypeAsync(InShell(text));
+            (exitCode, output) = await machine.TypeAsync(InShell(command.Machine, text));
         }
 
         output = Screen.Render(output).Replace(machine.Home, "/home/you");

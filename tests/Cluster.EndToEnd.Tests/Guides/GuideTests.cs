@@ -5,6 +5,8 @@ namespace Cluster.EndToEnd.Tests.Guides;
 /// <summary>Types the commands of each guide as they stand, beside real Kubo, and compares their output with the page.</summary>
 public sealed class GuideTests
 {
+    private static readonly string Folder = Path.Combine(RepositoryPaths.Root, "docs");
+
     public static TheoryData<string> QuickGuides => ListGuides(isSlow: false);
 
     public static TheoryData<string> SlowGuides => ListGuides(isSlow: true);
@@ -29,14 +31,21 @@ public sealed class GuideTests
         Assert.Equal(matches, Screen.Matches(shown, actual));
 
     private static TheoryData<string> ListGuides(bool isSlow) =>
-        [.. Guide.ReadAll().Where(guide => guide.IsSlow == isSlow).Select(static guide => guide.Name)];
+    [
+        .. Directory.EnumerateFiles(Folder, "*.md", SearchOption.AllDirectories)
+            .Select(static file => Path.GetRelativePath(Folder, file))
+            .Where(page => Read(page) is { Steps.Count: > 0, NeedsContainers: false } guide && guide.IsSlow == isSlow)
+            .Order(StringComparer.Ordinal),
+    ];
+
+    private static Guide Read(string page) => Guide.Parse(page, File.ReadAllText(Path.Combine(Folder, page)));
 
     private static async Task FollowAsync(string page)
     {
         await using var reader = await GuideFixture.CreateAsync();
         try
         {
-            foreach (var step in Guide.Read(page).Steps)
+            foreach (var step in Read(page).Steps)
                 await reader.TakeAsync(step);
         }
         finally

@@ -1,0 +1,71 @@
+using Cluster.EndToEnd.Tests.Setup;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.EndToEnd.Tests.Guides;
+
+/// <summary>What some guides expect their reader to have already: packages, systemd, a web server or an IPFS daemon.</summary>
+internal sealed partial class GuideFixture
+{
+    private const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+    // Does what systemd does with the installed unit, apart from the sandbox and the supervision.
+    private const string Unit = $$"""
+        setting() { sed -n "s/^$1=-\?//p" /lib/systemd/system/ipfs-cluster.service; }
+        set -a; PATH={{SystemPath}}; eval "$(setting Environment)"; . "$(setting EnvironmentFile)"; HOME=$IPFS_CLUSTER_PATH; cd /
+        eval "exec setpriv --reuid=$(setting User) --regid=$(setting Group) --init-groups $(setting ExecStart)"
+        """;
+
+    private const string WebServer = """
+        const file = request => process.argv[1] + '/' + path.basename(request.url);
+        http.createServer((request, response) => fs.createReadStream(file(request)).pipe(response))
+          .listen(8000, () => console.log('listening'));
+        """;
+
+    private readonly Dictionary<string, PrivateSystem> _systems = [];
+    private readonly List<MachineFixture> _servers = [];
+
+    private async Task CreateSystemAsync(string name) => _systems[name] = await PrivateSystem.StartAsync(network.CommandOn(name));
+
+    /// <summary>Gives machines Kubo and packages of the programs under test, and takes the programs themselves off the PATH.</summary>
+    private async Task ProvidePackagesAsync(string[] names)
+    {
+        var packages = Path.Combine(_machines[names[0]].Home, "out", "packages");
+        var (code, output) = await PublishedPrograms.RunAsync(
+            "env", ["DPKG_DEB_COMPRESSOR_TYPE=none", "deploy/package", PublishedPrograms.Out, packages]);
+        Assert.True(code == 0, output);
+        foreach (var name in names)
+        {
+            await CreateSystemAsync(name);
+            await RunAsync(name, $"[ -e out ] || ln -s {Path.GetDirectoryName(packages)} out");
+            await RunAsync(name, $"install $(command -v {KuboCommand.Executable}) /usr/local/bin/ipfs && PATH={SystemPath}");
+        }
+    }
+
+    private Task StartUnitAsync(string name) => StartAsync(name, _systems[name].Enter(Unit));
+
+    private Task ServeHomeAsync(string name) =>
+        AddServer(name).StartAsync($"node -e \"{WebServer}\" {_machines[name].Home}", "listening");
+
+    /// <summary>Starts a Kubo without a peer. It knows only the Kubo of a member, which stands for the public IPFS network.</summary>
+    private async Task StartKuboAsync(string name, string member)
+    {
+        var repository = Path.Combine(_machines[member].Home, ".ipfs-cluster", "ipfs");
+        var id = await _machines[member].RunAsync($"IPFS_PATH={repository} ipfs id -f '<id>' | cat");
+        var address = $"/ip4/10.7.0.{Array.IndexOf(Names, member) + 1}/tcp/4001/p2p/{id.Trim()}";
+        var kubo = AddServer(name);
+        await kubo.RunAsync($$"""
+            ipfs init --profile=test,autoconf-off
+            cp {{repository}}/swarm.key .ipfs/
+            ipfs config --json Addresses '{"API": "/ip4/127.0.0.1/tcp/5001", "Swarm": ["/ip4/0.0.0.0/tcp/4001"]}'
+            """);
+        await kubo.StartAsync("IPFS_TELEMETRY=off ipfs daemon --routing=none", "Daemon is ready");
+        await kubo.RunAsync($"ipfs swarm peering add {address} && ipfs swarm connect {address}");
+    }
+
+    /// <summary>Returns another account on a machine, for a program that runs beside the reader's.</summary>
+    private MachineFixture AddServer(string name)
+    {
+        _servers.Add(new MachineFixture(network, name, PublishedPrograms.Out));
+        return _servers[^1];
+    }
+}
