@@ -44,6 +44,23 @@ public sealed class ClaimTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_pin_that_stays_above_its_maximum_because_a_holder_is_down_is_written_only_once()
+    {
+        await _peer.PinAsync(Request(1, Factors(1, 1)));
+        await Alice.PinAsync(_peer, 1);
+        var holders = Shown.Allocations!;
+        _peer.Clock.Advance(TimeSpan.FromHours(2));
+        _peer.HaveFreeSpace([.. Enumerable.Range(0, 3).Where(peer => Id(peer) != holders[0])]);
+
+        await Alice.UnpinAsync(_peer, 1);
+        await SettleAsync();
+
+        Assert.Equal(new(1, 1), Shown.Options.Replication);
+        Assert.Equal(holders, Shown.Allocations);
+        Assert.Null(await _peer.Get<SettlingPlanner>().PlanAsync(Shown, _peer.State.Requests.GetTally(Cid(1)), default));
+    }
+
+    [Fact]
     public async Task An_administrator_cannot_go_below_a_request_and_sees_that_in_the_result()
     {
         await Alice.PinAsync(_peer, 1);

@@ -14,8 +14,14 @@ public sealed class SettlingPlanner(PinPlanner planner, LoweringPlanner lowering
         // Settling a pin that needs no write takes it off the list.
         if (!ClaimRule.IsUnsettled(shown, requests))
             return StateOperation.Settle(shown.Cid);
-        var placed = ClaimRule.GetWanted(shown, requests) is { } wanted ? await PlaceAsync(wanted, shown, cancellationToken) : shown;
-        return placed is null ? null : StateOperation.Recompute(AllocationChange.Create(shown, placed));
+        if (ClaimRule.GetWanted(shown, requests) is not { } wanted)
+            return StateOperation.Recompute(AllocationChange.Create(shown, shown));
+
+        // A holder that is down stays allocated, which can keep the pin above its maximum. All peers would repeat that write for ever.
+        var placed = await PlaceAsync(wanted, shown, cancellationToken);
+        return placed is null || IsStored(ClaimRule.WithPlacement(wanted, placed), shown)
+            ? null
+            : StateOperation.Recompute(AllocationChange.Create(shown, placed));
     }
 
     private async Task<Pin?> PlaceAsync(Pin wanted, Pin shown, CancellationToken cancellationToken)
@@ -35,4 +41,7 @@ public sealed class SettlingPlanner(PinPlanner planner, LoweringPlanner lowering
             return staying > 0 && staying <= maximum ? wanted : null;
         }
     }
+
+    private static bool IsStored(Pin planned, Pin shown) =>
+        PinRecord.ToBytes(planned with { Basis = null }).AsSpan().SequenceEqual(PinRecord.ToBytes(ClaimRule.GetStored(shown)));
 }
