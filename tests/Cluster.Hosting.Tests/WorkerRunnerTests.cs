@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Cluster.Hosting.Logging;
 using Cluster.Hosting.Telemetry;
 using Cluster.Hosting.Workers;
+using Grpc.Core;
 
 namespace Cluster.Hosting.Tests;
 
@@ -90,6 +91,16 @@ public sealed class WorkerRunnerTests : IAsyncLifetime, IDisposable
         Assert.Contains("the worker scripted failed", Log);
         Assert.Contains("no route", Log);
         Assert.Equal(!isExpected, Log.Contains(nameof(WorkerRunner) + ".LoopAsync"));
+    }
+
+    [Theory]
+    [InlineData(StatusCode.Unavailable, "the IPFS daemon is down")]
+    [InlineData(StatusCode.Cancelled, "a call got no response in time")]
+    public async Task A_failed_call_is_reported_in_words(StatusCode code, string expected)
+    {
+        _ready.SetResult();
+        await FailAsync(new RpcException(new(code, "the IPFS daemon is down")));
+        Assert.Equal(expected, Status.LastError);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Hosting.Workers;
@@ -43,6 +44,15 @@ public sealed partial class WorkerRunner(Func<Exception, bool> isExpected, TimeP
     [LoggerMessage(9502, LogLevel.Error, "the worker {Name} failed unexpectedly and will try again")]
     private static partial void StepCrashed(ILogger logger, Exception exception, string name);
 
+    /// <summary>Returns the reason for operators. While the worker is not being stopped, only a time limit cancels its calls.</summary>
+    private static string Describe(Exception error) => error switch
+    {
+        OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled or StatusCode.DeadlineExceeded } =>
+            "a call got no response in time",
+        RpcException { Status.Detail: { Length: > 0 } detail } => detail,
+        _ => error.Message,
+    };
+
     private Entry Add(IWorker worker)
     {
         var entry = new Entry(worker);
@@ -82,10 +92,10 @@ public sealed partial class WorkerRunner(Func<Exception, bool> isExpected, TimeP
             catch (Exception error)
             {
                 if (IsExpected(error))
-                    StepFailed(logger, worker.Name, error.Message);
+                    StepFailed(logger, worker.Name, Describe(error));
                 else
                     StepCrashed(logger, error, worker.Name);
-                entry.Fail(error.Message, time.GetUtcNow());
+                entry.Fail(Describe(error), time.GetUtcNow());
                 pace = Pace.After(worker.RetryDelay);
             }
         }
