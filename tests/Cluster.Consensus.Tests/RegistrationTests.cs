@@ -1,5 +1,6 @@
 using Cluster.Consensus.Lifetime;
 using Cluster.Consensus.PeerRpc;
+using Cluster.Consensus.Serving;
 using Cluster.Hosting.Server;
 using Cluster.Hosting.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,7 +21,7 @@ public sealed class RegistrationTests
         Type[] first =
         [
             typeof(StateHostedService), typeof(JobShutdown), typeof(PeerRpcHostedService), typeof(Libp2pPeerListener),
-            typeof(PeeringHostedService),
+            typeof(ContentProtocol), typeof(PeeringHostedService),
         ];
         Assert.Equal(first, order.Take(first.Length));
         Assert.InRange(order.IndexOf(typeof(WorkerHost)), first.Length, order.IndexOf(typeof(StartupWorker)));

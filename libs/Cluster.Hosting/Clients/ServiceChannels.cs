@@ -66,7 +66,8 @@ public sealed class ServiceChannels : IDisposable
     private CallInvoker GetInvoker(ServiceName service, bool isBulk)
     {
         ArgumentNullException.ThrowIfNull(service);
-        return entries.GetOrAdd((service, isBulk), static (key, self) => new Lazy<Entry>(() => self.Open(key.Service, key.IsBulk)), this).Value.Invoker;
+        return entries.GetOrAdd((service, isBulk), static (key, self) => new Lazy<Entry>(() => self.Open(key.Service, key.IsBulk)), this)
+            .Value.Invoker;
     }
 
     private Entry Open(ServiceName service, bool isBulk)

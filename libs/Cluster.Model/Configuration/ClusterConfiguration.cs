@@ -124,7 +124,9 @@ public sealed record ClusterConfiguration
     /// <summary>Returns the gateways for links: those of <c>console.gateways</c>, or else the peer's own content gateway.</summary>
     /// <param name="hostName">The name of this machine.</param>
     public IReadOnlyList<string> GetLinkGateways(string hostName) =>
-        RestApi.Console.Gateways.Count == 0 && RunsContentApi && ContentApi.GetLinkUrl(hostName) is { } url ? [url] : RestApi.Console.Gateways;
+        RestApi.Console.Gateways.Count == 0 && RunsContentApi && ContentApi.GetLinkUrl(hostName) is { } url
+            ? [url]
+            : RestApi.Console.Gateways;
 
     /// <summary>Returns the file as v1.1.6 writes it, without a final line end.</summary>
     public string ToJson() => ConfigurationWriter.Write(this, everything: false, display: false);

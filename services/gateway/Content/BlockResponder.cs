@@ -10,7 +10,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace Cluster.Gateway.Content;
 
-/// <summary>Sends single blocks that are not the root of a whole pin. IPFS clients request each block by its own CID. Thread-safe.</summary>
+/// <summary>Sends single blocks, because IPFS clients request each block of a file by its own CID. Thread-safe.</summary>
 internal sealed class BlockResponder(HolderFinder holders, TimeProvider timeProvider)
 {
     public const string RawType = "application/vnd.ipld.raw";

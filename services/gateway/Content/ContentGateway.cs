@@ -46,7 +46,8 @@ internal sealed class ContentGateway : IDisposable
         {
             await RouteAsync(context);
         }
-        catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } known)
+        catch (Exception error)
+            when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } known)
         {
             // A client that sends this header probes for content, and takes only this status for "not here".
             var isProbe = known.Status == 404 && context.RequestHeaders.CacheControl == "only-if-cached";
@@ -90,7 +91,7 @@ internal sealed class ContentGateway : IDisposable
         ServingVerdict.Denied => ContentException.CreateDenied(),
         ServingVerdict.Unpublished => new(503, "this site has no live version yet"),
         ServingVerdict.Sharded => new(
-            501, $"{request.Name} is stored in shards, so no peer has all of it. Read it with \"ipfs-cluster-ctl get\" or /api/v1/content."),
+            501, $"{request.Name} is stored in shards on several peers. Read it with \"ipfs-cluster-ctl get\" or /api/v1/content."),
         ServingVerdict.Direct => new(501, $"only the root block of {request.Name} is pinned. Request it with ?format=raw."),
         _ when request.IsSite => new(404, $"no site of this cluster has the name {request.Name}"),
         _ => new(404, $"{request.Name} is not pinned in this cluster. For a file in a pinned directory, use /ipfs/DIRECTORY/path."),
@@ -117,7 +118,7 @@ internal sealed class ContentGateway : IDisposable
         else if (ContentRequest.FromPath(path) is not { } request)
             await RouteOwnPathAsync(context, path);
         else if (GetTrustlessFormat(context) is null && FindDomain(context, host) is { } domain)
-            Redirect(context, ContentRedirects.ToSubdomain(request, GetScheme(context), domain) + UpstreamTarget.FormatQuery(context.Query.Pairs));
+            Redirect(context, ContentRedirects.ToSubdomain(request, GetScheme(context), domain, context.Query));
         else
             await ServeAsync(context, request);
     }
@@ -140,7 +141,8 @@ internal sealed class ContentGateway : IDisposable
             case "/ipfs/" or "/ipns/" when context.Query.Has("uri"):
                 Redirect(context, ContentRedirects.FromUri(context.Query.Get("uri")));
                 break;
-            case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal) && _serve == ServedContent.Blocks && Routing is not null:
+            case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal)
+                && _serve == ServedContent.Blocks && Routing is not null:
                 await Routing(context);
                 break;
             default:
@@ -152,11 +154,13 @@ internal sealed class ContentGateway : IDisposable
         host.Kind is HostKind.Domain or HostKind.Name
         && (await _holders.LocateAsync(ContentRequest.ToLookup(host), cancellationToken)).Verdict != ServingVerdict.Unknown;
 
-    /// <summary>Returns the domain if the reader has named it. <c>X-Forwarded-Host</c> can name nothing else, since anybody may send it.</summary>
-    private ContentHost? FindDomain(RequestContext context, ContentHost host) =>
-        host.Kind == HostKind.Domain ? host
-        : ContentHost.Parse(context.RequestHeaders["X-Forwarded-Host"].ToString(), _section.Domain) is { Kind: HostKind.Domain } named ? named
-        : null;
+    /// <summary>Returns the domain if the reader has named it. Anybody may send <c>X-Forwarded-Host</c>, so no other name counts.</summary>
+    private ContentHost? FindDomain(RequestContext context, ContentHost host)
+    {
+        if (host.Kind != HostKind.Domain)
+            host = ContentHost.Parse(context.RequestHeaders["X-Forwarded-Host"].ToString(), _section.Domain);
+        return host.Kind == HostKind.Domain ? host : null;
+    }
 
     private string GetScheme(RequestContext context) => context.RequestHeaders["X-Forwarded-Proto"].ToString() switch
     {
@@ -206,7 +210,7 @@ internal sealed class ContentGateway : IDisposable
         }
     }
 
-    /// <summary>Sends the response of a holder. Returns false if a copy is still being made, and the reader can wait longer for it.</summary>
+    /// <summary>Sends the response of a holder. Returns false if the reader should wait for a copy that is still being made.</summary>
     private async Task<bool> TryRelayAsync(RequestContext context, ContentRequest request, ContentLocation location, long started)
     {
         if (location.Verdict != ServingVerdict.Pinned)
@@ -229,7 +233,8 @@ internal sealed class ContentGateway : IDisposable
             return true;
         }
 
-        if (relevant.Exists(static failure => failure.Fault == HolderFault.Incomplete) && _timeProvider.GetElapsedTime(started) < FirstCopyTimeout)
+        var isBeingCopied = relevant.Exists(static failure => failure.Fault == HolderFault.Incomplete);
+        if (isBeingCopied && _timeProvider.GetElapsedTime(started) < FirstCopyTimeout)
             return false;
         var reasons = string.Concat(relevant.Select(static failure => "\n  " + failure.Describe()));
         throw new ContentException(503, $"no peer can deliver a whole copy of {download.Root} at the moment: try again later{reasons}");

@@ -8,7 +8,7 @@ namespace Cluster.Gateway.Content;
 internal static partial class ContentLog
 {
     [LoggerMessage(5500, LogLevel.Warning,
-        "the gateway of the IPFS daemon of {Peer} did not answer 404 for an unknown CID, so it is not used: set its Gateway.NoFetch to true")]
+        "the gateway of the IPFS daemon of {Peer} does not answer 404 for an unknown CID, so it is not used: set its Gateway.NoFetch")]
     public static partial void GatewayFetches(ILogger logger, PeerId peer);
 
     [LoggerMessage(5501, LogLevel.Debug, "not reading {Cid} from {Peer}: {State} {Reason}")]

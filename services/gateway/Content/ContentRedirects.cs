@@ -1,3 +1,5 @@
+using Cluster.Model;
+
 namespace Cluster.Gateway.Content;
 
 /// <summary>The redirects that the gateway makes itself. They lead only to its own domain. Does no I/O.</summary>
@@ -7,12 +9,14 @@ internal static class ContentRedirects
     /// <param name="request">The link.</param>
     /// <param name="scheme">The scheme that the reader used.</param>
     /// <param name="domain">The gateway's domain as the reader named it.</param>
+    /// <param name="query">The reader's query.</param>
     /// <exception cref="ContentException">The root does not fit into a DNS label.</exception>
-    public static string ToSubdomain(ContentRequest request, string scheme, ContentHost domain)
+    public static string ToSubdomain(ContentRequest request, string scheme, ContentHost domain, GoQuery query)
     {
         var label = (request.IsSite ? DnsLabels.FromIpnsName(request.Name) : DnsLabels.FromCid(request.Cid))
             ?? throw DnsLabels.CreateTooLong(request.Name);
-        return $"{scheme}://{label}.{(request.IsSite ? "ipns" : "ipfs")}.{domain.Name}{domain.Port}/{request.Path.TrimStart('/')}";
+        return $"{scheme}://{label}.{(request.IsSite ? "ipns" : "ipfs")}.{domain.Name}{domain.Port}/{request.Path.TrimStart('/')}"
+            + UpstreamTarget.FormatQuery(query.Pairs);
     }
 
     /// <summary>Returns the path for <c>/ipfs/?uri=ipfs://CID/path</c>, which browsers request for a registered protocol handler.</summary>

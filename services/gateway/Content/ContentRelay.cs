@@ -29,7 +29,8 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, st
         var replacements = ResponseRules.GetLinkReplacements(response, request, download.Root, domain);
         context.SendEmpty((int)response.StatusCode, json: false);
         context.ResponseHeaders.ContentLength = null;
-        ResponseRules.CopyHeaders(response, request, download.Root, UpstreamTarget.FormatQuery(context.Query.Pairs), context.ResponseHeaders);
+        var query = UpstreamTarget.FormatQuery(context.Query.Pairs);
+        ResponseRules.CopyHeaders(response, request, download.Root, query, context.ResponseHeaders);
         if (replacements.Length > 0)
             context.ResponseHeaders.ContentLength = null;
         if (!holder.Local)
@@ -53,18 +54,21 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, st
         while (await CopyAsync(context, response, replacements) is var (error, wasPaused) && error is not null)
         {
             // Kubo gives up on a reader that pauses, as a video player does. That says nothing about the holder or its copy.
-            if (!wasPaused)
+            resumes += wasPaused ? 0 : 1;
+
+            // Kubo also ends some responses to several ranges early, so any reader could have a healthy holder scrub its copy.
+            if (!wasPaused && !context.RequestHeaders.Range.ToString().Contains(',', StringComparison.Ordinal))
             {
                 ContentLog.BrokeOff(logger, download.Root, holder.Peer.ToPeerId(), context.BytesWritten, error.Message);
                 holders.Order.MarkFailed(holder);
                 if (error is not OperationCanceledException)
                     holders.RequestScrub(holder, download.Location.Root);
-                resumes++;
             }
 
             if (range is not var (first, last) || resumes > MaxResumes)
                 return false;
-            if (await client.ResumeAsync(download, etag, (first + context.BytesWritten, last), SilenceTimeout) is not ({ } next, { } rest, _))
+            var (next, rest, _) = await client.ResumeAsync(download, etag, (first + context.BytesWritten, last), SilenceTimeout);
+            if (next is null || rest is null)
                 return false;
             ContentMetrics.Failovers.Add(1);
             (holder, response) = (next, rest);

@@ -90,7 +90,7 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         var text = await response.Content.ReadAsStringAsync(cancellationToken);
         if (status is not (404 or 500))
             throw HolderException.CreateUnavailable(holder, $"its IPFS daemon answered {status}");
-        if (status == 404 ? !ResponseRules.ReportsMissingBlock(text) : text.Contains("could not parse _redirects", StringComparison.Ordinal))
+        if (status == 404 ? !ResponseRules.ReportsMissingBlock(text) : ResponseRules.ReportsBadRedirects(text))
             return;
         holders.RequestScrub(holder, download.Location.Root);
         throw status == 404

@@ -27,7 +27,8 @@ internal static class ResponseRules
 
     /// <summary>Returns a header as it was received, or nothing.</summary>
     public static string GetHeader(this HttpResponseMessage response, string name) =>
-        response.Headers.NonValidated.TryGetValues(name, out var values) || response.Content.Headers.NonValidated.TryGetValues(name, out values)
+        response.Headers.NonValidated.TryGetValues(name, out var values)
+        || response.Content.Headers.NonValidated.TryGetValues(name, out values)
             ? values.ToString()
             : "";
 
@@ -94,7 +95,8 @@ internal static class ResponseRules
     }
 
     /// <summary>Returns the texts to replace in a page that Kubo has generated, so that its links lead to this gateway.</summary>
-    public static (string From, string To)[] GetLinkReplacements(HttpResponseMessage response, ContentRequest request, Cid root, string domain)
+    public static (string From, string To)[] GetLinkReplacements(
+        HttpResponseMessage response, ContentRequest request, Cid root, string domain)
     {
         const string Upstream = "//" + ContentRequest.UpstreamDomain;
         if (response.GetHeader("ETag").Trim('"').Split('-')[0] is not ("DirIndex" or "DagIndex") || (int)response.StatusCode != 200)
@@ -122,9 +124,12 @@ internal static class ResponseRules
         };
     }
 
-    /// <summary>Returns whether the text of a 404 is about a block that the holder lacks, and not about a name that does not exist.</summary>
+    /// <summary>Returns whether the text of a 404 is about a block that the holder lacks, and not about an absent name.</summary>
     public static bool ReportsMissingBlock(string error) =>
         error.Contains("not found locally", StringComparison.Ordinal) && !error.Contains("no link named", StringComparison.Ordinal);
+
+    /// <summary>Returns whether the text of a 500 blames the site's <c>_redirects</c> file, which is the same at every holder.</summary>
+    public static bool ReportsBadRedirects(string error) => error.Contains("could not parse _redirects", StringComparison.Ordinal);
 
     private static string GetLinkPrefix(ContentRequest request) => request.Origin is null ? request.Prefix : "";
 

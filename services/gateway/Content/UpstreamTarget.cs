@@ -17,7 +17,7 @@ internal static class UpstreamTarget
     private static readonly SearchValues<byte> PlainBytes =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.~$&+,:;=@"u8);
 
-    /// <summary>Decodes a path, drops its empty segments and encodes it again. It works on bytes, because names need not be UTF-8.</summary>
+    /// <summary>Decodes a path, drops its empty segments and encodes it again. Names need not be UTF-8.</summary>
     /// <exception cref="ContentException">The path has a dot segment, a NUL or a bad escape.</exception>
     public static string NormalizePath(string rawPath)
     {
@@ -45,6 +45,8 @@ internal static class UpstreamTarget
     public static string FormatQuery(IEnumerable<KeyValuePair<string, string>> pairs) => string.Concat(
         pairs.Select(static (pair, index) => $"{(index == 0 ? '?' : '&')}{GoQuery.Escape(pair.Key)}={GoQuery.Escape(pair.Value)}"));
 
+    private static bool IsHex(byte value) => char.IsAsciiHexDigit((char)value);
+
     private static ReadOnlySpan<byte> Decode(string rawPath)
     {
         var bytes = Encoding.UTF8.GetBytes(rawPath);
@@ -54,7 +56,7 @@ internal static class UpstreamTarget
             var value = bytes[index];
             if (value == '%')
             {
-                if (index + 2 >= bytes.Length || !char.IsAsciiHexDigit((char)bytes[index + 1]) || !char.IsAsciiHexDigit((char)bytes[index + 2]))
+                if (bytes.AsSpan(index + 1) is not [var high, var low, ..] || !IsHex(high) || !IsHex(low))
                     throw new ContentException(400, "a percent sign in the path must be followed by two hexadecimal digits");
                 value = byte.Parse(bytes.AsSpan(index + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
                 index += 2;

@@ -36,7 +36,8 @@ internal sealed class ContentHostedService(ServiceContext context, ServiceClient
             _server = new ApiServer(options, new Router([]), log, context.Loggers, timeProvider);
             await _server.StartAsync(cancellationToken);
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException or InvalidOperationException)
+        catch (Exception error)
+            when (error is IOException or UnauthorizedAccessException or CryptographicException or InvalidOperationException)
         {
             throw new StartupException(Operation, error.Message, error);
         }

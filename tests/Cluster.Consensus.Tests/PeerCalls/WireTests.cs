@@ -3,6 +3,7 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Serving;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Consensus.Undo;
 using Google.Protobuf;
@@ -13,7 +14,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.PeerCalls;
 
-/// <summary>The bytes of the seven protocols, which released versions send and expect. They must never change.</summary>
+/// <summary>The bytes of the protocols, which released versions send and expect. They must never change.</summary>
 public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests.Server>
 {
     private const string Cid = "0155000401000000";
@@ -27,6 +28,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["scrub"] = ("02 1001", "02 0807", "26 3a24'it does not trust the contacted peer'"),
         ["block"] = ($"14 0a08{Cid} 1208{Cid}", "06 0a04'data'", "00"),
         ["counts"] = ("00", "08 0a020805 12020807", "00"),
+        ["holds"] = ($"0a 1208{Cid}", "02 0801", "1f 0804 121b'it does not trust this peer'"),
         ["purge"] = ($"0a 0a08{Cid}", "02 0801", "26 1224'it does not trust the contacted peer'"),
     };
 
@@ -42,6 +44,15 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_trusted_peer_gets_files_or_a_tunnel()
+    {
+        var read = Parse($"0c 120a 0a08{Cid}");
+        Assert.Equal(Parse("08 0a06 0a04'data'"), await server.ExchangeAsync(server.Trusted, "files", read));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "files", read));
+        Assert.Equal(Parse("1b'it does not trust this peer'"), await server.ExchangeAsync(server.Untrusted, "content", []));
+    }
+
+    [Fact]
     public async Task A_caller_sends_these_bytes_and_recognizes_refusals_and_old_peers()
     {
         await using var peers = new TestCluster(await RpcTestPeer.ClusterAsync(2));
@@ -53,6 +64,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("scrub", ScrubHandler.Method, new() { Start = true }, PeerFailure.NotTrusted);
         await CheckAsync("block", BlockHandler.Method, new() { Cid = cid, Pin = cid }, null);
         await CheckAsync("counts", TrackerCountsHandler.Method, new(), PeerFailure.NotTrusted);
+        await CheckAsync("holds", HoldsHandler.Method, new() { Cid = cid }, PeerFailure.NotTrusted);
         await CheckAsync("purge", PinPurger.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
 
         async Task CheckAsync<TRequest, TResponse>(
@@ -105,6 +117,8 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
                     .AddSingleton(new V1.CopyReportService.CopyReportServiceClient(local))
                     .AddSingleton(new V1.ScrubService.ScrubServiceClient(local))
                     .AddSingleton(new V1.HealingService.HealingServiceClient(local))
+                    .AddSingleton(new V1.Connector.ConnectorClient(local))
+                    .AddSingleton(new V1.FileService.FileServiceClient(local))
                     .AddSingleton(new V1.Tracker.TrackerClient(local))
                     .AddSingleton(new V1.GraceService.GraceServiceClient(local)));
             _peer.Get<Readiness>().SetReady();
@@ -140,6 +154,8 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.ScrubResponse { Copies = 7 },
             new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },
             new V1.QueueSizeResponse { PinQueued = 5 },
+            new V1.PinStatusResponse { Pin = V1.DaemonPin.Recursive },
+            new V1.ReadFileResponse { Data = ByteString.CopyFromUtf8("data") },
             new V1.EndGraceResponse { Ended = 1 },
         ];
 

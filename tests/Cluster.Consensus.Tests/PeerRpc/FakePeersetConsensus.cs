@@ -31,6 +31,8 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
 
     public Task ReadyAsync(CancellationToken cancellationToken) => inner.ReadyAsync(cancellationToken);
 
+    public Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken) => inner.CatchUpWithPeersAsync(cancellationToken);
+
     public Task StateMergedAsync(CancellationToken cancellationToken) => StateMerged.WaitAsync(cancellationToken);
 
     public async ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)

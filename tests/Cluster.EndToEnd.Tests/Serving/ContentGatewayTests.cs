@@ -37,8 +37,9 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         var cid = await serving.AddAsync(("file", file));
         var path = Path.Combine(serving.Relay.Peer.Folder, "partial");
         await File.WriteAllBytesAsync(path, file[..300_001]);
+        var url = $"{ServingFixture.GetUrl(serving.Relay)}/ipfs/{cid}";
 
-        var curl = await PublishedPrograms.RunAsync("curl", ["-fsS", "-C", "-", "-o", path, $"{ServingFixture.GetUrl(serving.Relay)}/ipfs/{cid}"]);
+        var curl = await PublishedPrograms.RunAsync("curl", ["-fsS", "-C", "-", "-o", path, url]);
 
         Assert.True(curl.ExitCode == 0, curl.Output);
         Assert.Equal(file, await File.ReadAllBytesAsync(path));
@@ -188,7 +189,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
             await holder.Ipfs.RestartAsync();
             await holder.Ipfs.CallAsync("config?arg=Gateway.NoFetch&arg=true&bool=true");
 
-            await Eventually.HoldsAsync(async () => (await serving.ReadAsync($"/ipfs/{cid}")).Contains("needs the setting Gateway.NoFetch"));
+            await Eventually.HoldsAsync(async () => (await serving.ReadAsync($"/ipfs/{cid}")).Contains("setting Gateway.NoFetch"));
 
             var doctor = await PublishedPrograms.RunAsync(PublishedPrograms.Service, ["--config", holder.Peer.Folder, "doctor"]);
             Assert.Contains("problem [gateway] the gateway of the IPFS daemon fetches content", doctor.Output);

@@ -43,7 +43,8 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
         using var body = new MultipartFormDataContent();
         foreach (var (name, data) in files)
             body.Add(new ByteArrayContent(data), "file", name);
-        var query = $"replication=2&user-allocations={Holders[0].Id},{Holders[1].Id}&wrap-with-directory={(files.Length > 1 ? "true" : "false")}";
+        var query = $"replication=2&user-allocations={Holders[0].Id},{Holders[1].Id}"
+            + (files.Length > 1 ? "&wrap-with-directory=true" : "");
         using var response = await Holders[0].Peer.Http.PostAsync(new Uri($"add?{query}", UriKind.Relative), body);
         var lines = (await response.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         response.EnsureSuccessStatusCode();

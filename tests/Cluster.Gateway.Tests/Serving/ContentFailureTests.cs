@@ -153,7 +153,8 @@ public sealed class ContentFailureTests
 
         using var response = await content.GetAsync(Link);
 
-        Assert.Equal((503, "5", "no-store"), ((int)response.StatusCode, response.GetHeader("Retry-After"), response.GetHeader("Cache-Control")));
+        Assert.Equal(503, (int)response.StatusCode);
+        Assert.Equal(("5", "no-store"), (response.GetHeader("Retry-After"), response.GetHeader("Cache-Control")));
         Assert.Contains("peer \"one\" has no whole copy yet", await response.Content.ReadAsStringAsync());
     }
 
@@ -189,7 +190,11 @@ public sealed class ContentFailureTests
         await using var content = await ContentFixture.StartAsync();
         content.First.BreaksAfter = 5000;
         var reader = new HolderReader(
-            content.Holders, ContentFixture.Root, (_, _) => throw new InvalidOperationException(), _ => Task.CompletedTask, new FakeTimeProvider());
+            content.Holders,
+            ContentFixture.Root,
+            (_, _) => throw new InvalidOperationException("the local IPFS daemon must not be asked"),
+            _ => Task.CompletedTask,
+            new FakeTimeProvider());
 
         var parts = await reader.ReadAsync(new() { Read = new() { Offset = offset, Length = length } }, default).ToListAsync();
 

@@ -9,6 +9,7 @@ namespace Cluster.Gateway.Tests.Serving;
 public sealed class ContentGatewayTests
 {
     private const string Root = FakeHolder.Root;
+    private const string RootV0 = "QmbWqxBEKC3P8tqsKc98xmWNzrzDtRLMiMPL8wBuTGsMnR";
     private const string Link = "/ipfs/" + Root;
     private const string Other = "bafkreifzjut3te2nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e";
 
@@ -79,7 +80,7 @@ public sealed class ContentGatewayTests
     }
 
     [Theory]
-    [InlineData("/ipfs/QmbWqxBEKC3P8tqsKc98xmWNzrzDtRLMiMPL8wBuTGsMnR/a?b=c", "Host: example.net:81", $"http://{Root}.ipfs.example.net:81/a?b=c")]
+    [InlineData($"/ipfs/{RootV0}/a?b=c", "Host: example.net:81", $"http://{Root}.ipfs.example.net:81/a?b=c")]
     [InlineData(Link, "X-Forwarded-Host: example.net|X-Forwarded-Proto: https", $"https://{Root}.ipfs.example.net/")]
     [InlineData("/ipns/my-docs.example.org/", "Host: example.net", "http://my--docs-example-org.ipns.example.net/")]
     [InlineData($"/ipfs/?uri=ipfs%3A%2F%2F{Root}%2Fa", "", $"{Link}/a")]
@@ -137,7 +138,8 @@ public sealed class ContentGatewayTests
     [InlineData(ServedContent.Pins, ServingVerdict.Sharded, "206 world")]
     [InlineData(ServedContent.Pins, ServingVerdict.Unknown, "404 ")]
     [InlineData(ServedContent.Blocks, ServingVerdict.Denied, "410 ")]
-    public async Task A_single_block_is_served_for_a_root_or_where_blocks_are_served(ServedContent serve, ServingVerdict verdict, string expected)
+    public async Task A_single_block_is_served_for_a_root_or_where_blocks_are_served(
+        ServedContent serve, ServingVerdict verdict, string expected)
     {
         await using var content = await ContentFixture.StartAsync(serve: serve);
         (content.Serving.Pins[Cid.Parse(Other)], content.Serving.Blocks[Cid.Parse(Other)]) = (verdict, "hello world"u8.ToArray());

@@ -28,7 +28,8 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
         if (IsDown)
             throw new RpcException(new(StatusCode.Unavailable, "the peer is starting"));
         var root = request.Cid.IsEmpty
-            ? ((string[])[request.IpnsName, request.Host, request.Site]).Select(Sites.GetValueOrDefault).FirstOrDefault(cid => cid.IsDefined)
+            ? ((string[])[request.IpnsName, request.Host, request.Site]).Select(Sites.GetValueOrDefault)
+                .FirstOrDefault(cid => cid.IsDefined)
             : request.Cid.ToCid();
         var verdict = Denied.Contains(root) ? ServingVerdict.Denied : Pins.GetValueOrDefault(root, ServingVerdict.Unknown);
         return Task.FromResult(new ContentLocation

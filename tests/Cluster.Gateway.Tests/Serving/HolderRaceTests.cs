@@ -9,7 +9,8 @@ public sealed class HolderRaceTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(9);
 
     private readonly FakeTimeProvider _timeProvider = new();
-    private readonly ContentHolder[] _holders = [.. "abcdefgh".Select(name => new ContentHolder { Peer = ByteString.CopyFromUtf8($"{name}") })];
+    private readonly ContentHolder[] _holders =
+        [.. "abcdefgh".Select(name => new ContentHolder { Peer = ByteString.CopyFromUtf8($"{name}") })];
 
     [Theory]
     [InlineData(1)]

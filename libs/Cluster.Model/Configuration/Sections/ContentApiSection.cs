@@ -148,7 +148,9 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
         ["serve"] = Serve?.ToString().ToLowerInvariant() ?? "",
         ["public_url"] = PublicUrl,
         ["domain"] = Domain,
-        ["peer_gateways"] = PeerGateways.Count == 0 ? null : PeerGateways.ToDictionary(entry => $"{entry.Key}", entry => Format(entry.Value)),
+        ["peer_gateways"] = PeerGateways.Count == 0
+            ? null
+            : PeerGateways.ToDictionary(static entry => entry.Key.ToString(), static entry => Format(entry.Value)),
         ["names_secret_file"] = NamesSecretFile,
         ["ssl_cert_file"] = SslCertFile,
         ["ssl_key_file"] = SslKeyFile,

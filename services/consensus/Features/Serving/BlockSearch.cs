@@ -68,7 +68,8 @@ internal sealed class BlockSearch(IPeerCalls calls, ContentLocator locator, Time
         {
             var request = AskAsync(peer, cid, ended.Token);
             requests.Add(request);
-            await ((Task)request).WaitAsync(NextStepDelay, timeProvider, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task answered = request.WaitAsync(NextStepDelay, timeProvider, ended.Token);
+            await answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return request.IsCompleted && await request is { HasData: true } found ? found : null;
         }
     }

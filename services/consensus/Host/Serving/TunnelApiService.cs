@@ -31,7 +31,8 @@ internal sealed class TunnelApiService(Libp2pHost host, LocalIpfsGateway gateway
         {
             if (!await requestStream.MoveNext(ended.Token))
                 return;
-            await using var stream = await host.NewStreamAsync(requestStream.Current.Peer.ToPeerId(), ContentProtocol.Protocol, ended.Token);
+            var peer = requestStream.Current.Peer.ToPeerId();
+            await using var stream = await host.NewStreamAsync(peer, ContentProtocol.Protocol, ended.Token);
             var sending = SendAsync(requestStream, stream, ended.Token);
             try
             {

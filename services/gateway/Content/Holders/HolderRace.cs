@@ -14,7 +14,7 @@ internal sealed class HolderRace(HolderOrder order, TimeProvider timeProvider)
     /// <summary>Returns as soon as one attempt succeeds. The others are cancelled, and whatever they still open is disposed.</summary>
     /// <param name="holders">The peers in the order of preference.</param>
     /// <param name="timeout">The time after which the running attempts count as failed.</param>
-    /// <param name="openAsync">Makes an attempt, which fails with a <see cref="HolderException"/>. A winner's token is never cancelled.</param>
+    /// <param name="openAsync">Makes an attempt, which may throw a <see cref="HolderException"/>. Only losers are cancelled.</param>
     /// <param name="cancellationToken">Cancels the race.</param>
     public async Task<RaceResult<T>> RunAsync<T>(
         IReadOnlyList<ContentHolder> holders,

@@ -67,7 +67,8 @@ internal sealed class HolderReader(
     {
         var started = timeProvider.GetTimestamp();
         var candidates = await LocateAsync(cancellationToken);
-        var result = await holders.Race.RunAsync(candidates, OpenTimeout, (holder, token) => OpenAtAsync(holder, request, token), cancellationToken);
+        var result = await holders.Race.RunAsync(
+            candidates, OpenTimeout, (holder, token) => OpenAtAsync(holder, request, token), cancellationToken);
         if (result.Value is { } read)
             return read;
         if (timeProvider.GetElapsedTime(started) > QuickFailure)
@@ -94,7 +95,10 @@ internal sealed class HolderReader(
         try
         {
             return await OpenRead.StartAsync(
-                holder, token => holder.Local ? readLocally(request, token) : ReadRemoteAsync(holder, request, token), timeProvider, cancellationToken);
+                holder,
+                token => holder.Local ? readLocally(request, token) : ReadRemoteAsync(holder, request, token),
+                timeProvider,
+                cancellationToken);
         }
         catch (RpcException error) when (error.StatusCode is not (StatusCode.NotFound or StatusCode.FailedPrecondition))
         {
