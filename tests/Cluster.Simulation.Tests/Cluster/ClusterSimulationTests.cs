@@ -8,6 +8,10 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Check 2: a machine that <c>ok-to-stop</c> or a drain calls safe can be destroyed.
 /// Check 3: when <c>health copies</c> passes, the bytes are there.
 /// Check 4: after the faults end, the cluster reaches its factors, frees unwanted content and stops writing.
+/// Check 5: a peer that knows a standing wish shows its content, with at least its factor and its life.
+/// Check 6: no expiry removes content for which a majority knows a newer wish.
+/// Check 7: in the end, content without a wish is gone from the pinset, and no pin is stronger than its wishes.
+/// Check 8: content that a user keeps is charged to that user.
 /// </remarks>
 public sealed class ClusterSimulationTests
 {
@@ -43,10 +47,13 @@ public sealed class ClusterSimulationTests
 
     [Theory, Trait("Category", "Long")]
     [InlineData(BrokenFeature.StopsWithoutHashing, "check 2")]
-    [InlineData(BrokenFeature.ExpiresByOwnClock, "check 1")]
+    [InlineData(BrokenFeature.ExpiresByOwnClock, "check")]
     [InlineData(BrokenFeature.RequestsOverwritePins, "check")]
     [InlineData(BrokenFeature.NeedsNoMajority, "check 1")]
     [InlineData(BrokenFeature.ForgetsLostCopies, "check 3")]
+    [InlineData(BrokenFeature.WritesSumAsClaim, "check")]
+    [InlineData(BrokenFeature.RestoresPins, "check 7")]
+    [InlineData(BrokenFeature.OmitsBasedOn, "check")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
         Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
 

@@ -37,6 +37,7 @@ internal sealed class SimCluster : IDisposable
                 .Select(number => new Content($"file{number}", new($"root {seed} {number}"), leaves[number % leaves.Length])),
         ];
         Oracle = new Oracle(this);
+        Claims = new ClaimOracle(this);
     }
 
     public Random Random { get; }
@@ -61,6 +62,8 @@ internal sealed class SimCluster : IDisposable
     public IReadOnlyList<Content> Contents { get; }
 
     public Oracle Oracle { get; }
+
+    public ClaimOracle Claims { get; }
 
     /// <summary>How often each kind of event has happened.</summary>
     public Dictionary<string, int> Tally { get; } = [];

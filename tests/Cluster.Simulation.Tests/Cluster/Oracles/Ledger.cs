@@ -6,9 +6,19 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>Expiries have whole seconds, and the ledger is not updated at every instant.</summary>
     private static readonly TimeSpan ExpiryMargin = TimeSpan.FromSeconds(3);
 
+    /// <summary>A peer that expires a pin may have asked a slow majority this long before.</summary>
+    private static readonly TimeSpan RenewalMargin = TimeSpan.FromSeconds(8);
+
     private readonly List<Wish> _wishes = [];
     private readonly List<Acknowledgement> _calls = [];
+
+    /// <summary>The users who may have several requests for the content. A further pin changes only the newest of them.</summary>
+    private readonly HashSet<string> _ambiguous = [];
+
     private bool _hasHadRemoval;
+    private bool _hasHadRestore;
+    private bool _isUnpinned;
+    private Renewal? _renewal;
 
     /// <summary>Whether a call for the content is running. The users make one at a time, though through any peer.</summary>
     public bool IsBusy { get; set; }
@@ -42,6 +52,27 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>The number of copies that a wanted content needs: the most that one of its parties has asked for.</summary>
     public int MinCopies => Standing.Max(wish => wish.MinCopies);
 
+    /// <summary>Whether the peers may still list the content when they have settled.</summary>
+    public bool MayBePinned => !_isUnpinned && _wishes.Exists(MayLast);
+
+    /// <summary>The highest number of copies that a settled pin may ask for. An administrator's expired claim goes with the pin.</summary>
+    public int MaxCopies => _wishes.Except(Standing.SelectMany(wish => wish.Overwritten))
+        .Where(wish => MayLast(wish) || wish is { Party: Wish.Administrator, HasBegunToExpire: true })
+        .Select(wish => wish.MaxCopies).DefaultIfEmpty().Max();
+
+    /// <summary>Whether some wish has an expiry that is still to come.</summary>
+    public bool WillExpire => _wishes.Exists(wish => wish.State != WishState.Ended && wish.Expiry != TimeSpan.MaxValue);
+
+    /// <summary>Returns the wishes that a party has had, whatever their state.</summary>
+    public IEnumerable<Wish> GetWishes(string party) => _wishes.Where(wish => wish.Party == party);
+
+    /// <summary>
+    /// Returns whether a machine knows a wish that the last call has outlived, and a majority knew that call before the wish expired. The
+    /// machine must then keep the pin, even if it has not heard of the call.
+    /// </summary>
+    public bool IsRenewedFor(Machine machine) => _renewal is { IsKnownToMajority: true, Wish.State: WishState.Standing } renewal
+        && Array.Exists(renewal.Earlier, wish => wish.Acknowledgement.IsKnownTo(machine));
+
     /// <summary>Returns whether a machine knows of all calls so far.</summary>
     public bool IsKnownTo(Machine machine) => !IsBusy && _calls.TrueForAll(call => call.IsKnownTo(machine));
 
@@ -52,11 +83,19 @@ internal sealed class Ledger(SimCluster cluster)
     public void Add(Wish wish, HashSet<Wish> known)
     {
         wish.ProtectsBytes = !_hasHadRemoval || IsProtected;
-        foreach (var earlier in _wishes.Where(earlier => earlier.Party == wish.Party))
+        var renewal = new Renewal(wish, [.. Standing]);
+
+        // A restore that the peer did not know of may have written any earlier request again.
+        var isRacing = _hasHadRestore && known.Count < _wishes.Count;
+        if (wish.Party != Wish.Administrator && (_hasHadRestore || !known.IsSupersetOf(GetWishes(wish.Party))))
+            _ambiguous.Add(wish.Party);
+        if (!_ambiguous.Contains(wish.Party))
+            wish.Overwritten.AddRange(GetWishes(wish.Party).Where(known.Contains));
+        foreach (var earlier in GetWishes(wish.Party))
         {
             if (earlier.State == WishState.Standing)
                 earlier.State = WishState.Doubtful;
-            if (known.Contains(earlier))
+            if (known.Contains(earlier) && !isRacing)
                 continue;
             wish.MinCopies = Math.Min(wish.MinCopies, earlier.MinCopies);
             wish.WantedUntil = earlier.WantedUntil < wish.WantedUntil ? earlier.WantedUntil : wish.WantedUntil;
@@ -64,6 +103,7 @@ internal sealed class Ledger(SimCluster cluster)
 
         _wishes.Add(wish);
         Record(wish.Acknowledgement);
+        _renewal = renewal.Earlier.Length > 0 ? renewal : null;
         Expire();
     }
 
@@ -91,16 +131,24 @@ internal sealed class Ledger(SimCluster cluster)
     }
 
     /// <summary>Ends the wishes of a party that the removing peer knew.</summary>
-    public void EndRemoval(string party, HashSet<Wish> known, Acknowledgement acknowledgement)
+    /// <param name="party">The party.</param>
+    /// <param name="known">The wishes that the peer knew.</param>
+    /// <param name="knewAllCalls">Whether the peer knew all earlier calls, so that an administrator's unpin leaves nothing.</param>
+    /// <param name="acknowledgement">The removal.</param>
+    public void EndRemoval(string party, HashSet<Wish> known, bool knewAllCalls, Acknowledgement acknowledgement)
     {
         foreach (var wish in known.Where(wish => wish.Party == party))
             wish.State = WishState.Ended;
         Record(acknowledgement);
+        _isUnpinned = party == Wish.Administrator && knewAllCalls;
     }
 
-    /// <summary>Notes that a restore may have brought back any wish that was removed.</summary>
-    public void Revive()
+    /// <summary>Notes that a restore may have brought back any wish that was removed, also over one that its peer did not know.</summary>
+    public void Revive(HashSet<Wish> known)
     {
+        _hasHadRestore = true;
+        foreach (var wish in Standing.Except(known).Where(wish => wish.Party != Wish.Administrator))
+            wish.State = WishState.Doubtful;
         foreach (var wish in _wishes.Where(wish => wish.State == WishState.Ended))
             wish.State = WishState.Doubtful;
     }
@@ -109,6 +157,8 @@ internal sealed class Ledger(SimCluster cluster)
     public void Expire()
     {
         var now = cluster.Scheduler.Now;
+        if (_renewal is { IsKnownToMajority: false } renewal && Array.TrueForAll(renewal.Earlier, IsFarFromExpiry))
+            renewal.IsKnownToMajority = 2 * cluster.Machines.Count(renewal.Wish.Acknowledgement.IsKnownTo) > cluster.Settings.Peers;
         foreach (var wish in _wishes)
         {
             if (!wish.HasBegunToExpire && now + ExpiryMargin >= wish.WantedUntil)
@@ -127,11 +177,26 @@ internal sealed class Ledger(SimCluster cluster)
     }
 
     /// <summary>Notes that a replica is gone. In CRDT mode, a call is lost with it if no other peer has fetched it.</summary>
-    public void OnReplicaLost() => IsUncertain |= !_calls.TrueForAll(call => cluster.Machines.Exists(call.IsKnownTo));
+    public void OnReplicaLost()
+    {
+        IsUncertain |= !_calls.TrueForAll(call => cluster.Machines.Exists(call.IsKnownTo));
+        _renewal = null;
+    }
+
+    private static bool MayLast(Wish wish) => wish.State != WishState.Ended || wish.IsReplaced;
+
+    private bool IsFarFromExpiry(Wish wish) => cluster.Scheduler.Now + RenewalMargin < wish.WantedUntil;
 
     private void Record(Acknowledgement acknowledgement)
     {
         _calls.Add(acknowledgement);
+        (_isUnpinned, _renewal) = (false, null);
         Version++;
+    }
+
+    /// <summary>The wish of the last call, and the wishes that stood before it.</summary>
+    private sealed record Renewal(Wish Wish, Wish[] Earlier)
+    {
+        public bool IsKnownToMajority { get; set; }
     }
 }

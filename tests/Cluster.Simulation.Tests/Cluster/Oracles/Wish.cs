@@ -36,7 +36,20 @@ internal sealed class Wish(string party, Acknowledgement acknowledgement)
 
     public WishState State { get; set; }
 
+    /// <summary>The least number of copies that the pin must ask for while the wish stands.</summary>
     public int MinCopies { get; set; }
+
+    /// <summary>The highest number of copies that the pin may ask for because of this wish.</summary>
+    public int MaxCopies { get; set; }
+
+    /// <summary>The user whose quota the content counts against; null for none.</summary>
+    public string? Payer { get; set; }
+
+    /// <summary>The earlier wishes of its party that it has certainly overwritten.</summary>
+    public List<Wish> Overwritten { get; } = [];
+
+    /// <summary>Whether it is a request that another one has replaced. Such a request lasts until its successor has its copies.</summary>
+    public bool IsReplaced { get; set; }
 
     /// <summary>The time of the run until which the content is wanted.</summary>
     public TimeSpan WantedUntil { get; set; } = TimeSpan.MaxValue;
@@ -51,4 +64,7 @@ internal sealed class Wish(string party, Acknowledgement acknowledgement)
     /// wish that it knows, and then only the record is promised to come back.
     /// </summary>
     public bool ProtectsBytes { get; set; }
+
+    /// <summary>Returns the number of copies for a minimum replication factor.</summary>
+    public static int ToCopies(int factor) => factor < 0 ? AllPeers : factor;
 }

@@ -4,14 +4,16 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
+using Cluster.Pinset.Claims;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
 using Pin = Cluster.Model.Pin;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>A fault that the product once had. A run brings it back to show that the checks would find it.</summary>
+/// <summary>A fault that the product once had, or a tempting change. A run has it to show that the checks would find it.</summary>
 public enum BrokenFeature
 {
     None,
@@ -30,6 +32,15 @@ public enum BrokenFeature
 
     /// <summary>Content whose only copy was lost counts as pending.</summary>
     ForgetsLostCopies,
+
+    /// <summary>A request writes the sum of all wishes back as a plain pin, which then counts as the administrator's wish.</summary>
+    WritesSumAsClaim,
+
+    /// <summary>A worker pins the content of a request again if it is missing.</summary>
+    RestoresPins,
+
+    /// <summary>A move is a plain write, which does not end with the write that it is based on.</summary>
+    OmitsBasedOn,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>
@@ -44,6 +55,9 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.RequestsOverwritePins => services.ChangeConsensusOf<PinOperations>(TurnHoldsIntoPins),
             BrokenFeature.NeedsNoMajority => services.ChangeConsensusOf<KnownMembers>(ClaimExplicitPeerset),
             BrokenFeature.ForgetsLostCopies => services.Wrap<ICopyReportSource>(inner => new ForgetfulReports(inner)),
+            BrokenFeature.WritesSumAsClaim => services.ChangeConsensusOf<PinOperations>(LackHolds),
+            BrokenFeature.RestoresPins => services.AddSingleton<IWorker, PinRestoringWorker>(),
+            BrokenFeature.OmitsBasedOn => services.ChangeConsensusOf<Reallocator>(TurnMovesIntoPins),
             _ => services,
         };
     }
@@ -52,6 +66,21 @@ internal static class BrokenFeatureRegistration
     {
         if (arguments is [IReadOnlyList<StateOperation> operations, ..])
             arguments[0] = operations.Select(each => each.Kind == StateOperationKind.Hold ? StateOperation.Put(each.Pin!) : each).ToArray();
+        return method.Invoke(inner, arguments);
+    }
+
+    // Without holds the product falls back to the rule that it has beside an older Raft member.
+    private static object? LackHolds(IConsensus inner, MethodInfo method, object?[]? arguments) =>
+        arguments is [StateOperationKind.Hold, ..] ? new ValueTask<bool>(false) : method.Invoke(inner, arguments);
+
+    private static object? TurnMovesIntoPins(IConsensus inner, MethodInfo method, object?[]? arguments)
+    {
+        if (arguments is [IReadOnlyList<StateOperation> operations, ..])
+        {
+            arguments[0] = operations
+                .Select(each => each.Change?.ApplyTo(inner.State.Find(each.Cid)) is { } moved ? StateOperation.Put(moved) : each).ToArray();
+        }
+
         return method.Invoke(inner, arguments);
     }
 
@@ -88,6 +117,21 @@ internal static class BrokenFeatureRegistration
     private sealed class LocalExpiryClock(TimeProvider timeProvider) : IExpiryClock
     {
         public Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken) => Task.FromResult<GoTime?>(GoTime.Now(timeProvider));
+    }
+
+    private sealed class PinRestoringWorker(IConsensus consensus) : IWorker
+    {
+        public string Name => "pin-restoring";
+
+        public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+        {
+            var state = consensus.State;
+            var missing = state.History.List(TimeSpan.MaxValue).SelectMany(page => page).Select(removed => removed.Pin)
+                .Where(pin => state.Requests.GetTally(pin.Cid).Count > 0).ToList();
+            foreach (var pin in missing)
+                await consensus.CommitAsync([StateOperation.Hold(ClaimRule.MarkAsRequested(pin))], cancellationToken);
+            return Pace.After(TimeSpan.FromSeconds(5));
+        }
     }
 
     private sealed class CredulousConfirmer(ICopyConfirmer inner) : ICopyConfirmer

@@ -1,6 +1,3 @@
-using Cluster.Contracts.V1;
-using Grpc.Core;
-
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>One run: the cluster starts, users, operators and faults act at random, and then the cluster must come to rest.</summary>
@@ -15,6 +12,12 @@ internal sealed class ClusterScenario
 
     private static readonly TimeSpan OperatorInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MaxRecovery = TimeSpan.FromMinutes(6);
+
+    /// <summary>Longer than the longest life of a wish.</summary>
+    private static readonly TimeSpan LeapPastExpiries = TimeSpan.FromMinutes(62);
+
+    /// <summary>Longer than the longest pause between two attempts to measure a content.</summary>
+    private static readonly TimeSpan MaxSettling = TimeSpan.FromSeconds(90);
 
     private readonly SimCluster _cluster;
     private readonly Scheduler _scheduler;
@@ -61,7 +64,7 @@ internal sealed class ClusterScenario
             await _scheduler.DelayAsync(_random.Seconds(0, 0.5));
         }
 
-        _ = GuardAsync(ExpireWishesAsync);
+        _ = GuardAsync(WatchWishesAsync);
         await _scheduler.DelayAsync(TimeSpan.FromSeconds(6));
         await _users.CreateAccountsAsync();
 
@@ -99,8 +102,14 @@ internal sealed class ClusterScenario
         _cluster.Note("ends of all faults", "all faults have ended");
         _cluster.IsRecovering = true;
         await CheckRecoveryAsync();
-        await CheckRecordsAsync();
         await _operators.CheckHealthAsync();
+        await CheckSettledAsync();
+
+        // Much damage to a claim shows only when the other claims for its content have gone.
+        if (_cluster.Contents.Any(content => _cluster.Oracle.GetLedger(content).WillExpire))
+            Leap(LeapPastExpiries);
+        await _users.RemoveAllRequestsAsync();
+        await CheckSettledAsync();
     }
 
     private Func<Task>[] Choose(params Func<Task>[] actions) => Array.FindAll(actions, _ => _random.OneIn(2));
@@ -127,12 +136,13 @@ internal sealed class ClusterScenario
         }
     }
 
-    private async Task ExpireWishesAsync()
+    private async Task WatchWishesAsync()
     {
         while (true)
         {
             await _scheduler.DelayAsync(Tick);
             ExpireWishes();
+            _cluster.Claims.CheckKept();
         }
     }
 
@@ -142,11 +152,8 @@ internal sealed class ClusterScenario
             _cluster.Oracle.GetLedger(content).Expire();
     }
 
-    /// <summary>
-    /// Lets the time pass by which clocks were wrong. The tracker stores the end of a grace, a release delay or a retry as a time of day,
-    /// and sets its timer by the clock of the moment, so either can end that much later.
-    /// </summary>
-    private void SkipClockErrors(TimeSpan delay)
+    /// <summary>Lets time pass at once, as if all machines had been suspended.</summary>
+    private void Leap(TimeSpan delay)
     {
         _cluster.Note("leaps in time", $"{delay.TotalMinutes} minutes pass");
         _scheduler.Skip(delay);
@@ -168,9 +175,12 @@ internal sealed class ClusterScenario
                 (positions, lastWrite) = (present, _scheduler.Now);
             if (unfinished is null && _scheduler.Now - lastWrite >= QuietTime)
                 return;
+
+            // The tracker stores the end of a grace, a release delay or a retry as a time of day, and sets its timer by the clock of the
+            // moment. Either can therefore end later by as much as clocks were wrong.
             if (delay > TimeSpan.Zero && _scheduler.Now > deadline - (MaxRecovery * 0.75))
             {
-                SkipClockErrors(delay);
+                Leap(delay);
                 (deadline, delay, lastWrite) = (deadline + delay, TimeSpan.Zero, _scheduler.Now);
             }
 
@@ -193,23 +203,22 @@ internal sealed class ClusterScenario
         }
     }
 
-    /// <summary>Checks that <c>pin ls</c> shows all wanted content on every peer, also that whose bytes were lost.</summary>
-    private async Task CheckRecordsAsync()
+    /// <summary>Waits until every peer lists what is wanted, also if its bytes were lost, and no more than that.</summary>
+    private async Task CheckSettledAsync()
     {
-        foreach (var content in _cluster.Contents)
+        // A worker pauses in proportion to its last step, for up to an hour, and a fault or a leap can make that step long.
+        for (var leaps = 0; leaps <= 2; leaps++)
         {
-            foreach (var machine in _cluster.Machines.Where(_ => _cluster.Oracle.GetLedger(content).IsWanted))
+            if (leaps > 0)
+                Leap(LeapPastExpiries);
+            for (var end = _scheduler.Now + MaxSettling; _scheduler.Now < end; await _scheduler.DelayAsync(Tick))
             {
-                try
-                {
-                    var client = new Contracts.V1.Cluster.ClusterClient(machine.Process!.Channel);
-                    await client.AllocationAsync(new AllocationRequest { Cid = content.Cid });
-                }
-                catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
-                {
-                    _cluster.Fail($"check 1: {machine} does not list {content}, which is still wanted", content);
-                }
+                if (_cluster.Claims.FindUnsettled() is null)
+                    return;
             }
         }
+
+        if (_cluster.Claims.FindUnsettled() is var (content, reason))
+            _cluster.Fail(reason, content);
     }
 }

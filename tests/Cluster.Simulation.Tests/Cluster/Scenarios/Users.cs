@@ -11,7 +11,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>
 /// The administrator and three users. They make the calls that the gateway would, and write the answers into the ledgers.
 /// </summary>
-internal sealed class Users(SimCluster cluster)
+internal sealed partial class Users(SimCluster cluster)
 {
     /// <summary>The user of the Pinning Service API. The other two pin as with <c>ipfs-cluster-ctl</c>.</summary>
     private const string Requester = "carol";
@@ -45,7 +45,10 @@ internal sealed class Users(SimCluster cluster)
         var isOnAllPeers = GetMinCopies(options) == Wish.AllPeers;
         var preset = new Pin { Type = PinType.Data, MaxDepth = -1, Allocations = { isOnAllPeers ? [] : allocation.Peers } };
         var pin = await client.PinAsync(new PinRequest { Cid = content.Cid, Options = options, Preset = preset }, CreateHeaders(party));
-        call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
+        var wish = call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
+
+        // An upload never weakens the claim that its sender has already.
+        wish.MaxCopies = call.Ledger.GetWishes(party).Max(each => each.MaxCopies);
         call.Text += $" to {string.Join(' ', holders)}";
         if (isFirst)
             _oracle.SetSettledHolders(content, holders.Where(machine => machine.Repo.Keeps(content)));
@@ -62,14 +65,12 @@ internal sealed class Users(SimCluster cluster)
         call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
     });
 
-    public Task UnpinAsync() => CallAsync("unpins by CID", PickContent(isUnused: false), call =>
+    public Task UnpinAsync()
     {
-        var parties = call.Ledger.Standing.Select(wish => wish.Party).Intersect([Wish.Administrator, .. Owners]);
-        var party = _random.PickOrNull(parties) ?? Wish.Administrator;
-        call.Text = $"{party} unpins {call.Content}";
-        var request = new UnpinRequest { Cid = call.Content.Cid };
-        return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
-    });
+        var content = PickContent(isUnused: false);
+        var parties = _oracle.GetLedger(content).Standing.Select(wish => wish.Party).Intersect([Wish.Administrator, .. Owners]);
+        return UnpinAsync(content, _random.PickOrNull(parties) ?? Wish.Administrator);
+    }
 
     /// <summary>Pins a content as the new version of another, which may also be a rollback to an earlier one.</summary>
     public Task UpdateAsync() => CallAsync("updates", PickContent(isUnused: _random.OneIn(2)), async call =>
@@ -85,7 +86,7 @@ internal sealed class Users(SimCluster cluster)
         if (call.Ledger.IsAdministratorsAlone)
             call.AddCopiedWish(pin);
         else
-            call.AddWish(Wish.Administrator, 1, _oracle.GetLedger(old).EarliestExpiry, TimeSpan.MaxValue);
+            call.AddWish(Wish.Administrator, 1, _oracle.GetLedger(old).EarliestExpiry, TimeSpan.MaxValue).MaxCopies = Wish.AllPeers;
     });
 
     public Task RestoreAsync() => CallAsync("restores", PickContent(isUnused: false, isWanted: false), async call =>
@@ -98,7 +99,7 @@ internal sealed class Users(SimCluster cluster)
 
         // A restore brings back the wishes of other parties too, and the answer does not say whose they are.
         var isOwn = call.Ledger.IsAdministratorsAlone;
-        call.Ledger.Revive();
+        call.Ledger.Revive(call.Known);
         call.AddCopiedWish(item.Pin, isOwn ? WishState.Standing : WishState.Doubtful);
     });
 
@@ -109,20 +110,24 @@ internal sealed class Users(SimCluster cluster)
         PublishIfUnused(call.Content);
         await new PinningService.PinningServiceClient(call.Peer.Channel).AddAsync(
             new AddPinningRequest { Pin = new() { Cid = call.Content.Cid }, RequestId = request.Id }, CreateHeaders(request.User));
-        call.AddWish(request.Id, GetMinCopies(new()), TimeSpan.MaxValue, TimeSpan.MaxValue);
-        _requests.Add(request);
+        Record(call, request);
     });
 
-    public Task RemoveRequestAsync() => _random.PickOrNull(_requests) is not { } request
-        ? Task.CompletedTask
-        : CallAsync("removals of requests", request.Content, async call =>
+    public Task RemoveRequestAsync() => _random.PickOrNull(_requests) is { } request ? RemoveAsync(request) : Task.CompletedTask;
+
+    /// <summary>Removes the requests and pins of all users, so that only the administrator's pins are left.</summary>
+    public async Task RemoveAllRequestsAsync()
+    {
+        foreach (var request in _requests.ToList())
+            await RemoveAsync(request);
+        foreach (var content in cluster.Contents)
         {
-            call.Text = $"{request.User} removes {request} for {call.Content}";
-            var client = new PinningService.PinningServiceClient(call.Peer.Channel);
-            var removal = new RemovePinningRequest { RequestId = request.Id };
-            await call.RemoveAsync(request.Id, () => client.RemoveAsync(removal, CreateHeaders(request.User)).ResponseAsync);
-            _requests.Remove(request);
-        });
+            foreach (var owner in Owners.Where(owner => _oracle.GetLedger(content).GetWishes(owner).Any(IsOpen)))
+                await UnpinAsync(content, owner);
+        }
+
+        static bool IsOpen(Wish wish) => wish.State != WishState.Ended;
+    }
 
     /// <summary>Replaces a request by one for another content. That is a call about both contents.</summary>
     public Task ReplaceRequestAsync() => CallAsync("replacements", PickContent(isUnused: _random.OneIn(2)), async call =>
@@ -141,10 +146,9 @@ internal sealed class Users(SimCluster cluster)
         await removal.RunAsync(
             () => removal.RemoveAsync(old.Id, () => client.ReplaceAsync(replacement, CreateHeaders(old.User)).ResponseAsync));
 
-        // The new request takes over the factors of the old content, which the answer does not show.
-        call.AddWish(request.Id, 1, TimeSpan.MaxValue, TimeSpan.MaxValue);
+        removal.Ledger.GetWishes(old.Id).Single().IsReplaced = true;
         _requests.Remove(old);
-        _requests.Add(request);
+        Record(call, request);
     });
 
     private static Metadata CreateHeaders(string party) =>
@@ -155,8 +159,6 @@ internal sealed class Users(SimCluster cluster)
     private static string Describe(PinOptions options) => $"factors {options.ReplicationFactorMin}/{options.ReplicationFactorMax}"
         + (options.ExpireAt is { } expiry ? $" until {ToRunTime(expiry).TotalSeconds}" : string.Empty);
 
-    private static int ToCopies(int factor) => factor < 0 ? Wish.AllPeers : factor;
-
     private static void Upload(SimRepo repo, Content content)
     {
         Array.ForEach(content.Blocks, repo.Put);
@@ -164,8 +166,32 @@ internal sealed class Users(SimCluster cluster)
             repo.Uploads.Add(content);
     }
 
-    private int GetMinCopies(PinOptions options) =>
-        ToCopies(options.ReplicationFactorMin == 0 ? cluster.Settings.Cluster.DefaultReplication.Minimum : options.ReplicationFactorMin);
+    private Task UnpinAsync(Content content, string party) => CallAsync("unpins by CID", content, call =>
+    {
+        call.Text = $"{party} unpins {content}";
+        var request = new UnpinRequest { Cid = content.Cid };
+        return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
+    });
+
+    private Task RemoveAsync(Request request) => CallAsync("removals of requests", request.Content, async call =>
+    {
+        call.Text = $"{request.User} removes {request} for {call.Content}";
+        var client = new PinningService.PinningServiceClient(call.Peer.Channel);
+        var removal = new RemovePinningRequest { RequestId = request.Id };
+        await call.RemoveAsync(request.Id, () => client.RemoveAsync(removal, CreateHeaders(request.User)).ResponseAsync);
+        _requests.Remove(request);
+    });
+
+    /// <summary>Notes an acknowledged request of the Pinning Service API. All of them have the default factors.</summary>
+    private void Record(UserCall call, Request request)
+    {
+        var wish = call.AddWish(request.Id, GetMinCopies(new()), TimeSpan.MaxValue, TimeSpan.MaxValue);
+        wish.Payer = request.User == Requester ? Requester : null;
+        _requests.Add(request);
+    }
+
+    private int GetMinCopies(PinOptions options) => Wish.ToCopies(
+        options.ReplicationFactorMin == 0 ? cluster.Settings.Cluster.DefaultReplication.Minimum : options.ReplicationFactorMin);
 
     private string PickParty() => _random.OneIn(3) ? _random.Pick(Owners) : Wish.Administrator;
 
@@ -218,6 +244,8 @@ internal sealed class Users(SimCluster cluster)
         {
             cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, in vain: {error.Status.Detail}", content);
         }
+
+        cluster.Claims.CheckKept();
     }
 
     private UserCall Begin(PeerProcess peer, Content content)
@@ -239,6 +267,8 @@ internal sealed class Users(SimCluster cluster)
     private sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger)
     {
         public HashSet<Wish> Known { get; } = Ledger.GetKnown(Peer.Machine);
+
+        public bool KnowsAllCalls { get; } = Ledger.IsKnownTo(Peer.Machine);
 
         /// <summary>The description for the history.</summary>
         public string Text { get; set; } = string.Empty;
@@ -262,16 +292,19 @@ internal sealed class Users(SimCluster cluster)
             }
         }
 
-        public void AddWish(string party, int minCopies, TimeSpan wantedUntil, TimeSpan expiry, WishState state = WishState.Standing)
+        public Wish AddWish(string party, int minCopies, TimeSpan wantedUntil, TimeSpan expiry, WishState state = WishState.Standing)
         {
             var wish = new Wish(party, Acknowledge())
             {
                 State = state,
                 MinCopies = minCopies,
+                MaxCopies = minCopies,
+                Payer = Owners.Contains(party) ? party : null,
                 WantedUntil = wantedUntil,
                 Expiry = expiry,
             };
             Ledger.Add(wish, Known);
+            return wish;
         }
 
         /// <summary>Adds a wish of the administrator whose options the peer has copied from another pin.</summary>
@@ -279,7 +312,7 @@ internal sealed class Users(SimCluster cluster)
         {
             Text += $" with {Describe(pin.Options)}";
             var expiry = ToRunTime(pin.Options.ExpireAt);
-            AddWish(Wish.Administrator, ToCopies(pin.Options.ReplicationFactorMin), expiry, expiry, state);
+            AddWish(Wish.Administrator, Wish.ToCopies(pin.Options.ReplicationFactorMin), expiry, expiry, state);
         }
 
         public async Task RemoveAsync(string party, Func<Task> remove)
@@ -288,7 +321,7 @@ internal sealed class Users(SimCluster cluster)
             try
             {
                 await remove();
-                Ledger.EndRemoval(party, Known, Acknowledge());
+                Ledger.EndRemoval(party, Known, KnowsAllCalls, Acknowledge());
             }
             catch (RpcException error) when (IsRejection(error))
             {

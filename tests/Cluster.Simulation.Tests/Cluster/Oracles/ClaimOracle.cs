@@ -1,0 +1,82 @@
+using Cluster.Model;
+using Crdt;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// Checks that no party harms another, by comparing the wishes in the ledgers with the pins that the peers show. It does not read the
+/// requests or the writes behind a pin.
+/// </summary>
+internal sealed class ClaimOracle(SimCluster cluster)
+{
+    /// <summary>A replica includes this position unless it is in the middle of a merge.</summary>
+    private static readonly byte[] Beginning = ReplicaPosition.FromHeads([]);
+
+    /// <summary>Checks that no peer shows less than a wish that it knows, and that no expiry has overlooked a newer wish.</summary>
+    public void CheckKept()
+    {
+        foreach (var (content, ledger) in ListCertain().Where(each => each.Ledger.IsWanted))
+        {
+            foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
+            {
+                var pin = Find(machine, content);
+                foreach (var wish in ledger.Standing)
+                {
+                    if (FindShortfall(pin, wish) is { } shortfall && wish.Acknowledgement.IsKnownTo(machine))
+                        cluster.Fail($"check 5: {machine} knows that {wish.Party} wants {content}, but {shortfall}", content);
+                }
+
+                if (pin is null && ledger.IsRenewedFor(machine) && machine.Replica!.Includes(Beginning))
+                    cluster.Fail($"check 6: {content} has expired on {machine}, although a majority knew a newer wish", content);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns a content that a peer lacks, keeps beyond the wishes or does not charge, with the reason. Null if the peers have settled.
+    /// </summary>
+    public (Content Content, string Reason)? FindUnsettled()
+    {
+        foreach (var (content, ledger) in ListCertain())
+        {
+            foreach (var machine in cluster.Machines)
+            {
+                if (FindDifference(machine, content, ledger) is { } reason)
+                    return (content, reason);
+            }
+        }
+
+        return null;
+    }
+
+    private static Pin? Find(Machine machine, Content content) => machine.Replica!.State.Find(content.Root.Cid);
+
+    private static string? FindShortfall(Pin? pin, Wish wish)
+    {
+        if (pin is null)
+            return "does not list it";
+        if (Wish.ToCopies(pin.Options.Replication.Minimum) < wish.MinCopies)
+            return $"shows it with the factor {pin.Options.Replication.Minimum}";
+        var expiry = DateTimeOffset.FromUnixTimeSeconds(pin.Options.HasExpiry ? pin.Options.ExpireAt.UnixSeconds : 0) - SimClock.Start;
+        return pin.Options.HasExpiry && expiry < wish.WantedUntil ? $"lets it expire at {expiry.TotalSeconds}" : null;
+    }
+
+    private string? FindDifference(Machine machine, Content content, Ledger ledger)
+    {
+        if (Find(machine, content) is not { } pin)
+            return ledger.IsWanted ? $"check 5: {machine} does not list {content}, which is still wanted" : null;
+        if (!ledger.MayBePinned)
+            return $"check 7: {machine} still lists {content}, which nobody wants";
+        if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies)
+            return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which nobody wants";
+        var free = ledger.Standing.FirstOrDefault(wish => wish.Payer is { } payer
+            && machine.Replica!.State.Owners.GetCharge(payer, content.Root.Cid).Bytes == 0);
+        return free is not null && cluster.Oracle.CountCopies(content) > 0
+            ? $"check 8: {machine} does not charge {free.Payer} for {content}"
+            : null;
+    }
+
+    private IEnumerable<(Content Content, Ledger Ledger)> ListCertain() => cluster.Contents
+        .Select(content => (Content: content, Ledger: cluster.Oracle.GetLedger(content)))
+        .Where(each => each.Ledger is { IsBusy: false, IsUncertain: false });
+}
