@@ -2,12 +2,14 @@ using System.Diagnostics.Metrics;
 using Cluster.Connector.Clients;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
+using Cluster.Connector.Reading;
 using Cluster.Connector.Services;
 using Cluster.Hosting;
+using KuboRpc;
 
 namespace Cluster.Connector;
 
-/// <summary>Adds the verification and healing of copies.</summary>
+/// <summary>Adds the verification and healing of copies, and the reading of shards. Both get blocks from other peers.</summary>
 internal static class HealingRegistration
 {
     public static void AddHealing(this ServiceBuilder service, ILogger logger)
@@ -28,6 +30,8 @@ internal static class HealingRegistration
             healer.BlockHealed += () => healed.Add(1);
             return healer;
         });
+        service.Services.AddSingleton(parts => new ShardedContentReader(
+            parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<IBlockRepository>(), peers.FetchAsync));
         service.Services.AddHostedService(parts =>
         {
             // Its counter is published from the start, not from the first check.

@@ -1,23 +1,30 @@
+using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Grpc.Core;
+using Ipld;
 using KuboRpc;
 
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>FileService</c>.</summary>
-public sealed class FileApiService(KuboClient kubo, IHostApplicationLifetime application) : FileService.FileServiceBase
+public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards, IHostApplicationLifetime application)
+    : FileService.FileServiceBase
 {
     // The texts for a name that a directory lacks, a path into a file, and a key or an index that other data lacks.
     private static readonly string[] PathErrors = ["no link named", "wrong kind", "key not found", "invalid segment"];
+
+    private static readonly Status IsDirectory =
+        new(StatusCode.FailedPrecondition, "this is a directory: list it, name a file in it, or read it as an archive");
 
     /// <inheritdoc/>
     public override Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<ReadFileResponse> responseStream, ServerCallContext context) =>
         RunAsync(context, request.Path, ended =>
         {
-            return request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
+            return request.Sharded ? ReadShardedAsync(request, SendAsync, ended)
+                : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
                 : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
                 : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended);
 
@@ -58,14 +65,34 @@ public sealed class FileApiService(KuboClient kubo, IHostApplicationLifetime app
     {
         _ when Array.Exists(PathErrors, text => message.Contains(text, StringComparison.Ordinal)) =>
             new(StatusCode.NotFound, $"the pin has no file or directory \"{path}\""),
-        "this dag node is a directory" =>
-            new(StatusCode.FailedPrecondition, "this is a directory: list it, name a file in it, or read it as an archive"),
+        "this dag node is a directory" => IsDirectory,
         _ when IsOtherData(message) => new(StatusCode.FailedPrecondition, "this is neither a file nor a directory: read the pin as a CAR"),
         _ => null,
     };
 
     private static bool IsOtherData(string message) =>
         message.Contains("not unixfs node", StringComparison.Ordinal) || message.Contains("unknown node type", StringComparison.Ordinal);
+
+    private async Task ReadShardedAsync(ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellationToken)
+    {
+        var entry = request.Cid.ToCid();
+        if (!request.Car)
+        {
+            (entry, var isDirectory, _, _) = await kubo.StatFileAsync(entry, request.Path, cancellationToken);
+            if (isDirectory && !request.Tar)
+                throw new RpcException(IsDirectory);
+        }
+
+        try
+        {
+            await shards.ReadAsync(request, entry, send, cancellationToken);
+        }
+        catch (Exception error) when (error is InvalidDataException or IpldDecodeException or IOException)
+        {
+            var code = error is IOException ? StatusCode.Unavailable : StatusCode.FailedPrecondition;
+            throw new RpcException(new(code, $"could not read the content: {error.Message}"));
+        }
+    }
 
     private async Task RunAsync(ServerCallContext context, string path, Func<CancellationToken, Task> read) =>
         await GrpcErrors.MapAsync(context, application, async ended =>

@@ -37,6 +37,9 @@ public sealed class ShardedFileTests : IDisposable
         await cluster.RemoveAsync(cluster.Members[1]);
         await RunAsync(first, $"get -o {_folder}/read {root}");
         Assert.Equal(file, await File.ReadAllBytesAsync(Path.Combine(_folder, "read")));
+
+        // The reader's IPFS daemon has fetched at most the root block, to describe the file.
+        Assert.InRange(Measure(first), stored[0], stored[0] + Megabyte);
     }
 
     [KuboFact]
@@ -74,9 +77,11 @@ public sealed class ShardedFileTests : IDisposable
         await Task.WhenAll(cluster.Members.Select(static async member =>
         {
             await member.Ipfs.CallAsync("repo/gc");
-            var blocks = new DirectoryInfo(Path.Combine(member.Ipfs.Repository, "blocks"));
-            return blocks.EnumerateFiles("*.data", SearchOption.AllDirectories).Sum(static block => block.Length);
+            return Measure(member);
         }));
+
+    private static long Measure(ClusterMember member) => new DirectoryInfo(Path.Combine(member.Ipfs.Repository, "blocks"))
+        .EnumerateFiles("*.data", SearchOption.AllDirectories).Sum(static block => block.Length);
 
     private static async Task<string> RunAsync(ClusterMember member, string command)
     {

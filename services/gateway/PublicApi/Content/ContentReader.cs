@@ -50,7 +50,8 @@ internal sealed class ContentReader(ServiceClients peer)
                 throw error.StatusCode == StatusCode.DeadlineExceeded ? StallWatcher.CreateNoCopyError(status) : error;
         }
 
-        return new(root, string.Join('/', names), names is [.., var last] ? last : pin.Options?.Name ?? "");
+        var name = names is [.., var last] ? last : pin.Options?.Name ?? "";
+        return new(root, string.Join('/', names), name) { IsSharded = pin.Type == V1.PinType.Meta };
     }
 
     public async Task<ContentInfo> DescribeAsync(ContentTarget target, CancellationToken cancellationToken)
@@ -81,6 +82,7 @@ internal sealed class ContentReader(ServiceClients peer)
             Length = form.Length,
             Car = form.Car,
             Tar = form.Tar,
+            Sharded = target.IsSharded,
         };
         return ReadPartsAsync(target, new() { Read = request }, cancellationToken).Select(static part => part.Read);
     }

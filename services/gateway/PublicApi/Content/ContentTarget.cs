@@ -11,6 +11,9 @@ internal sealed record ContentTarget(Cid Root, string Path, string Name)
 {
     private const int MaxFileNameLength = 200;
 
+    /// <summary>Whether the pin is the root of sharded content, which no single peer holds.</summary>
+    public bool IsSharded { get; init; }
+
     /// <summary>A name under which a browser can save the content. The name of a pin is free text, and may be empty.</summary>
     public string FileName
     {
