@@ -101,10 +101,10 @@ public sealed class PinRulesTests : IAsyncLifetime
     public async Task Another_type_under_the_same_CID_is_refused()
     {
         await _peer.PinAsync(TestPeer.Request(1));
-        var meta = TestPeer.Request(1) with { Type = PinType.Meta, Reference = TestPeer.Cid(2) };
-        var error = await Assert.ThrowsAsync<ClusterException>(() => _peer.PinAsync(meta));
+        var shard = TestPeer.Request(1) with { Type = PinType.Shard, MaxDepth = 1 };
+        var error = await Assert.ThrowsAsync<ClusterException>(() => _peer.PinAsync(shard));
         Assert.Equal(
-            "cannot repin CID with different tracking method, clear state with pin rm to proceed. New: meta-pin. Was: pin", error.Message);
+            "cannot repin CID with different tracking method, clear state with pin rm to proceed. New: shard-pin. Was: pin", error.Message);
     }
 
     [Fact]

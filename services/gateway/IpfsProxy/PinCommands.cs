@@ -79,7 +79,19 @@ internal sealed class PinCommands(ServiceClients peer)
         ByteString to = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted).ConfigureAwait(false);
         ByteString old = from.ToByteString();
         // An update to itself has nothing to unpin.
-        if (unpins && to != old) await peer.CallAsync(new Call { Unpin = new() { Cid = old } }, exchange.Aborted).ConfigureAwait(false);
+        if (unpins && to != old)
+        {
+            // Holders keep an old version until the new one is whole, but they do not know that of its shards.
+            if (await FindAsync(from, exchange.Aborted).ConfigureAwait(false) is { Type: PinType.Meta }
+                && await FindAsync(to.ToCid(), exchange.Aborted).ConfigureAwait(false) is not { Type: PinType.Meta })
+            {
+                throw new ProxyException(
+                    500, $"{to.ToCid()} is being pinned and may need the shards of {from}. Unpin that when the new version has its copies");
+            }
+
+            await peer.CallAsync(new Call { Unpin = new() { Cid = old } }, exchange.Aborted).ConfigureAwait(false);
+        }
+
         await ProxyResponses.SendPinsAsync(exchange, [old, to]).ConfigureAwait(false);
     }
 

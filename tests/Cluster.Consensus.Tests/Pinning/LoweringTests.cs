@@ -40,7 +40,7 @@ public sealed class LoweringTests : IAsyncLifetime
         var logger = NullLogger.Instance;
         var allocator = new MetricAllocator(_peer.Metrics, _peer.Consensus, _peer.Settings, _peer.Clock, new Random(1), logger);
         var lowering = new LoweringPlanner(allocator, peer => trackers[peer], _peer.Clock, logger);
-        var operations = new PinOperations(_peer.Consensus, _peer.Planner, _peer.Unpins, _peer.Daemon, lowering);
+        var operations = _peer.Create<PinOperations>(lowering);
 
         await operations.PinAsync(PinScope.All, Request(1, Factors(to, to) with { UserAllocations = Parse(preferred) }), default);
         AssertStored(allocated, leaving);

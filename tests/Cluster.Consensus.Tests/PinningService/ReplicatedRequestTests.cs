@@ -179,9 +179,10 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         var daemon = new FakeIpfsConnector();
         var allocator = new MetricAllocator(peer.Metrics, peer.Consensus, Settings, TimeProvider.System, new Random(1), NullLogger.Instance);
         var planner = new PinPlanner(peer.State, allocator, Settings, TimeProvider.System, NullLogger.Instance);
-        var unpins = new UnpinPlanner(peer.State, daemon, planner, NullLogger.Instance);
+        var shards = new ShardPlanner(peer.State, daemon, CreateSettlingPlanner(peer), TimeProvider.System, NullLogger.Instance);
+        var unpins = new UnpinPlanner(peer.State, shards, planner, NullLogger.Instance);
         var lowering = new LoweringPlanner(allocator, static _ => new FakePinTracker(), TimeProvider.System, NullLogger.Instance);
-        return new PinningRequestOperations(peer.Consensus, new PinOperations(peer.Consensus, planner, unpins, daemon, lowering), planner);
+        return new(peer.Consensus, new PinOperations(peer.Consensus, planner, unpins, shards, daemon, lowering), planner);
     }
 
     private PinningRequest Request(string name) => new() { Id = _ids.Next(), Cid = TestPeer.Cid(7), Name = name };

@@ -44,13 +44,15 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         var lowering = new LoweringPlanner(allocator, _ => this, this, logger);
 
         // Only paths and sharded files need an IPFS daemon, and only peers of older versions need a view of the network.
-        var unpins = new UnpinPlanner(Replica.State, dags: null!, planner, logger);
-        Pins = new PinOperations(Replica, planner, unpins, daemon: null!, lowering);
+        var settling = new SettlingPlanner(planner, lowering);
+        var shards = new ShardPlanner(Replica.State, dags: null!, settling, this, logger);
+        var unpins = new UnpinPlanner(Replica.State, shards, planner, logger);
+        Pins = new PinOperations(Replica, planner, unpins, shards, daemon: null!, lowering);
         Restorer = new PinRestorer(Replica.State, new RemovedPinReader(Replica.State, dags: null!), Pins, planner, this);
         Members = new KnownMembers(Replica, this);
         Majority = new MajorityClock(Replica, this, Members, metrics, network: null!, this);
         Requests = new PinningRequestOperations(Replica, Pins, planner);
-        Settler = new PinSettlingWorker(Replica, new SettlingPlanner(planner, lowering), Settings, new Random(number));
+        Settler = new PinSettlingWorker(Replica, settling, Settings, new Random(number));
         RequestExpirer = new RequestExpirer(Replica, Pins, this, this, Settings, this);
         PinExpirer = new PinExpirer(Replica, unpins, new ClosestPeerSelector(Replica.Id, Replica), Settings, this, this, logger);
         Auditor = new RequestAuditor(Replica, Pins, this, logger);

@@ -20,6 +20,10 @@ public static class ShardedCopies
         var worst = counts.Count < shards.Distinct().Count() || counts.Count == 0
             ? new V1.CountedPin { Health = V1.PinHealth.Unavailable, Needed = Math.Max(1, root.Options.Replication.Minimum) }
             : counts.MinBy(static count => (Array.IndexOf(WorstFirst, count.Health), count.Good))!.Clone();
+
+        // Concurrent changes of two files can leave a shard that they share with lower factors than one of them has.
+        if (worst.Good < root.Options.Replication.Minimum && worst.Health is V1.PinHealth.Healthy or V1.PinHealth.Misplaced)
+            (worst.Health, worst.Needed) = (V1.PinHealth.Degraded, root.Options.Replication.Minimum);
         (worst.Cid, worst.Name) = (root.Cid.ToByteString(), root.Options.Name);
         return worst;
     }

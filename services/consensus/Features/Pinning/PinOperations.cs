@@ -16,13 +16,15 @@ public sealed class PinOperations
     private readonly IConsensus _consensus;
     private readonly PinPlanner _pins;
     private readonly UnpinPlanner _unpins;
+    private readonly ShardPlanner _shards;
     private readonly IIpfsConnector _daemon;
     private readonly LoweringPlanner _lowering;
     private readonly QuotaGuard _quotas;
 
-    public PinOperations(IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, IIpfsConnector daemon, LoweringPlanner lowering)
+    public PinOperations(
+        IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, ShardPlanner shards, IIpfsConnector daemon, LoweringPlanner lowering)
     {
-        (_consensus, _pins, _unpins, _daemon, _lowering) = (consensus, pins, unpins, daemon, lowering);
+        (_consensus, _pins, _unpins, _shards, _daemon, _lowering) = (consensus, pins, unpins, shards, daemon, lowering);
         _quotas = new QuotaGuard(consensus.State);
         Requests = new RequestPlanner(consensus.State, pins);
         Owned = new OwnedPinPlanner(consensus.State, pins, Requests, _quotas);
@@ -69,8 +71,8 @@ public sealed class PinOperations
         var plan = _pins.PlanClaim(requested, isUpload: uploadedBytes is not null);
         if (scope.Author is { } author)
             plan = plan with { Claim = plan.Claim with { Author = author } };
-        if (plan.Claim.Type == PinType.Meta && _consensus.State.Find(requested.Cid) is { } before && ChangesShards(before, plan.Claim))
-            return PlanShardedAsync(scope, CreatePut(plan), cancellationToken);
+        if (plan.Claim.Type == PinType.Meta)
+            return PlanShardedAsync(scope, CreatePut(plan), isByCid: requested.Type == PinType.Data, cancellationToken);
         return plan.Lowered is null ? new(CreatePut(plan)) : PlanLoweringAsync(plan, cancellationToken);
     }
 
@@ -95,6 +97,13 @@ public sealed class PinOperations
         {
             batches.ForEach(batch => batch.Discard());
         }
+    }
+
+    /// <summary>Gives the shards of a restored root at least its replication factors and its life.</summary>
+    public async Task RaiseShardsAsync(PinScope scope, Pin root, CancellationToken cancellationToken)
+    {
+        if (await _shards.PlanRaisingAsync(root, cancellationToken) is [_, ..] operations)
+            await WriteAsync(scope, root.Cid, [.. operations], cancellationToken);
     }
 
     /// <summary>Pins by CID; gives the pin as submitted.</summary>
@@ -146,12 +155,19 @@ public sealed class PinOperations
         || before.Options.Replication != root.Options.Replication || before.Options.ExpireAt != root.Options.ExpireAt;
 
     /// <summary>Adds the writes that give the shards of a root its replication factors and its expiry.</summary>
-    private async ValueTask<PlannedWrite> PlanShardedAsync(PinScope scope, PlannedWrite root, CancellationToken cancellationToken)
+    private async ValueTask<PlannedWrite> PlanShardedAsync(
+        PinScope scope, PlannedWrite root, bool isByCid, CancellationToken cancellationToken)
     {
         List<StateOperation> operations = [];
-        foreach (var (part, isShared) in await _unpins.ListPartsAsync(root.Pin, cancellationToken))
+        if (_consensus.State.Find(root.Pin.Cid) is not { } before)
         {
-            if (ShardRule.Follow(part, root.Pin.Options, isShared) is { } changed)
+            // An add commits its shards first. Only for the sake of another root can they have been lowered since.
+            if (_consensus.State.Totals.CountOf(PinType.Meta) > 0)
+                operations = await _shards.PlanRaisingAsync(root.Pin, cancellationToken);
+        }
+        else if (isByCid || ChangesShards(before, root.Pin))
+        {
+            foreach (var changed in await _shards.ListChangesAsync(root.Pin, cancellationToken))
                 operations.AddRange((await PlanPinAsync(scope, changed, uploadedBytes: null, cancellationToken)).Operations);
         }
 

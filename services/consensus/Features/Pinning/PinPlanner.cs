@@ -31,6 +31,12 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var existing = state.Find(requested.Cid);
         var requests = existing is null && state.Requests.Totals.Unpinned == 0 ? RequestTally.Empty : state.Requests.GetTally(requested.Cid);
 
+        if (requested is { Type: PinType.Data, Options.PinUpdate.IsDefined: true } && state.Find(requested.Options.PinUpdate) is { } source
+            && (source.Type, existing?.Type) is (PinType.Meta, _) or (PinType.Data, PinType.Meta))
+        {
+            requested = CopyAcrossShards(requested, source, existing);
+        }
+
         if (existing is { Type: PinType.Meta } && requested is { Type: PinType.Data, Options.PinUpdate.IsDefined: false } && !isUpload)
             requested = ShardRule.Repin(existing, requested.Options);
 
@@ -105,7 +111,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var now = GoTime.Now(clock);
 
         // A direct pin stays the administrator's choice while requests make it recursive.
-        if (PinValidation.Check(pin, existing?.Basis?.Own ?? existing, now) is { } wrong)
+        if (Check(pin, existing?.Basis?.Own ?? existing, now) is { } wrong)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
         pin = pin with { Timestamp = now, Basis = null };
         // Trackers keep the old version while a pin that names it is unfinished, which this one may still be.
@@ -144,7 +150,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var existing = requested.Cid.IsDefined ? state.Find(requested.Cid) : null;
         var pin = WithDefaults(requested);
         var now = GoTime.Now(clock);
-        var wrong = pin.Cid.IsDefined ? PinValidation.Check(pin, existing, now) : CheckWithoutCid(pin, now);
+        var wrong = pin.Cid.IsDefined ? Check(pin, existing, now) : CheckWithoutCid(pin, now);
         if (wrong is not null)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
         return pin.Options.Replication.Minimum < 0 ? everybody() : allocator.Allocate(pin, existing, excluded ?? NoPeers, size);
@@ -186,24 +192,43 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         {
             Cid = requested.Cid,
             Timestamp = now,
-            Options = source.Options with
+            Options = Inherit(source.Options, options, now) with
             {
                 PinUpdate = options.PinUpdate == requested.Cid ? source.Options.PinUpdate : options.PinUpdate,
-                Name = options.Name.Length > 0 ? options.Name : source.Options.Name,
-                ExpireAt = options.HasExpiry && options.ExpireAt > now ? options.ExpireAt : source.Options.ExpireAt,
             },
         };
         // A recursive pin that became direct would release all blocks but its root.
         if (pin.MaxDepth == 0 && (target?.Basis?.Own ?? target) is { Type: PinType.Data, MaxDepth: not 0 and var depth })
             pin = pin with { MaxDepth = depth, Options = pin.Options with { Mode = PinMode.Recursive } };
         if (target is not null && target.Type != pin.Type)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, PinValidation.Check(pin, target, now) ?? "this pin type cannot be updated");
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, Check(pin, target, now) ?? "this pin type cannot be updated");
         if (requests.Count > 0)
             return PlaceBesideRequests(pin, target, requests);
 
         // The source has the holders that its requests need, which the new version does not have.
         return source.Options.Replication == shown.Options.Replication ? pin : Place(pin, shown);
     }
+
+    /// <summary>
+    /// Turns an update from or to a sharded file into a pin by CID with the options of the source. The holders are chosen anew, because no
+    /// peer has both versions whole.
+    /// </summary>
+    private Pin CopyAcrossShards(Pin requested, Pin source, Pin? target)
+    {
+        var options = Inherit(RequestedContent.Unmark(ClaimRule.GetOwn(source) ?? source).Options, requested.Options, GoTime.Now(clock));
+        var shardSize = (target ?? requested).Options.ShardSize;
+        return requested with { Options = options with { PinUpdate = default, Mode = PinMode.Recursive, ShardSize = shardSize } };
+    }
+
+    /// <summary>Returns the options of an update's source, with the name and the expiry that the update gives.</summary>
+    private static PinOptions Inherit(PinOptions source, PinOptions given, GoTime now) => source with
+    {
+        Name = given.Name.Length > 0 ? given.Name : source.Name,
+        ExpireAt = given.HasExpiry && given.ExpireAt > now ? given.ExpireAt : source.ExpireAt,
+    };
+
+    private static string? Check(Pin pin, Pin? existing, GoTime now) =>
+        ShardRule.FindConflict(pin, existing) ?? PinValidation.Check(pin, existing, now);
 
     private void LogPinning(Pin pin)
     {

@@ -11,4 +11,7 @@ internal static partial class PinningLog
 
     [LoggerMessage(2803, LogLevel.Warning, "keeping {Count} shards that {Root} may need; unpin them when it is readable or gone: {Reason}")]
     internal static partial void ShardsKept(ILogger logger, int count, Cid root, string reason);
+
+    [LoggerMessage(2804, LogLevel.Warning, "could not check the factors of the shards of {Root}; \"pin add\" repeats that: {Reason}")]
+    internal static partial void ShardsUnchecked(ILogger logger, Cid root, string reason);
 }

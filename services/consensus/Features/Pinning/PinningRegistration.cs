@@ -39,6 +39,7 @@ internal static class PinningRegistration
             };
         });
         services.AddSingleton<PinPlanner>();
+        services.AddSingleton<ShardPlanner>();
         services.AddSingleton<UnpinPlanner>();
         services.AddSingleton<PinOperations>();
         services.AddSingleton<Reallocator>();

@@ -24,7 +24,8 @@ public sealed class SettlingPlanner(PinPlanner planner, LoweringPlanner lowering
             : StateOperation.Recompute(AllocationChange.Create(shown, placed));
     }
 
-    private async Task<Pin?> PlaceAsync(Pin wanted, Pin shown, CancellationToken cancellationToken)
+    /// <summary>Returns a pin with holders for its new factors; null if it needs fewer holders and none can be chosen now.</summary>
+    internal async Task<Pin?> PlaceAsync(Pin wanted, Pin shown, CancellationToken cancellationToken)
     {
         var (minimum, maximum) = wanted.Options.Replication;
         var staying = shown.Allocations!.Count - shown.LeavingPeers.Count;

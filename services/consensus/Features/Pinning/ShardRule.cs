@@ -1,8 +1,12 @@
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>The rules by which the shards of a file follow the replication factors and the expiry of its root. No I/O.</summary>
+/// <summary>
+/// The rules by which shards follow the files that they belong to. The root of each file is a claim on its shards, so a shard needs the
+/// highest replication factors and the latest expiry of its roots. No I/O.
+/// </summary>
 public static class ShardRule
 {
     /// <summary>Returns the root of sharded content with the options of a pin by CID.</summary>
@@ -18,18 +22,31 @@ public static class ShardRule
         },
     };
 
-    /// <summary>Returns the pin that a shard or a cluster DAG needs for its root, or null if it is right already.</summary>
-    /// <param name="part">The present pin of the part.</param>
-    /// <param name="root">The new options of the root.</param>
-    /// <param name="isShared">Whether another root needs the part, which then may only get stronger.</param>
-    public static Pin? Follow(Pin part, PinOptions root, bool isShared)
+    /// <summary>Returns the first options with the higher factors and the later expiry of both.</summary>
+    public static PinOptions Combine(PinOptions first, PinOptions second) => first with
     {
-        var factors = part.Type == PinType.Shard ? root.Replication : part.Options.Replication;
-        var wanted = part.Options with { Replication = factors, ExpireAt = root.ExpireAt };
-        if (isShared)
-            wanted = UploadRule.Merge(wanted, part.Options);
-        if (wanted.Replication != part.Options.Replication)
+        Replication = HoldRule.Max(first.Replication, second.Replication),
+        ExpireAt = first.HasExpiry && (!second.HasExpiry || first.ExpireAt < second.ExpireAt) ? second.ExpireAt : first.ExpireAt,
+    };
+
+    /// <summary>Returns the pin that a shard or a cluster DAG must get, or null if it is right already.</summary>
+    /// <param name="part">The present pin of the part.</param>
+    /// <param name="needed">The factors and the expiry that its roots need together.</param>
+    public static Pin? Follow(Pin part, PinOptions needed)
+    {
+        var factors = part.Type == PinType.Shard ? needed.Replication : part.Options.Replication;
+        var wanted = part.Options with { Replication = factors, ExpireAt = needed.ExpireAt };
+        if (factors != part.Options.Replication)
             return part with { Options = wanted, Allocations = [], LeavingPeers = [] };
-        return wanted.ExpireAt == part.Options.ExpireAt ? null : part with { Options = wanted };
+        return wanted.ExpireAt.ToStoredPrecision() == part.Options.ExpireAt ? null : part with { Options = wanted };
     }
+
+    /// <summary>Returns the error for storing a content whole that is stored in shards, or the reverse; otherwise null.</summary>
+    public static string? FindConflict(Pin pin, Pin? existing) => (pin.Type, existing?.Type) switch
+    {
+        (PinType.Data, PinType.Meta) => $"{pin.Cid} is already stored in shards. Add it again with --shard (shard=true), "
+            + "change its options with \"pin add\", or remove it with \"pin rm\" to store it whole",
+        (PinType.Meta, PinType.Data) => $"{pin.Cid} is already stored whole. Remove it with \"pin rm\" before you add it in shards",
+        _ => null,
+    };
 }

@@ -6,7 +6,7 @@ using Ipld;
 
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>Finds the shards and cluster DAGs that no root in the pinset needs. Thread-safe.</summary>
+/// <summary>Finds out what the roots in the pinset need of some shards and cluster DAGs. Thread-safe.</summary>
 internal sealed class ShardUsage(PinStore state, IClusterDagReader dags, ILogger logger)
 {
     private const int MaxCachedLinks = 200_000;
@@ -14,29 +14,33 @@ internal sealed class ShardUsage(PinStore state, IClusterDagReader dags, ILogger
     private readonly ConcurrentDictionary<Cid, IReadOnlyList<Cid>> _links = new();
     private int _cachedLinks;
 
-    /// <summary>Returns those of some parts that no root needs, except <paramref name="leavingRoot"/>. In doubt it returns none.</summary>
-    public async Task<IReadOnlyList<Cid>> SelectUnusedAsync(IReadOnlyList<Cid> parts, Cid leavingRoot, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the factors and the expiry that all roots but one need of some parts. A part that none of them lists has no entry. In doubt,
+    /// every part is needed as it is.
+    /// </summary>
+    public async Task<Dictionary<Cid, PinOptions>> FindNeedsAsync(
+        IReadOnlyList<Pin> parts, Cid ignoredRoot, CancellationToken cancellationToken)
     {
-        var unused = parts.ToHashSet();
+        var (asked, needs) = (parts.Select(part => part.Cid).ToHashSet(), new Dictionary<Cid, PinOptions>());
         using var snapshot = state.CreateSnapshot();
         using var roots = snapshot.GetByType(PinType.Meta);
-        while (unused.Count > 0 && roots.MoveNext())
+        while (asked.Count > 0 && roots.MoveNext())
         {
-            if (roots.Cid == leavingRoot || snapshot.Find(roots.Cid) is not { Reference.IsDefined: true } root)
+            if (roots.Cid == ignoredRoot || snapshot.Find(roots.Cid) is not { Reference.IsDefined: true } root)
                 continue;
             try
             {
-                unused.Remove(root.Reference);
-                unused.ExceptWith(await GetShardsAsync(root.Reference, cancellationToken));
+                foreach (var part in (await GetShardsAsync(root.Reference, cancellationToken)).Append(root.Reference).Where(asked.Contains))
+                    needs[part] = ShardRule.Combine(needs.GetValueOrDefault(part, root.Options), root.Options);
             }
             catch (ClusterException error)
             {
-                PinningLog.ShardsKept(logger, unused.Count, root.Cid, error.Message);
-                return [];
+                PinningLog.ShardsKept(logger, asked.Count, root.Cid, error.Message);
+                return parts.ToDictionary(part => part.Cid, part => part.Options);
             }
         }
 
-        return [.. parts.Where(unused.Contains)];
+        return needs;
     }
 
     /// <summary>Returns the shards that a cluster DAG lists.</summary>

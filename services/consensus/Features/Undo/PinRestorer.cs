@@ -25,7 +25,9 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         if (root.Pin.Type is PinType.Shard or PinType.ClusterDag)
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"{cid} is a part of sharded content; restore its root CID");
         var parts = await reader.GetPartsAsync(root, cancellationToken);
-        return await CommitAsync(scope, [.. parts.Select(part => (Plan(part, maxAge: null), part.RemovedAt))], cancellationToken);
+        var restored = await CommitAsync(scope, [.. parts.Select(part => (Plan(part, maxAge: null), part.RemovedAt))], cancellationToken);
+        await RaiseShardsAsync(scope, restored, cancellationToken);
+        return restored;
     }
 
     /// <summary>
@@ -38,13 +40,25 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         planner.ThrowIfFollower();
         var removedPins = state.History.List(maxAge).Select(page => page.Select(pin => (Plan: Plan(pin, maxAge), pin.RemovedAt)).ToList());
         var removedRequests = state.History.Requests.ListContents(maxAge).Select(page => PlanKept(page, maxAge));
+        List<RemovedPin> roots = [];
         foreach (var page in removedPins.Concat(removedRequests))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var skipped = page.Where(each => each.Plan.Skipped is not null)
                 .ToLookup(each => each.Plan.Skipped!, each => new RemovedPin(each.Plan.Pin, each.RemovedAt));
-            yield return (await CommitAsync(scope, page.FindAll(each => each.Plan.Skipped is null), cancellationToken), skipped);
+            var restored = await CommitAsync(scope, page.FindAll(each => each.Plan.Skipped is null), cancellationToken);
+            roots.AddRange(restored.Where(each => each.Pin.Type == PinType.Meta));
+            yield return (restored, skipped);
         }
+
+        // The shards of a root may be on a later page than the root.
+        await RaiseShardsAsync(scope, roots, cancellationToken);
+    }
+
+    private async Task RaiseShardsAsync(PinScope scope, IEnumerable<RemovedPin> restored, CancellationToken cancellationToken)
+    {
+        foreach (var root in restored.Select(each => each.Pin).Where(pin => pin.Type == PinType.Meta))
+            await pins.RaiseShardsAsync(scope, root, cancellationToken);
     }
 
     /// <summary>Plans the restore of a removed pin.</summary>

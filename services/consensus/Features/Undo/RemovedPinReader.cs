@@ -20,8 +20,10 @@ public sealed class RemovedPinReader(PinStore state, IClusterDagReader dags)
     {
         if (root.Pin.Type != PinType.Meta)
             return [root];
-        var shards = await dags.ReadLinksAsync(root.Pin.Reference, cancellationToken);
+        var shards = await dags.ReadShardsAsync(FindAnyPin, root.Pin.Reference, cancellationToken);
         var parts = shards.Append(root.Pin.Reference).Distinct().Select(state.History.Find).OfType<RemovedPin>();
         return [.. parts.Where(part => part.Pin.Type is PinType.Shard or PinType.ClusterDag), root];
     }
+
+    private Pin? FindAnyPin(Cid cid) => state.Find(cid) ?? state.History.Find(cid)?.Pin;
 }

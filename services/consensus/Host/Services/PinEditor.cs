@@ -71,9 +71,9 @@ internal sealed class PinEditor(PinOperations operations)
                 "only requests of users or of the Pinning Service API keep this content. Change it there, or pin it yourself first");
         }
 
-        // The shards have factors and expiries of their own, which would no longer match.
-        if (pin.Type != PinType.Data && fields.Any(field => field is not (Field.Name or Field.Metadata)))
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, "only the name and metadata of sharded content can be changed");
+        // A part takes its factors and its expiry from its roots.
+        if (pin.Type is PinType.Shard or PinType.ClusterDag && fields.Any(field => field is not (Field.Name or Field.Metadata)))
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this is a part of sharded content; change its root instead");
     }
 
     private static PinOptions Apply(PinOptions options, Field field, PinOptions given) => field switch
