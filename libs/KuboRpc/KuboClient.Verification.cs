@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Text.Json;
 using Ipld;
+using KuboRpc.Blocks;
 using KuboRpc.Json;
 
 namespace KuboRpc;
@@ -37,19 +38,24 @@ public sealed partial class KuboClient
     /// <param name="cid">The root.</param>
     /// <param name="onRead">Receives the length of each part, and may delay the next.</param>
     /// <param name="cancellationToken">Stops the work of the IPFS daemon.</param>
-    /// <returns>False if the IPFS daemon reports an error, as for a missing or corrupt block.</returns>
-    public async Task<bool> TryExportAsync(Cid cid, Func<int, Task> onRead, CancellationToken cancellationToken = default)
+    /// <returns>The size of the blocks, or null if the IPFS daemon reports an error, as for a missing or corrupt block.</returns>
+    public async Task<long?> TryExportAsync(Cid cid, Func<int, Task> onRead, CancellationToken cancellationToken = default)
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         try
         {
             using var response = await _transport.PostAsync($"dag/export?arg={cid}&offline=true&progress=false", timeout);
-            await response.ReadPartsAsync(part => onRead(part.Length));
-            return response.LateError is null;
+            var blocks = new CarSizeCounter();
+            await response.ReadPartsAsync(part =>
+            {
+                blocks.Add(part.Span);
+                return onRead(part.Length);
+            });
+            return response.LateError is null ? blocks.Total : null;
         }
         catch (KuboResponseException error) when (IsContentError(error))
         {
-            return false;
+            return null;
         }
     }
 

@@ -59,6 +59,16 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         await AssertWholeAsync(root);
     }
 
+    [KuboFact]
+    public async Task The_size_of_an_exported_copy_is_that_of_its_blocks()
+    {
+        var leaf = await PutAsync(Multicodec.Raw);
+        var root = await PutAsync(Multicodec.DagPb, leaf);
+        var verifier = new ContentVerifier(_kubo, _repository, _pins, new ScrubThrottle(1, TimeProvider.System), Meter);
+        var whole = await verifier.VerifyAsync(root, direct: false, throttled: false, default);
+        Assert.Equal(("", _blocks[root].Length + _blocks[leaf].Length), (whole.Damage, (int)whole.Bytes));
+    }
+
     [KuboTheory]
     [InlineData("deleted", Multicodec.Raw)]
     [InlineData("changed", Multicodec.DagPb)]

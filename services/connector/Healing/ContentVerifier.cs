@@ -19,6 +19,7 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
     public async Task<VerifyContentResponse> VerifyAsync(Cid cid, bool direct, bool throttled, CancellationToken cancellationToken)
     {
         long total = 0;
+        long? exportedSize = null;
         var root = await repository.ReadAsync(cid, cancellationToken);
         var damage = BlockDamage.FromBytes(cid, root);
         if (damage is not null || direct || cid.Codec == Multicodec.Raw)
@@ -26,7 +27,7 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
             await CountAsync(root?.Length ?? 0);
         }
         else if (!await LargeBlockVerifier.TryVerifyAsync(client, new KuboBlock(cid, root), CountAsync, cancellationToken)
-            && !await TryExportAsync())
+            && (exportedSize = await TryExportAsync()) is null)
         {
             // The text of the error varies, and need not name the block. An error without a damaged block is no result.
             damage = await new DamageWalker(repository, cid, direct).FindNextAsync(cancellationToken)
@@ -38,12 +39,12 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
         return new VerifyContentResponse
         {
             Damage = damage?.ToString() ?? string.Empty,
-            Bytes = (ulong)total,
+            Bytes = (ulong)(exportedSize ?? total),
             Unpinned = pins.Find(cid) is null
                 && await client.FindPinAsync(cid, direct ? 0 : -1, cancellationToken) == KuboPinStatus.Unpinned,
         };
 
-        Task<bool> TryExportAsync()
+        Task<long?> TryExportAsync()
         {
             total = 0;
             return client.TryExportAsync(cid, CountAsync, cancellationToken);
