@@ -9,7 +9,8 @@ namespace Cluster.IpfsUploads;
 
 /// <summary>
 /// The local IPFS daemon without the connector between, for blocks. It is used only if it is the one that the connector uses: in a container, the
-/// same address may lead to another IPFS daemon, or to none. Thread-safe.
+/// same address may lead to another IPFS daemon, or to none. Small uploads do go through the connector, in one message each, because it
+/// can join them into one request. Thread-safe.
 /// </summary>
 public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
@@ -56,27 +57,19 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
     /// <exception cref="RpcException">The connector failed.</exception>
     public async Task<long> ImportAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
     {
-        using var reporter = new UploadReporter(connector, time, logger);
-        await reporter.BeginAsync(cancellationToken).ConfigureAwait(false);
-        var claims = new UploadClaims(getEnd);
-        KuboImportResult? stored = null;
         try
         {
-            stored = await client.ImportAsync(
-                claims.ObserveAsync(blocks, cancellationToken),
-                (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
-                cancellationToken).ConfigureAwait(false);
-            return stored.Value.Blocks;
+            await using var upload = new UploadBuffer(blocks, cancellationToken);
+            return await upload.TryReadWholeAsync(getEnd).ConfigureAwait(false) is { } whole
+                && await TryStoreAsync(whole, cancellationToken).ConfigureAwait(false)
+                ? whole.Blocks.Count
+                : await StreamAsync(upload.ReadAllAsync(CancellationToken.None), getEnd, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is KuboException or RpcException)
         {
             // The IPFS daemon is checked again before the next add.
             Volatile.Write(ref _verdict, null);
             throw;
-        }
-        finally
-        {
-            await reporter.EndAsync(stored).ConfigureAwait(false);
         }
     }
 
@@ -98,6 +91,47 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => client.DisposeAsync();
+
+    /// <summary>Sends a small upload to the connector. Returns false if it must be streamed after all.</summary>
+    private async Task<bool> TryStoreAsync(PutBlocksRequest upload, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var deadline = time.GetUtcNow().UtcDateTime + UploadReporter.Deadline;
+            await connector.StoreUploadAsync(upload, deadline: deadline, cancellationToken: cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (RpcException) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(cancellationToken);
+        }
+        catch (RpcException error) when (error.StatusCode is StatusCode.Unimplemented or StatusCode.Aborted or StatusCode.Unavailable)
+        {
+            // The connector is an older one, holds as many uploads as it may, or is restarting. A streamed upload copes with all three.
+            UploadLog.Streaming(logger, error.Status.Detail);
+            return false;
+        }
+    }
+
+    private async Task<long> StreamAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
+    {
+        using var reporter = new UploadReporter(connector, time, logger);
+        await reporter.BeginAsync(cancellationToken).ConfigureAwait(false);
+        var claims = new UploadClaims(getEnd);
+        KuboImportResult? stored = null;
+        try
+        {
+            stored = await client.ImportAsync(
+                claims.ObserveAsync(blocks, cancellationToken),
+                (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
+                cancellationToken).ConfigureAwait(false);
+            return stored.Value.Blocks;
+        }
+        finally
+        {
+            await reporter.EndAsync(stored).ConfigureAwait(false);
+        }
+    }
 
     private async Task<(string? Obstacle, bool IsSilent)> FindObstacleAsync(CancellationToken cancellationToken)
     {

@@ -16,6 +16,15 @@ public sealed class UploadClaims(Func<UploadEnd?> getEnd)
     private readonly RootCandidates _candidates = new();
     private readonly KeepUploadRequest.Types.Claim _claim = new();
 
+    /// <summary>Returns the only claim of an upload whose blocks are all at hand.</summary>
+    public static KeepUploadRequest.Types.Claim CreateForWhole(IEnumerable<KuboBlock> blocks, UploadEnd? end, Cid anchor)
+    {
+        var claims = new UploadClaims(() => end);
+        foreach (var block in blocks)
+            claims._candidates.Add(block.Cid);
+        return claims.Create(anchor, isLast: true);
+    }
+
     /// <summary>Passes the blocks on, and notes those that may be the root.</summary>
     public async IAsyncEnumerable<KuboBlock> ObserveAsync(
         IAsyncEnumerable<KuboBlock> blocks, [EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -12,8 +12,9 @@ namespace Cluster.IpfsUploads;
 /// </summary>
 internal sealed class UploadReporter(Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IDisposable
 {
-    // Longer than any upload takes.
-    private static readonly TimeSpan Deadline = TimeSpan.FromHours(6);
+    /// <summary>Deadline of the calls of an upload, which is longer than any upload takes.</summary>
+    public static readonly TimeSpan Deadline = TimeSpan.FromHours(6);
+
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse>? _call;

@@ -1,10 +1,7 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Ipld;
 using KuboRpc.Blocks;
 using KuboRpc.Http;
-using KuboRpc.Json;
 
 namespace KuboRpc;
 
@@ -227,28 +224,18 @@ public sealed partial class KuboClient
     private async Task PostImportAsync(Func<CarUploadWriter, Task> produce, bool pins, Func<long> expectedBlocks, RequestTimeout limit, EarlyRefusal? refusal = null)
     {
         using var content = new CarUploadContent(produce);
-        var stored = -1L;
+        ImportReport report;
         try
         {
             using var answer = await _transport.PostStreamAsync($"{ImportTarget}{(pins ? "true" : "false")}&stats=true", content, limit, refusal);
-            await foreach (var line in answer.ReadValuesAsync())
-            {
-                using var document = JsonFields.Parse(line);
-                if (JsonFields.Find(document.RootElement, "Root") is { } pinned && JsonFields.Text(pinned, "PinErrorMsg") is { Length: > 0 } error)
-                    throw new InvalidKuboResponseException($"the daemon could not pin the root of the blocks: {error}");
-                if (JsonFields.Find(document.RootElement, "Stats") is { ValueKind: JsonValueKind.Object } stats)
-                    stored = JsonFields.Integer(stats, "BlockCount");
-            }
+            report = await ImportReport.ReadAsync(answer);
         }
         finally
         {
             await content.Finished;
         }
-        if (stored != expectedBlocks())
-        {
-            throw new InvalidKuboResponseException(stored < 0
-                ? "the daemon did not tell how many blocks it has imported"
-                : string.Create(CultureInfo.InvariantCulture, $"the daemon imported {stored} of {expectedBlocks()} blocks"));
-        }
+        if (report.PinErrors.Values.FirstOrDefault() is { } error)
+            throw error;
+        report.ThrowUnlessStored(expectedBlocks());
     }
 }

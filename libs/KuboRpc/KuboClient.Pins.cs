@@ -30,37 +30,31 @@ public sealed partial class KuboClient
             $"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}", limit, static refusal => refusal.IsNotPinned);
         if (answer is null)
             return KuboPinStatus.Unpinned;
+
+        // The connection can be used again only if the response is read to its end.
+        KuboPinStatus? status = null;
         await foreach (var line in answer.ReadValuesAsync())
         {
             foreach (var pin in PinLsParser.Read(line))
-                return pin.Kind;
+                status ??= pin.Kind;
         }
-        throw new InvalidKuboResponseException("EOF: no pin status from the IPFS daemon");
+        return status ?? throw new InvalidKuboResponseException("EOF: no pin status from the IPFS daemon");
     }
 
     /// <summary>Returns the name of a direct or recursive pin: empty if it has none, null if there is no such pin.</summary>
-    public async Task<string?> GetPinNameAsync(Cid cid, bool direct, CancellationToken cancellationToken = default)
-    {
-        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        try
-        {
-            using var answer = await _transport.PostAsync($"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}&names=true", limit);
-            using var document = await answer.ReadDocumentAsync();
-            return JsonFields.Text(document.RootElement, "Name");
-        }
-        catch (KuboResponseException refusal) when (refusal.IsNotPinned)
-        {
-            return null;
-        }
-    }
+    public Task<string?> GetPinNameAsync(Cid cid, bool direct, CancellationToken cancellationToken = default) => direct
+        ? _directPins.LookUpAsync(cid, () => RequestPinNameAsync(cid, "direct", cancellationToken), absent: null, cancellationToken)
+        : RequestPinNameAsync(cid, "recursive", cancellationToken);
 
     /// <summary>Returns the pin that makes a CID available at a depth: a recursive one also where a direct one is wanted.</summary>
     public async Task<KuboPinStatus> FindPinAsync(Cid cid, int maxDepth, CancellationToken cancellationToken = default)
     {
         // A batch also pins its cancelled members. A tracker that found no pin would never remove that one.
         await _batcher.WaitForBatchAsync(cid, cancellationToken);
-        var found = await CheckPinAsync(cid, direct: maxDepth == 0, cancellationToken);
-        return found == KuboPinStatus.Unpinned && maxDepth == 0 ? await CheckPinAsync(cid, direct: false, cancellationToken) : found;
+        var found = KuboPinStatus.Unpinned;
+        if (maxDepth == 0)
+            found = await _directPins.LookUpAsync(cid, () => CheckPinAsync(cid, direct: true, cancellationToken), found, cancellationToken);
+        return found == KuboPinStatus.Unpinned ? await CheckPinAsync(cid, direct: false, cancellationToken) : found;
     }
 
     /// <summary>
@@ -102,6 +96,17 @@ public sealed partial class KuboClient
         {
             Interlocked.Decrement(ref _concurrentPins);
         }
+    }
+
+    private async Task<string?> RequestPinNameAsync(Cid cid, string type, CancellationToken cancellationToken)
+    {
+        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var answer = await _transport.PostOrDefaultAsync(
+            $"pin/ls?stream=true&arg={cid}&type={type}&names=true", limit, static refusal => refusal.IsNotPinned);
+        if (answer is null)
+            return null;
+        using var document = await answer.ReadDocumentAsync();
+        return JsonFields.Text(document.RootElement, "Name");
     }
 
     private async Task<KuboPinOutcome> PinIfUnpinnedAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
@@ -158,6 +163,11 @@ public sealed partial class KuboClient
         catch (KuboResponseException refusal) when (refusal.IsNotPinned || refusal.IsPinnedIndirectly)
         {
             return false;
+        }
+        finally
+        {
+            // A request that has failed may have removed the pin too.
+            _importedPins.Forget(cid);
         }
         return true;
     }

@@ -23,6 +23,7 @@ public sealed partial class KuboClient : IAsyncDisposable
     private readonly KuboObserver _observer;
     private readonly TimeProvider _time;
     private readonly KuboTransport _transport;
+    private readonly DirectPinLookups _directPins;
     private readonly GarbageCollectionGate _collection = new();
 
     /// <summary>Makes a client; nothing is sent yet.</summary>
@@ -34,6 +35,8 @@ public sealed partial class KuboClient : IAsyncDisposable
         _time = timeProvider ?? TimeProvider.System;
         Gate = new RequestRateLimiter(_time);
         _transport = new KuboTransport(options, _observer, _time, Gate);
+        _directPins = new DirectPinLookups(() => ListPinsAsync("direct"), _time);
+        _importedPins = new ImportedPins(_time);
         _batcher = new PinBatcher(PinStoredAsync, _time);
     }
 

@@ -196,10 +196,10 @@ public sealed partial class PinTracker : IDisposable
     });
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void ReportProgress(ulong id, long bytes, long blocks, bool isBatched = false)
+    public void ReportProgress(ulong id, PinProgress progress)
     {
         lock (_lock)
-            _core.Progressed(id, _time.GetUtcNow(), bytes, blocks, isBatched);
+            _core.Progressed(id, _time.GetUtcNow(), (long)progress.Bytes, (long)progress.Nodes, progress.Batched, progress.TakenOver);
     }
 
     /// <inheritdoc cref="OperationTracker.GetRunningPins"/>

@@ -42,12 +42,13 @@ internal sealed class ConnectorFixture : IAsyncDisposable
     public static Task<ConnectorFixture> StartAsync(FakeIpfsDaemon daemon, TimeSpan? resolveTimeout = null) =>
         StartAsync(KuboEndpoint.Tcp("127.0.0.1", daemon.Port), resolveTimeout: resolveTimeout);
 
-    public static async Task<ConnectorFixture> StartAsync(KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null, PinKeeper? pins = null)
+    public static async Task<ConnectorFixture> StartAsync(
+        KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null, PinKeeper? pins = null, KuboClient? kubo = null)
     {
         var stopping = new CancellationTokenSource();
         var meter = new Meter("connector tests");
         var observer = new ConnectorObserver(meter, triggerInterval, NullLogger.Instance);
-        var kubo = new KuboClient(new KuboOptions { Address = address }, observer);
+        kubo ??= new KuboClient(new KuboOptions { Address = address }, observer);
         var health = new IpfsHealthWatcher(kubo, TimeProvider.System, NullLogger.Instance);
         var journal = Directory.CreateTempSubdirectory("uploads-").FullName;
         pins ??= new PinKeeper(kubo, new UploadJournal(journal, NullLogger.Instance), new FakePinset(), TimeProvider.System, NullLogger.Instance);

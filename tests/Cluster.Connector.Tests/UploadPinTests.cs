@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Connector.Tests;
 
 /// <summary>The pins of uploads beside Kubo, without a tracker: as behind a queue that never ends.</summary>
-public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFixture>, IAsyncLifetime
+public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFixture>, IAsyncLifetime
 {
     private static readonly HttpClient Http = new();
 
@@ -209,6 +209,10 @@ public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsD
         await using var direct = new LocalIpfsDaemon(kubo, _connector.Client, new FakeTimeProvider(DateTime.UtcNow), NullLogger.Instance);
         using var leaving = new CancellationTokenSource();
         var source = Channel.CreateUnbounded<KuboBlock>();
+
+        // Without this block the upload would stay in memory until its end.
+        var filler = new byte[SmallUploadLimits.MaxBytes];
+        Assert.True(source.Writer.TryWrite(new KuboBlock(CidPrefix.V1.Sum(Multicodec.Raw, filler), filler)));
         Assert.True(source.Writer.TryWrite(_blocks[1]) && source.Writer.TryWrite(_blocks[2]));
         var before = await CountPinsAsync();
         var import = direct.ImportAsync(source.Reader.ReadAllAsync(), () => CreateEnd(UploadPinning.Roots), leaving.Token);
@@ -221,7 +225,7 @@ public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsD
         if (succeeds)
         {
             Assert.True(source.Writer.TryWrite(_blocks[0]) && source.Writer.TryComplete());
-            Assert.Equal(3, await import);
+            Assert.Equal(4, await import);
             Commit();
             await TrackAsync();
         }
@@ -233,6 +237,15 @@ public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsD
         }
 
         Assert.Equal(succeeds ? (3, before + 1) : (0, before), (await CountBlocksAsync(), await CountPinsAsync()));
+    }
+
+    /// <summary>Sends a whole upload to the connector.</summary>
+    protected virtual async Task SendAsync(Contracts.V1.Connector.ConnectorClient connector, PutBlocksRequest upload)
+    {
+        using var call = connector.PutBlocks();
+        await call.RequestStream.WriteAsync(upload);
+        await call.RequestStream.CompleteAsync();
+        Assert.Equal(upload.End is not null, (await call.ResponseStream.ReadAllAsync().LastAsync()).Pinned);
     }
 
     private static KuboBlock[] CreateDag()
@@ -273,10 +286,7 @@ public sealed class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsD
         var request = new PutBlocksRequest { End = pinning is { } named ? CreateEnd(named) : null };
         foreach (var block in blocks ?? _blocks)
             request.Blocks.Add(new Block { Cid = block.Cid.ToByteString(), Data = ByteString.CopyFrom(block.Data.Span) });
-        using var call = _connector.Client.PutBlocks();
-        await call.RequestStream.WriteAsync(request);
-        await call.RequestStream.CompleteAsync();
-        Assert.Equal(pinning is not null, (await call.ResponseStream.ReadAllAsync().LastAsync()).Pinned);
+        await SendAsync(_connector.Client, request);
         return new AbortUploadRequest { UploadId = request.End?.UploadId ?? ByteString.Empty };
     }
 

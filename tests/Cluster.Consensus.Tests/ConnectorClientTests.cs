@@ -116,11 +116,12 @@ public sealed class ConnectorClientTests
         }
     }
 
+    // The first two fit into a small upload, and all three do not.
     private static readonly V1.Block[] blocks =
     [
-        .. new[] { "a", "b", "c" }.Select(static text =>
+        .. "abc".Select(static letter =>
         {
-            var data = Encoding.UTF8.GetBytes(text);
+            var data = Encoding.UTF8.GetBytes(new string(letter, 100_000));
             return new V1.Block { Cid = CidPrefix.V1.Sum(Multicodec.Raw, data).ToByteString(), Data = ByteString.CopyFrom(data) };
         }),
     ];

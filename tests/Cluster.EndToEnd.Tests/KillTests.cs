@@ -1,12 +1,14 @@
+using System.Collections.Concurrent;
 using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.EndToEnd.Tests.Content;
 using Cluster.Testing.LocalIpfs;
 using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests;
 
 /// <summary>
-/// Kills each of the five processes in turn, all at once, and the supervisor, while pins are posted: every acknowledged pin must be in the pinset afterwards
-/// and end pinned.
+/// Kills each of the five processes in turn, all at once, and the supervisor, while pins are posted and small files are uploaded. Every
+/// acknowledged pin must be in the pinset afterwards and end pinned, and every acknowledged file must outlive a garbage collection.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
@@ -14,6 +16,7 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>Only to end a test that hangs.</summary>
     private static readonly TimeSpan patience = TimeSpan.FromMinutes(3);
 
+    private readonly ConcurrentDictionary<string, byte[]> uploads = new();
     private IpfsDaemon ipfs = null!;
     private PeerProcess peer = null!;
 
@@ -36,7 +39,7 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
         var acknowledged = new HashSet<string>();
         for (var round = 0; round < rounds; round++)
         {
-            var poster = new PinPoster(peer, family: round, connections: 4, limit: 400);
+            var poster = new PinPoster(peer, family: round, connections: 8, limit: 400) { Uploads = uploads };
             using var stop = new CancellationTokenSource();
             var posting = poster.RunAsync(stop.Token);
             await poster.WaitForAsync(20, patience);
@@ -76,7 +79,7 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
         var acknowledged = new HashSet<string>();
         for (var round = 0; round < 3; round++)
         {
-            var poster = new PinPoster(peer, family: 1000 + round, connections: 4, limit: 100_000);
+            var poster = new PinPoster(peer, family: 1000 + round, connections: 8, limit: 100_000) { Uploads = uploads };
             using var stop = new CancellationTokenSource();
             var posting = poster.RunAsync(stop.Token);
             await poster.WaitForAsync(50, patience);
@@ -111,5 +114,10 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
             waiting = waiting.Except(pinned).ToHashSet();
             return waiting.Count == 0 ? null : $"{waiting.Count} pins did not end pinned, first {waiting.First()}";
         }, () => peer.Log);
+
+        Assert.NotEmpty(uploads);
+        await ipfs.CallAsync("repo/gc");
+        foreach (var (cid, file) in uploads)
+            Assert.True(await ipfs.HasFileAsync(cid, file), $"the acknowledged upload {cid} cannot be read");
     }
 }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using System.Text;
+using System.Text.Json.Nodes;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -12,6 +14,9 @@ internal sealed class PinPoster(PeerProcess peer, int family, int connections, i
     private int next = -1;
 
     public ConcurrentBag<string> Acknowledged { get; } = [];
+
+    /// <summary>Receives the acknowledged files by their CID. If it is set, every other pin is made by uploading a small file.</summary>
+    public ConcurrentDictionary<string, byte[]>? Uploads { get; init; }
 
     public ConcurrentBag<string> Refusals { get; } = [];
 
@@ -32,18 +37,27 @@ internal sealed class PinPoster(PeerProcess peer, int family, int connections, i
         using var client = peer.NewClient();
         for (int number; !stop.IsCancellationRequested && (number = Interlocked.Increment(ref next)) < limit;)
         {
-            var cid = InlineCids.Create(family, number);
-            while (!stop.IsCancellationRequested && !await TryPostAsync(client, cid, stop)) await PauseAsync(stop);
+            while (!stop.IsCancellationRequested && !await TryPostAsync(client, number, stop)) await PauseAsync(stop);
         }
     }
 
-    private async Task<bool> TryPostAsync(HttpClient client, string cid, CancellationToken stop)
+    private async Task<bool> TryPostAsync(HttpClient client, int number, CancellationToken stop)
     {
+        var cid = InlineCids.Create(family, number);
+        var file = Uploads is not null && number % 2 == 1 ? Encoding.ASCII.GetBytes(cid.PadRight(4096)) : null;
         try
         {
-            using var answer = await client.PostAsync(new Uri($"pins/{cid}", UriKind.Relative), null, stop);
+            using var body = file is null ? null : new MultipartFormDataContent { { new ByteArrayContent(file), "file", "file" } };
+            var path = file is null ? $"pins/{cid}" : "add?stream-channels=false";
+            using var answer = await client.PostAsync(new Uri(path, UriKind.Relative), body, stop);
             if (answer.IsSuccessStatusCode)
             {
+                if (file is not null)
+                {
+                    cid = JsonNode.Parse(await answer.Content.ReadAsStringAsync(CancellationToken.None))![0]!["cid"]!.GetValue<string>();
+                    Uploads![cid] = file;
+                }
+
                 Acknowledged.Add(cid);
                 Progress.Release();
                 return true;

@@ -22,11 +22,14 @@ public sealed class AnchorBuilder
         return new KuboBlock(CidPrefix.V1.Sum(Multicodec.DagPb, data), data);
     }
 
+    /// <summary>Creates the anchor of a few blocks, whose links fit into one node.</summary>
+    public static KuboBlock CreateAnchor(IEnumerable<KuboBlock> blocks) => CreateNode(blocks.Select(static block => AsRaw(block.Cid)));
+
     /// <summary>Adds a block.</summary>
     /// <returns>A node to store now, so that few CIDs are kept in memory; or null.</returns>
     internal KuboBlock? Add(Cid block)
     {
-        _links.Add(Cid.CreateV1(Multicodec.Raw, block.Multihash));
+        _links.Add(AsRaw(block));
         if (_links.Count < MaxLinks)
             return null;
         var node = Build();
@@ -37,4 +40,6 @@ public sealed class AnchorBuilder
 
     /// <summary>Returns the anchor of all blocks.</summary>
     internal KuboBlock Build() => CreateNode(_links);
+
+    private static Cid AsRaw(Cid block) => Cid.CreateV1(Multicodec.Raw, block.Multihash);
 }

@@ -53,7 +53,8 @@ public sealed record KuboPinRequest
 /// <param name="Nodes">Number of fetched nodes.</param>
 /// <param name="Bytes">Number of fetched bytes; 0 if not reported.</param>
 /// <param name="IsBatched">Whether the content was stored already and has been pinned in a batch.</param>
-public readonly record struct KuboPinProgress(long Nodes, long Bytes, bool IsBatched = false);
+/// <param name="IsTakenOver">Whether an import had just made the pin, so that it has cost no request.</param>
+public readonly record struct KuboPinProgress(long Nodes, long Bytes, bool IsBatched = false, bool IsTakenOver = false);
 
 /// <summary>Way in which a CID was pinned.</summary>
 public enum KuboPinOutcome

@@ -52,6 +52,11 @@ internal static class ConnectorMapper
         _ => throw new RpcException(new Status(StatusCode.Unknown, "the daemon names a pin type that this program does not know")),
     };
 
-    public static PinProgress Progress(KuboPinProgress progress) =>
-        new() { Nodes = (ulong)Math.Max(0, progress.Nodes), Bytes = (ulong)Math.Max(0, progress.Bytes), Batched = progress.IsBatched };
+    public static PinProgress Progress(KuboPinProgress progress) => new()
+    {
+        Nodes = (ulong)Math.Max(0, progress.Nodes),
+        Bytes = (ulong)Math.Max(0, progress.Bytes),
+        Batched = progress.IsBatched,
+        TakenOver = progress.IsTakenOver,
+    };
 }

@@ -25,6 +25,8 @@ public sealed class ConnectorService(
     private static readonly Empty EmptyResponse = new();
     private static readonly Cid AnyContent = Cid.CreateV1(Multicodec.Raw, Multihash.Create(MultihashCode.Identity, []));
 
+    private readonly SharedImports _imports = new(client.ImportAtOnceAsync, stopping);
+
     /// <summary>Timeout for resolving a path. Callers wait a minute, and would not know the reason.</summary>
     public TimeSpan ResolveTimeout { get; init; } = TimeSpan.FromSeconds(50);
 
@@ -138,6 +140,37 @@ public sealed class ConnectorService(
         }
         if (end is not null)
             await responseStream.WriteAsync(new PutBlocksResponse { Pinned = true }, CancellationToken.None);
+        return EmptyResponse;
+    });
+
+    /// <inheritdoc/>
+    public override Task<Empty> StoreUpload(PutBlocksRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        var small = SmallUpload.Parse(request);
+        using var place = _imports.Reserve();
+        using var upload = await uploads.BeginAsync(cancelled);
+        using var session = pins.BeginUpload();
+        observer.BlockStreamOpened();
+        try
+        {
+            var import = small.CreateImport(await ClaimAsync(session, small.Claim, cancelled));
+            await (small.CanShareImport ? _imports.ImportAsync(import, cancelled) : _imports.ImportAloneAsync(import, cancelled));
+            observer.BlocksWritten(small.BlockCount, small.Bytes);
+        }
+        catch (Exception error)
+        {
+            observer.BlockStreamFailed();
+            await pins.FailAsync(session, stopping);
+
+            // The error does not mark the peer as full, as that of a larger upload does not: adds work again as soon as the disk has room.
+            if (error is KuboException)
+                throw GrpcErrors.Rpc(error);
+            throw;
+        }
+        finally
+        {
+            observer.BlockStreamEnded();
+        }
         return EmptyResponse;
     });
 

@@ -100,7 +100,13 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
         ArgumentNullException.ThrowIfNull(request);
         try
         {
-            if (!NeedsCheck(request))
+            if (request.MaxDepth != 0 && client.TakeImportedPin(request.Cid) is { } imported)
+            {
+                // The IPFS daemon has confirmed this pin a moment ago, to the upload that made it.
+                var size = request.IsAllocated && imported < MaxPlausibleSize ? (long)imported : 0;
+                progress?.Report(new KuboPinProgress(0, size, IsTakenOver: true));
+            }
+            else if (!NeedsCheck(request))
             {
                 await client.PinAsync(request, progress, cancellationToken);
             }

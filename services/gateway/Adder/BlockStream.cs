@@ -18,14 +18,13 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     private const int MessageBytes = 1024 * 1024;
     private const int MessageBlocks = 256;
 
-    private readonly Channel<List<SharedBlock>> _messages = Channel.CreateBounded<List<SharedBlock>>(
+    private readonly Channel<Message> _messages = Channel.CreateBounded<Message>(
         new BoundedChannelOptions(MaxQueuedMessages) { FullMode = BoundedChannelFullMode.Wait, SingleReader = false, SingleWriter = true });
 
     private readonly ConcurrentDictionary<ByteString, long> _stored = new();
     private List<SharedBlock> _pending = [];
     private int _pendingBytes;
     private long _sent;
-    private UploadEnd? _end;
 
     protected ServiceClients Client => client;
 
@@ -36,14 +35,16 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     {
         _pending.Add(block);
         _pendingBytes += block.Data.Length;
-        return _pendingBytes >= MessageBytes || _pending.Count >= MessageBlocks ? QueueAsync(cancellationToken) : ValueTask.CompletedTask;
+        return _pendingBytes >= MessageBytes || _pending.Count >= MessageBlocks
+            ? QueueAsync(null, cancellationToken)
+            : ValueTask.CompletedTask;
     }
 
     /// <inheritdoc/>
     protected override async ValueTask CompleteAsync(UploadEnd end, CancellationToken cancellationToken)
     {
-        _end = end;
-        if (_pending.Count > 0) await QueueAsync(cancellationToken).ConfigureAwait(false);
+        // The end travels with the last blocks, so a small upload is one message.
+        await QueueAsync(end, cancellationToken).ConfigureAwait(false);
         _messages.Writer.TryComplete();
     }
 
@@ -55,7 +56,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     protected override void Close()
     {
         _messages.Writer.TryComplete();
-        while (_messages.Reader.TryRead(out List<SharedBlock>? message)) Release(message);
+        while (_messages.Reader.TryRead(out Message message)) Release(message.Blocks);
     }
 
     /// <inheritdoc/>
@@ -100,12 +101,12 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         Task reading = ReadAsync();
         try
         {
-            await foreach (List<SharedBlock> blocks in _messages.Reader.ReadAllAsync(ending.Token).ConfigureAwait(false))
+            await foreach ((List<SharedBlock> blocks, UploadEnd? end) in _messages.Reader.ReadAllAsync(ending.Token).ConfigureAwait(false))
             {
                 _sent += blocks.Count;
                 try
                 {
-                    await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), null), ending.Token).ConfigureAwait(false);
+                    await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), end), ending.Token).ConfigureAwait(false);
                 }
                 finally
                 {
@@ -113,7 +114,6 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
                 }
             }
 
-            await call.RequestStream.WriteAsync(request([], _end), ending.Token).ConfigureAwait(false);
             await call.RequestStream.CompleteAsync().ConfigureAwait(false);
             await reading.ConfigureAwait(false);
         }
@@ -138,7 +138,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         foreach (SharedBlock block in blocks) block.Release();
     }
 
-    private async ValueTask QueueAsync(CancellationToken cancellationToken)
+    private async ValueTask QueueAsync(UploadEnd? end, CancellationToken cancellationToken)
     {
         List<SharedBlock> message = _pending;
         _pending = new List<SharedBlock>(message.Count);
@@ -146,7 +146,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
         bool queued = false;
         try
         {
-            await _messages.Writer.WriteAsync(message, cancellationToken).ConfigureAwait(false);
+            await _messages.Writer.WriteAsync(new Message(message, end), cancellationToken).ConfigureAwait(false);
             queued = true;
         }
         catch (ChannelClosedException)
@@ -158,6 +158,8 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
             if (!queued) Release(message);
         }
     }
+
+    private readonly record struct Message(List<SharedBlock> Blocks, UploadEnd? End);
 }
 
 /// <summary>Sends blocks to the local IPFS daemon through the connector.</summary>

@@ -138,8 +138,7 @@ internal sealed class ConnectorSession : IRequestSink
                 : new RequestResult(id, null, default, result.Status?.Pin is DaemonPin.Recursive or DaemonPin.Direct));
         }
 
-        protected override void Report(ConnectorCallResult interim) =>
-            session._tracker.ReportProgress(id, (long)(interim.Progress?.Bytes ?? 0), (long)(interim.Progress?.Nodes ?? 0), interim.Progress is { Batched: true });
+        protected override void Report(ConnectorCallResult interim) => session._tracker.ReportProgress(id, interim.Progress ?? new());
 
         protected override void Fail(RpcException error)
         {

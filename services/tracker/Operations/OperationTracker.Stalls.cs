@@ -17,12 +17,16 @@ public sealed partial class OperationTracker
         .ToDictionary(o => o.Cid, o => new RunningPin(o.Attempts, o.Bytes, o.Blocks, o.ProgressAt));
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
-    public void Progressed(ulong id, DateTimeOffset now, long bytes = 0, long blocks = 0, bool isBatched = false)
+    public void Progressed(ulong id, DateTimeOffset now, long bytes = 0, long blocks = 0, bool isBatched = false, bool isTakenOver = false)
     {
         if (!_running.TryGetValue(id, out var operation))
             return;
         if (isBatched)
             _batchWindow.Widen();
+
+        // The pins of uploads cost the IPFS daemon nothing if they are taken over at once, so a burst of them is not held back.
+        if (isTakenOver)
+            _nextBurstStart = now;
         operation.ProgressAt = now;
         operation.Bytes = bytes;
         operation.Blocks = blocks;

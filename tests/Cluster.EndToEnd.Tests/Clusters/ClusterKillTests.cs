@@ -1,10 +1,13 @@
+using System.Collections.Concurrent;
+using Cluster.EndToEnd.Tests.Content;
 using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Clusters;
 
 /// <summary>
-/// Kills random processes of random peers while pins are posted to all peers: every acknowledged pin must be in the pinset of every peer afterwards and end
-/// pinned. The seed is printed; <c>KILL_SEED</c> repeats it.
+/// Kills random processes of random peers while pins are posted and small files are uploaded to all peers. Every acknowledged pin must be
+/// in the pinset of every peer afterwards and end pinned, and every peer must have each acknowledged file.
+/// The seed is printed; <c>KILL_SEED</c> repeats it.
 /// </summary>
 [Collection(ThreePeersCollection.Name)]
 [Trait("Category", "Slow")]
@@ -28,9 +31,14 @@ public sealed class ClusterKillTests(ThreePeerFixture three, ITestOutputHelper o
         output.WriteLine($"KILL_SEED={seed}");
         var random = new Random(seed);
         var acknowledged = new HashSet<string>();
+        var uploads = new ConcurrentDictionary<string, byte[]>();
         for (var round = 0; round < rounds; round++)
         {
-            var posters = Cluster.Members.Select(member => new PinPoster(member.Peer, family: (round * 10) + 100_000 + member.Number, connections: 2, limit: 200)).ToArray();
+            var posters = Cluster.Members.Select(member =>
+                new PinPoster(member.Peer, family: (round * 10) + 100_000 + member.Number, connections: 4, limit: 200)
+                {
+                    Uploads = uploads,
+                }).ToArray();
             using var stop = new CancellationTokenSource();
             var posting = Task.WhenAll(posters.Select(poster => poster.RunAsync(stop.Token)));
             await Task.WhenAll(posters.Select(poster => poster.WaitForAsync(5, patience)));
@@ -78,6 +86,9 @@ public sealed class ClusterKillTests(ThreePeerFixture three, ITestOutputHelper o
                     return acknowledged.Except(pinned).ToArray() is { Length: > 0 } waiting ? $"{waiting.Length} pins of {member} do not end pinned, first {waiting[0]}" : null;
                 },
                 Cluster.Logs);
+            await member.Ipfs.CallAsync("repo/gc");
+            foreach (var (cid, file) in uploads)
+                Assert.True(await member.Ipfs.HasFileAsync(cid, file), $"the acknowledged upload {cid} cannot be read at {member}");
         }
     }
 

@@ -27,6 +27,22 @@ public class BurstTests
     }
 
     [Fact]
+    public void A_burst_of_uploads_is_taken_over_without_a_pause()
+    {
+        var bench = new OperationTrackerFixture();
+        bench.Tracker.BurstUntil(bench.Now + TimeSpan.FromSeconds(30));
+        for (var i = 0; i < 100; i++)
+            bench.Track(i);
+        for (var i = 0; i < 100; i++)
+        {
+            bench.Tracker.Progressed(bench.RequestOf(i), bench.Now, isTakenOver: true);
+            bench.Complete(i);
+        }
+
+        Assert.Equal(TrackedPinState.Pinned, bench.State(99));
+    }
+
+    [Fact]
     public void Many_changes_in_a_short_time_are_a_burst_and_a_steady_stream_is_none()
     {
         var bursts = new BurstDetector();

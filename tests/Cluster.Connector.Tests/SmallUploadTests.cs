@@ -1,0 +1,243 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Cluster.Connector.Uploads;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.IpfsUploads;
+using Cluster.Testing.LocalIpfs;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+using KuboRpc;
+using Microsoft.Extensions.Logging.Abstractions;
+using ConnectorClient = Cluster.Contracts.V1.Connector.ConnectorClient;
+
+namespace Cluster.Connector.Tests;
+
+/// <summary>Uploads in one message beside Kubo, and the requests that they cost.</summary>
+public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFixture>, IAsyncLifetime
+{
+    private readonly FakeTimeProvider _timeProvider = new();
+    private readonly RecordingObserver _requests = new();
+    private KuboClient _kubo = null!;
+    private ConnectorFixture _connector = null!;
+
+    public async Task InitializeAsync()
+    {
+        var address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress);
+        _kubo = new KuboClient(new KuboOptions { Address = address }, _requests, _timeProvider);
+        _connector = await ConnectorFixture.StartAsync(address, kubo: _kubo);
+    }
+
+    public async Task DisposeAsync() => await _connector.DisposeAsync();
+
+    [KuboFact]
+    public async Task An_upload_costs_two_lookups_and_one_import_until_the_tracker_has_its_pin()
+    {
+        var blocks = await CreateFileAsync();
+        await _connector.Client.StoreUploadAsync(CreateUpload(blocks));
+        Assert.Single(Directory.GetFiles(_connector.JournalFolder));
+        var size = await TrackAsync(blocks[^1].Cid);
+
+        Assert.Equal(["pin/ls", "pin/ls", "dag/import"], _requests.Commands);
+        Assert.Empty(Directory.GetFiles(_connector.JournalFolder));
+        Assert.True(await _kubo.IsPinnedAsync(blocks[^1].Cid));
+        Assert.Equal(await _kubo.GetStatedSizeAsync(blocks[^1].Cid, missingOnly: false), size);
+    }
+
+    [KuboTheory]
+    [InlineData("by the connector")]
+    [InlineData("by hand, some time ago")]
+    [InlineData("by hand, after a takeover")]
+    public async Task A_pin_that_was_removed_after_its_upload_is_made_again(string removal)
+    {
+        var blocks = await CreateFileAsync();
+        var root = blocks[^1].Cid;
+        await _connector.Client.StoreUploadAsync(CreateUpload(blocks));
+        if (removal == "by hand, after a takeover")
+            await TrackAsync(root);
+        await using var other = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress) });
+        await (removal == "by the connector" ? _kubo : other).UnpinAsync(root);
+        if (removal == "by hand, some time ago")
+            _timeProvider.Advance(TimeSpan.FromSeconds(2));
+
+        await TrackAsync(root);
+        Assert.True(await _kubo.IsPinnedAsync(root));
+    }
+
+    [KuboTheory]
+    [InlineData("wrong hash")]
+    [InlineData("not dag-pb")]
+    [InlineData("missing block")]
+    public async Task A_bad_upload_neither_fails_nor_holds_up_the_others(string fault)
+    {
+        var file = await CreateFileAsync();
+        byte[] noise = [0xFF, .. RandomNumberGenerator.GetBytes(100)];
+        KuboBlock[] blocks = fault switch
+        {
+            "wrong hash" => [file[0] with { Data = noise }, .. file[1..]],
+            "not dag-pb" => [new KuboBlock(CidPrefix.V1.Sum(Multicodec.DagPb, noise), noise)],
+            _ => file[1..],
+        };
+        var good = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => CreateFileAsync()));
+        Assert.False(SmallUpload.Parse(CreateUpload(blocks)).CanShareImport);
+        Assert.All(good, static other => Assert.True(SmallUpload.Parse(CreateUpload(other)).CanShareImport));
+
+        using var leaving = new CancellationTokenSource();
+        var bad = _connector.Client.StoreUploadAsync(CreateUpload(blocks), cancellationToken: leaving.Token).ResponseAsync;
+        await Task.WhenAll(good.Select(other => _connector.Client.StoreUploadAsync(CreateUpload(other)).ResponseAsync));
+
+        // Kubo searches the network for a missing block until the request ends.
+        if (fault == "missing block")
+            await leaving.CancelAsync();
+        await Assert.ThrowsAsync<RpcException>(() => bad);
+        Assert.False(await _kubo.IsPinnedAsync(blocks[^1].Cid));
+        Assert.Null(_kubo.TakeImportedPin(blocks[^1].Cid));
+        foreach (var other in good)
+            Assert.True(await _kubo.IsPinnedAsync(other[^1].Cid));
+    }
+
+    [KuboFact]
+    public async Task One_request_tells_which_of_its_imports_could_not_be_pinned()
+    {
+        var (whole, partial) = (await CreateFileAsync(), await CreateFileAsync());
+        var results = await _kubo.ImportAtOnceAsync([CreateImport(partial) with { Blocks = partial[..^1] }, CreateImport(whole)], default);
+        Assert.Equal(["dag/import"], _requests.Commands);
+        Assert.Equal((true, false), (results[0] is not null, results[1] is not null));
+        Assert.Equal((null, 1UL), (_kubo.TakeImportedPin(partial[^1].Cid), _kubo.TakeImportedPin(whole[^1].Cid)));
+
+        static KuboImport CreateImport(KuboBlock[] blocks) => new(blocks, [blocks[^1].Cid]) { StatedSizes = [(blocks[^1].Cid, 1)] };
+    }
+
+    [KuboFact]
+    public async Task Concurrent_uploads_of_one_file_leave_one_pin()
+    {
+        var blocks = await CreateFileAsync();
+        var before = await _kubo.ListPinsAsync("recursive").CountAsync();
+        var uploads = Enumerable.Range(0, 8).Select(_ => CreateUpload(blocks)).ToArray();
+        await Task.WhenAll(uploads.Select(upload => _connector.Client.StoreUploadAsync(upload).ResponseAsync));
+        foreach (var upload in uploads[1..])
+            await _connector.Client.AbortUploadAsync(new AbortUploadRequest { UploadId = upload.End.UploadId });
+        Assert.Equal(before + 1, await _kubo.ListPinsAsync("recursive").CountAsync());
+        await _kubo.RepoGcAsync().ToListAsync();
+        foreach (var block in blocks)
+            Assert.NotNull(await _kubo.ReadLocalBlockAsync(block.Cid, default));
+    }
+
+    [KuboTheory]
+    [InlineData(SmallUploadLimits.MaxBytes, null, "StoreUpload")]
+    [InlineData(SmallUploadLimits.MaxBytes + 1, null, "KeepUpload")]
+    [InlineData(4096, StatusCode.Unimplemented, "StoreUpload KeepUpload")]
+    [InlineData(4096, StatusCode.Aborted, "StoreUpload KeepUpload")]
+    [InlineData(4096, StatusCode.Unavailable, "StoreUpload KeepUpload")]
+    public async Task An_upload_is_one_message_unless_it_is_large_or_turned_down(int bytes, StatusCode? refusal, string calls)
+    {
+        var data = RandomNumberGenerator.GetBytes(bytes);
+        KuboBlock[] blocks = [new(CidPrefix.V1.Sum(Multicodec.Raw, data), data)];
+        var connector = new RecordingConnector(_connector.Client, refusal);
+        var direct = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress) });
+        await using var sender = new LocalIpfsDaemon(direct, connector, TimeProvider.System, NullLogger.Instance);
+
+        Assert.Equal(1, await sender.ImportAsync(blocks.ToAsyncEnumerable(), () => CreateUpload(blocks).End, default));
+        Assert.Equal(calls, string.Join(' ', connector.Methods));
+        Assert.True(await _kubo.IsPinnedAsync(blocks[0].Cid));
+        Assert.Equal(data, await _kubo.ReadLocalBlockAsync(blocks[0].Cid, default));
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(SmallUploadLimits.MaxBlocks + 1, 1)]
+    [InlineData(1, SmallUploadLimits.MaxBytes + 1)]
+    public void An_upload_beyond_the_limits_is_rejected(int count, int bytes)
+    {
+        var block = new Block { Cid = CidPrefix.V1.Sum(Multicodec.Raw, []).ToByteString(), Data = ByteString.CopyFrom(new byte[bytes]) };
+        var request = new PutBlocksRequest { Blocks = { Enumerable.Repeat(block, count) } };
+        Assert.Equal(StatusCode.InvalidArgument, Assert.Throws<RpcException>(() => SmallUpload.Parse(request)).StatusCode);
+    }
+
+    /// <summary>Returns the blocks of a new file with two leaves. The root is the last one.</summary>
+    private static async Task<KuboBlock[]> CreateFileAsync()
+    {
+        var sink = new CollectingSink();
+        var importer = new Importer(new ImportOptions { Chunker = "size-2048" }, sink, sink);
+        ImportPart[] parts = [new("/file", ImportPartKind.File, new MemoryStream(RandomNumberGenerator.GetBytes(4096)), null)];
+        await importer.RunAsync(parts.ToAsyncEnumerable(), default);
+        var root = sink.Blocks.First(block => block.Cid == importer.Roots[0]);
+        return [.. sink.Blocks.Take(2), root];
+    }
+
+    private static PutBlocksRequest CreateUpload(KuboBlock[] blocks) => new()
+    {
+        Blocks =
+        {
+            blocks.Select(static block => new Block { Cid = block.Cid.ToByteString(), Data = ByteString.CopyFrom(block.Data.Span) }),
+        },
+        End = new UploadEnd
+        {
+            UploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()),
+            Roots = { blocks[^1].Cid.ToByteString() },
+            Pinning = UploadPinning.Roots,
+        },
+    };
+
+    /// <summary>Pins as the tracker does, and returns the size that it would record.</summary>
+    private async Task<ulong> TrackAsync(Cid root)
+    {
+        using var call = _connector.Client.Calls();
+        var pin = new ConnectorPinRequest { Cid = root.ToByteString(), MaxDepth = -1, Allocated = true };
+        await call.RequestStream.WriteAsync(new ConnectorCallBatch { Calls = { new ConnectorCall { Id = 1, Pin = pin } } });
+        ulong size = 0;
+        await foreach (var result in call.ResponseStream.ReadAllAsync().SelectMany(static batch => batch.Results))
+        {
+            Assert.Null(result.Error);
+            if (result.Done is not null)
+                break;
+            size = result.Progress.Bytes;
+        }
+
+        return size;
+    }
+
+    /// <summary>Records the commands that concern content, which leaves out the health checks.</summary>
+    private sealed class RecordingObserver : KuboObserver
+    {
+        public ConcurrentQueue<string> Commands { get; } = new();
+
+        public override void Posting(string target)
+        {
+            if (target.Split('?') is [var command, _])
+                Commands.Enqueue(command);
+        }
+    }
+
+    /// <summary>Records the calls of an upload and passes them on. It rejects those with a whole upload if it is given a status.</summary>
+    private sealed class RecordingConnector(ConnectorClient next, StatusCode? refusal) : ConnectorClient
+    {
+        public List<string> Methods { get; } = [];
+
+        public override AsyncUnaryCall<Empty> StoreUploadAsync(PutBlocksRequest request, CallOptions options)
+        {
+            Methods.Add("StoreUpload");
+            return refusal is { } code ? throw new RpcException(new Status(code, "not now")) : next.StoreUploadAsync(request, options);
+        }
+
+        public override AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse> KeepUpload(CallOptions options)
+        {
+            Methods.Add("KeepUpload");
+            return next.KeepUpload(options);
+        }
+    }
+
+    private sealed class CollectingSink : IBlockSink, IImportOutput
+    {
+        public List<KuboBlock> Blocks { get; } = [];
+
+        public ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
+        {
+            Blocks.Add(new KuboBlock(block.Cid, block.Data.ToArray()));
+            return ValueTask.CompletedTask;
+        }
+
+        public ValueTask WriteAsync(ImportOutput output, CancellationToken cancellationToken) => ValueTask.CompletedTask;
+    }
+}
