@@ -81,6 +81,9 @@ public sealed class PinStore
     /// <summary>The web sites, their versions and the denied CIDs.</summary>
     public SiteState Sites { get; }
 
+    /// <summary>The signed records of the sites' names.</summary>
+    public NameState Names { get; } = new();
+
     /// <summary>The users and their keys.</summary>
     public AccessState Access { get; } = new();
 

@@ -13,6 +13,7 @@ public static class SystemRecordKinds
         new CachedRecordKind((byte)'k', ClusterJob.CidPrefix, static (store, records) => store.Jobs.Load(records)),
         new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records)),
         new SiteKind(),
+        new CachedRecordKind((byte)'N', NameEntryCodec.CidPrefix, static (store, records) => store.Names.Load(records)),
     ];
 
     /// <summary>Returns whether a CID is that of a system record.</summary>

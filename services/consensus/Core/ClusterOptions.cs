@@ -20,6 +20,9 @@ public sealed record ClusterOptions
     /// <summary>Dead peers' pins stay where they are.</summary>
     public bool DisableRepinning { get; init; } = true;
 
+    /// <summary>The path of the secret from which the IPNS keys of sites are derived; empty if this peer signs no names.</summary>
+    public string NamesSecretPath { get; init; } = "";
+
     /// <summary>The setting <c>replicas.repair_delay</c>.</summary>
     public TimeSpan RepairDelay { get; init; } = TimeSpan.FromMinutes(10);
 

@@ -2,11 +2,13 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.Jobs;
+using Cluster.Consensus.Names;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
+using Cluster.Consensus.Routing;
 using Cluster.Consensus.Search;
 using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
@@ -56,5 +58,7 @@ public static class FeatureRegistration
         services.AddUsers(identity, options);
         services.AddServing();
         services.AddSites(options);
+        services.AddNames(options);
+        services.AddContentRouting();
     }
 }

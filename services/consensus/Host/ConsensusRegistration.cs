@@ -161,6 +161,7 @@ internal static class ConsensusRegistration
             DefaultReplication = cluster.Replication,
             FollowerMode = cluster.FollowerMode,
             DisableRepinning = cluster.DisableRepinning,
+            NamesSecretPath = configuration.ContentApi.NamesSecretPath,
             RepairDelay = configuration.Replicas.RepairDelay.ToTimeSpan(),
             ConcurrentMoves = configuration.Replicas.ConcurrentMoves,
             AutoRebalance = configuration.Replicas.AutoRebalance,

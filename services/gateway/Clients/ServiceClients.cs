@@ -53,6 +53,7 @@ public sealed class ServiceClients
         Events = new(WithCaller(channels, ServiceName.Consensus));
         Webhooks = new(WithCaller(channels, ServiceName.Consensus));
         Sites = new(WithCaller(channels, ServiceName.Consensus));
+        Routing = new(WithCaller(channels, ServiceName.Consensus));
         Denials = new(WithCaller(channels, ServiceName.Consensus));
         Access = new(WithCaller(channels, ServiceName.Consensus));
         Signing = new(WithCaller(channels, ServiceName.Consensus));
@@ -106,6 +107,9 @@ public sealed class ServiceClients
 
     /// <summary>Client for web sites and their versions.</summary>
     public Contracts.Api.V1.SiteService.SiteServiceClient Sites { get; }
+
+    /// <summary>Client for the providers of pins and the records of names.</summary>
+    public RoutingService.RoutingServiceClient Routing { get; }
 
     /// <summary>Client for the denied CIDs.</summary>
     public Contracts.Api.V1.DenialService.DenialServiceClient Denials { get; }

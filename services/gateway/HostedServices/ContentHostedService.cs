@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Content;
+using Cluster.Gateway.Content.Routing;
 using Cluster.Gateway.Http;
 using Cluster.Hosting;
 using Microsoft.Extensions.Hosting;
@@ -57,6 +58,9 @@ internal sealed class ContentHostedService(ServiceContext context, ServiceClient
     {
         var section = context.Configuration.ContentApi;
         var serve = section.GetServe(context.Options.Variable(ServiceOptions.IpfsNetworkVariable));
-        return new(section, serve, peer.Holders, timeProvider, context.Logger("content"));
+        return new(section, serve, peer.Holders, timeProvider, context.Logger("content"))
+        {
+            Routing = new RoutingHandler(peer, section.PublicUrl, timeProvider).HandleAsync,
+        };
     }
 }

@@ -36,6 +36,9 @@ public sealed record IpfsDaemonOptions
     /// <summary>Changes Kubo's configuration.</summary>
     public Action<JsonNode>? ConfigureKubo { get; init; }
 
+    /// <summary>Kubo's <c>--routing</c>. It has no bootstrap nodes, so a DHT consists of the daemons that a test connects.</summary>
+    public string Routing { get; init; } = "none";
+
     /// <summary>Whether Kubo collects garbage by itself (<c>--enable-gc</c>).</summary>
     public bool CollectsGarbage { get; init; }
 

@@ -32,7 +32,7 @@ internal sealed class KuboProgram(string repository, IpfsDaemonOptions options) 
         options.ConfigureKubo?.Invoke(json);
         await File.WriteAllTextAsync(configuration, json.ToJsonString(), cancellationToken);
 
-        var start = new ProcessStartInfo("sh", ["-c", StopWithInput, KuboCommand.Executable, "daemon", "--routing=none", .. options.CollectsGarbage ? ["--enable-gc"] : Array.Empty<string>()]);
+        var start = new ProcessStartInfo("sh", ["-c", StopWithInput, KuboCommand.Executable, "daemon", $"--routing={options.Routing}", .. options.CollectsGarbage ? ["--enable-gc"] : Array.Empty<string>()]);
         KuboCommand.Configure(start, repository);
         return start;
     }

@@ -8,6 +8,9 @@ internal interface ISiteNames
     /// <summary>Returns the site's own name as <c>/ipns/k51...</c>; empty if no peer has signed a record for it.</summary>
     string GetIpnsName(Site site);
 
+    /// <summary>Waits a few seconds at most until a site that should have a name of its own has one.</summary>
+    Task WaitForNameAsync(Site site, CancellationToken cancellationToken);
+
     /// <summary>Describes the state of the site's own name and of the name that it follows; empty if it has neither.</summary>
     string GetStatus(Site site);
 

@@ -6,7 +6,7 @@ using Ipld;
 namespace Cluster.Consensus.Sites;
 
 /// <summary>Tells the content gateway what a name leads to and what is denied. It reads only memory. Thread-safe.</summary>
-internal sealed class ServedSites(PinStore state, ISiteNames? names = null) : IServedNames, IDenials
+internal sealed class ServedSites(PinStore state, ISiteNames names) : IServedNames, IDenials
 {
     public bool IsEmpty => Catalog.Denials.IsEmpty;
 
@@ -16,7 +16,7 @@ internal sealed class ServedSites(PinStore state, ISiteNames? names = null) : IS
 
     public ServedSite? FindByName(string name) => Describe(Catalog.FindByName(name));
 
-    public ServedSite? FindByIpnsName(string name) => Describe(Catalog.FindByHost(name) ?? names?.FindSite(name));
+    public ServedSite? FindByIpnsName(string name) => Describe(Catalog.FindByHost(name) ?? names.FindSite(name));
 
     public bool IsDenied(Cid cid) => Catalog.FindDenial(cid) is not null;
 

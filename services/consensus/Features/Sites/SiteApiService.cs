@@ -10,12 +10,12 @@ namespace Cluster.Consensus.Sites;
 /// <summary>The contract <c>ipfscluster.api.v1.SiteService</c>. The gateway checks the caller's role and relays it.</summary>
 internal sealed class SiteApiService(
     SiteStore sites, SiteAdministration administration, SitePublisher publisher, SiteMapper mapper, VersionCopies copies,
-    IConsensus consensus, TimeProvider timeProvider) : SiteService.SiteServiceBase
+    IConsensus consensus, ISiteNames names, TimeProvider timeProvider) : SiteService.SiteServiceBase
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     public override async Task<Site> CreateSite(CreateSiteRequest request, ServerCallContext context) =>
-        Describe(await administration.CreateAsync(context.GetScope(), request, context.CancellationToken));
+        await DescribeWithNameAsync(await administration.CreateAsync(context.GetScope(), request, context.CancellationToken), context);
 
     public override async Task<ListSitesResponse> ListSites(ListSitesRequest request, ServerCallContext context)
     {
@@ -29,7 +29,7 @@ internal sealed class SiteApiService(
         Describe(await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken));
 
     public override async Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context) =>
-        Describe(await administration.UpdateAsync(context.GetScope(), request, context.CancellationToken));
+        await DescribeWithNameAsync(await administration.UpdateAsync(context.GetScope(), request, context.CancellationToken), context);
 
     public override async Task<DeleteSiteResponse> DeleteSite(DeleteSiteRequest request, ServerCallContext context) =>
         new() { RemovedVersions = await administration.DeleteAsync(context.GetScope(), request.Name, context.CancellationToken) };
@@ -77,6 +77,12 @@ internal sealed class SiteApiService(
     private Site Describe(Records.Site site) => mapper.ToMessage(sites.Catalog, site);
 
     private SiteVersion Describe(Records.SiteVersion version) => mapper.ToMessage(sites.Catalog, version);
+
+    private async Task<Site> DescribeWithNameAsync(Records.Site site, ServerCallContext context)
+    {
+        await names.WaitForNameAsync(site, context.CancellationToken);
+        return Describe(site);
+    }
 
     private async Task WaitAsync(Records.Site site, string version, CancellationToken cancellationToken)
     {

@@ -5,7 +5,7 @@ using Api = Cluster.Contracts.Api.V1;
 namespace Cluster.Consensus.Sites;
 
 /// <summary>Turns sites and versions into the messages of the public API.</summary>
-internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames? names = null)
+internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
 {
     public Api.Site ToMessage(SiteCatalog catalog, Site site)
     {
@@ -25,8 +25,8 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames? names = 
             Served = catalog.GetServed(site.Id) is { } served ? ToMessage(catalog, served) : null,
             Latest = versions is [var latest, ..] ? ToMessage(catalog, latest) : null,
             VersionCount = versions.Length,
-            IpnsName = names?.GetIpnsName(site) ?? string.Empty,
-            NameStatus = names?.GetStatus(site) ?? string.Empty,
+            IpnsName = names.GetIpnsName(site),
+            NameStatus = names.GetStatus(site),
             Conflicts = { SiteSettingsRule.ListConflicts(catalog, site) },
         };
     }

@@ -1,0 +1,63 @@
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+using Libp2p.Ipns;
+
+namespace Cluster.Consensus.Names;
+
+/// <summary>Decides when a site's name is signed, and which records of a followed name are accepted. Does no I/O.</summary>
+public static class NameRules
+{
+    public const string IpnsPrefix = "/ipns/";
+
+    /// <summary>An empty folder, inlined in its CID. The name points to it until a version is live, so that it is known at once.</summary>
+    public const string EmptyFolder = "/ipfs/bafyaabakaieac";
+
+    public static readonly TimeSpan Lifetime = TimeSpan.FromDays(30);
+    public static readonly TimeSpan RenewalAge = TimeSpan.FromDays(7);
+    public static readonly TimeSpan TimeToLive = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns the path that a site's own name must point to.</summary>
+    public static string GetValue(SiteVersion? served) => served is null ? EmptyFolder : $"/ipfs/{served.Cid}";
+
+    /// <summary>Returns the record that replaces the current one of a site; null if that is still right.</summary>
+    public static IpnsRecord? Sign(PrivateKey key, IpnsRecord? current, SiteVersion? served, DateTimeOffset now)
+    {
+        var value = GetValue(served);
+        var sequence = (ulong)(served?.Number ?? 0);
+        if (current is not null)
+        {
+            var isSame = current.Value == value;
+            if (isSame && current.Sequence >= sequence && current.Expiry - now > Lifetime - RenewalAge)
+                return null;
+
+            // When the served version fails, an older one takes its place. Readers accept that only with a higher sequence.
+            sequence = Math.Max(sequence, isSame ? current.Sequence : current.Sequence + 1);
+        }
+
+        return IpnsRecord.Create(key, value, sequence, now + Lifetime, TimeToLive);
+    }
+
+    /// <summary>Returns the IPNS name that a site follows; null if it follows none, or a DNSLink name.</summary>
+    public static PeerId? GetFollowedKey(Site site) =>
+        site.Follow.StartsWith(IpnsPrefix, StringComparison.Ordinal) && PeerId.TryParse(site.Follow[IpnsPrefix.Length..], out var name, out _)
+            ? name
+            : null;
+
+    /// <summary>Returns why a record that was found for a followed name must not be used; null if it may.</summary>
+    public static string? FindObjection(IpnsRecord found, IpnsRecord? known, DateTimeOffset now)
+    {
+        if (found.Expiry <= now)
+            return "its newest record has expired, so its owner must publish it again";
+        return known is not null && known.Name == found.Name && found.Sequence < known.Sequence
+            ? $"the network returned the sequence {found.Sequence}, which is older than the known {known.Sequence}"
+            : null;
+    }
+
+    /// <summary>Returns whether an entry still describes a name of its site, which is null if it has been removed.</summary>
+    public static bool IsInUse(NameEntry entry, Site? site) => site is not null && entry switch
+    {
+        { Use: NameUse.Own } => site.HasIpns,
+        SignedName signed => GetFollowedKey(site) == signed.Record.Name,
+        _ => site.Follow.Length > 0,
+    };
+}

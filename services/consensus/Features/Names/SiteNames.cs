@@ -1,0 +1,77 @@
+using Cluster.Consensus.Sites;
+using Cluster.Hosting.Workers;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+using Libp2p.Ipns;
+
+namespace Cluster.Consensus.Names;
+
+/// <summary>Looks up the names of sites. It reads only memory, so a reader never causes a DNS or DHT query. Thread-safe.</summary>
+internal sealed class SiteNames(PinStore state, TimeProvider time, NameSigner? signer = null) : ISiteNames
+{
+    // Whether any other peer has the secret is unknown, so the wait for one is short.
+    private static readonly TimeSpan LocalSigningTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RemoteSigningTimeout = TimeSpan.FromSeconds(2);
+
+    public string GetIpnsName(Site site) =>
+        site.HasIpns && state.Names.FindRecord(site.Id, NameUse.Own) is { } record ? NameRules.IpnsPrefix + record.Name.ToCidBase36() : "";
+
+    public async Task WaitForNameAsync(Site site, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(signer is { Problem: null } ? LocalSigningTimeout : RemoteSigningTimeout, time, cancellationToken);
+        try
+        {
+            for (var change = state.Names.WhenChanged; site.HasIpns && GetIpnsName(site).Length == 0; change = state.Names.WhenChanged)
+                await change.WaitAsync(deadline.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The status of the site says why it has no name.
+        }
+    }
+
+    public string GetStatus(Site site) => string.Join("; ", new[] { DescribeOwn(site), DescribeFollowed(site) }.OfType<string>());
+
+    public Site? FindSite(string ipnsName)
+    {
+        var sites = state.Sites.Current;
+        if (PeerId.TryParse(ipnsName, out var key, out _))
+            return FindInUse(key, sites).OrderBy(static signed => signed.Use).Select(signed => sites.FindById(signed.SiteId)).FirstOrDefault();
+        var path = NameRules.IpnsPrefix + ipnsName;
+        return sites.Sites.FirstOrDefault(site => site.Follow == path);
+    }
+
+    /// <summary>Returns the newest valid record of a name that a site has or follows; null if there is none.</summary>
+    public IpnsRecord? FindRecord(PeerId name) => FindInUse(name, state.Sites.Current)
+        .Select(static signed => signed.Record)
+        .Where(record => record.Expiry > time.GetUtcNow())
+        .MaxBy(static record => (record.Sequence, record.Expiry));
+
+    private IEnumerable<SignedName> FindInUse(PeerId name, SiteCatalog sites) =>
+        state.Names.FindByName(name).Where(signed => NameRules.IsInUse(signed, sites.FindById(signed.SiteId)));
+
+    private string? DescribeOwn(Site site)
+    {
+        if (!site.HasIpns)
+            return null;
+        var record = state.Names.FindRecord(site.Id, NameUse.Own);
+        var now = time.GetUtcNow();
+        if (record is not null && record.Expiry > now && record.Value == NameRules.GetValue(state.Sites.Current.GetServed(site.Id)))
+        {
+            var report = state.Names.FindReport(site.Id, NameUse.Own) ?? "signed";
+            return record.Expiry - now < NameRules.Lifetime / 2
+                ? FormattableString.Invariant($"the record expires on {record.Expiry:yyyy-MM-dd}: {DescribeSigning()}")
+                : report;
+        }
+
+        var problem = record is null ? "not signed yet" : record.Expiry <= now ? "the record has expired" : "the record has an older version";
+        return $"{problem}: {DescribeSigning()}";
+    }
+
+    private string DescribeSigning() =>
+        signer is null ? "a peer with a names_secret_file must sign it" : signer.Problem ?? "this peer is about to sign it";
+
+    private string? DescribeFollowed(Site site) =>
+        site.Follow.Length == 0 ? null : state.Names.FindReport(site.Id, NameUse.Followed) ?? $"{site.Follow} is being looked up";
+}
