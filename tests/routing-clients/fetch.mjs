@@ -1,20 +1,13 @@
 // Reads a file of a site by its IPNS name, with nothing but one gateway's routing, and prints what it has verified as JSON.
+// Helia needs Node 22.
 //   node fetch.mjs GATEWAY NAME PATH
 import { createHash } from 'node:crypto'
-
-// Helia needs Node 22 for this one function.
-Promise.withResolvers ??= () => {
-  const resolvers = {}
-  resolvers.promise = new Promise((resolve, reject) => Object.assign(resolvers, { resolve, reject }))
-  return resolvers
-}
-
-const { withHTTP } = await import('@helia/http')
-const { createVerifiedFetch } = await import('@helia/verified-fetch')
-const { peerIdFromString } = await import('@libp2p/peer-id')
-const { createHeliaLight } = await import('helia')
-const { unmarshalIPNSRecord } = await import('ipns')
-const { validate } = await import('ipns/validator')
+import { withHTTP } from '@helia/http'
+import { createVerifiedFetch } from '@helia/verified-fetch'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { createHeliaLight } from 'helia'
+import { unmarshalIPNSRecord } from 'ipns'
+import { validate } from 'ipns/validator'
 
 const [gateway, name, path] = process.argv.slice(2)
 
