@@ -25,6 +25,7 @@ internal static class PublicApiRegistration
         var links = provider.GetRequiredService<Content.ContentLinks>();
         var peer = provider.GetRequiredService<ServiceClients>();
         var stopping = provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var configuration = provider.GetRequiredService<ServiceContext>().Configuration;
         var directory = new Operations.PeerDirectory(peer, stopping);
         var pinningService = provider.GetServices<IHostedService>().OfType<HostedServices.PinningServiceHostedService>().FirstOrDefault();
         return
@@ -41,7 +42,7 @@ internal static class PublicApiRegistration
             new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
             new Events.WebhookApi(peer).Service,
-            new Sites.SiteApi(peer).Service,
+            new Sites.SiteApi(peer, configuration.RunsContentApi ? configuration.ContentApi : null).Service,
             new Sites.DenialApi(peer).Service,
             new Users.UserApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,

@@ -23,7 +23,8 @@ public sealed class BrowserFixture : IAsyncLifetime, ICollectionFixture<BrowserF
             ExecutablePath = Environment.GetEnvironmentVariable("PATH")!.Split(':').Select(path => $"{path}/chromium").First(File.Exists),
             Args =
             [
-                "--disable-gpu", "--no-proxy-server", $"--host-resolver-rules=MAP {LanHost} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                "--disable-gpu", "--no-proxy-server",
+                $"--host-resolver-rules=MAP {LanHost} 127.0.0.1, MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
             ],
         });
         var context = await _browser.NewContextAsync(new() { BaseURL = $"http://{host}:{peer.RestPort}", Locale = "en-US" });

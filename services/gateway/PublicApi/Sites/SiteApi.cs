@@ -1,12 +1,15 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Model.Configuration;
 using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi.Sites;
 
 /// <summary>Relays <c>SiteService</c> to consensus, which confines a user with the role <c>pin</c> to the sites that it owns.</summary>
-internal sealed class SiteApi(ServiceClients peer) : SiteService.SiteServiceBase
+/// <param name="peer">The other services.</param>
+/// <param name="gateway">The settings of the local content gateway; null if it is off.</param>
+internal sealed class SiteApi(ServiceClients peer, ContentApiSection? gateway) : SiteService.SiteServiceBase
 {
     public ApiService Service => new(SiteService.Descriptor, binder => SiteService.BindService(binder, this), new()
     {
@@ -22,17 +25,20 @@ internal sealed class SiteApi(ServiceClients peer) : SiteService.SiteServiceBase
         [nameof(DeleteSiteVersion)] = Permission.WritePins,
     });
 
-    public override Task<Site> CreateSite(CreateSiteRequest request, ServerCallContext context) =>
-        RelayAsync(options => peer.Sites.CreateSiteAsync(request, options), context);
+    public override async Task<Site> CreateSite(CreateSiteRequest request, ServerCallContext context) =>
+        WithUrl(await RelayAsync(options => peer.Sites.CreateSiteAsync(request, options), context));
 
-    public override Task<ListSitesResponse> ListSites(ListSitesRequest request, ServerCallContext context) =>
-        RelayAsync(options => peer.Sites.ListSitesAsync(request, options), context);
+    public override async Task<ListSitesResponse> ListSites(ListSitesRequest request, ServerCallContext context)
+    {
+        var list = await RelayAsync(options => peer.Sites.ListSitesAsync(request, options), context);
+        return new() { Sites = { list.Sites.Select(WithUrl) } };
+    }
 
-    public override Task<Site> GetSite(GetSiteRequest request, ServerCallContext context) =>
-        RelayAsync(options => peer.Sites.GetSiteAsync(request, options), context);
+    public override async Task<Site> GetSite(GetSiteRequest request, ServerCallContext context) =>
+        WithUrl(await RelayAsync(options => peer.Sites.GetSiteAsync(request, options), context));
 
-    public override Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context) =>
-        RelayAsync(options => peer.Sites.UpdateSiteAsync(request, options), context);
+    public override async Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context) =>
+        WithUrl(await RelayAsync(options => peer.Sites.UpdateSiteAsync(request, options), context));
 
     public override Task<DeleteSiteResponse> DeleteSite(DeleteSiteRequest request, ServerCallContext context) =>
         RelayAsync(options => peer.Sites.DeleteSiteAsync(request, options), context);
@@ -51,6 +57,12 @@ internal sealed class SiteApi(ServiceClients peer) : SiteService.SiteServiceBase
 
     public override Task<SiteVersion> DeleteSiteVersion(DeleteSiteVersionRequest request, ServerCallContext context) =>
         RelayAsync(options => peer.Sites.DeleteSiteVersionAsync(request, options), context);
+
+    private Site WithUrl(Site site)
+    {
+        site.Url = SiteUrlBuilder.Build(gateway, site.Name, site.Hosts.FirstOrDefault());
+        return site;
+    }
 
     private Task<T> RelayAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> send, ServerCallContext context) =>
         peer.UnaryAsync(context.Method, send, ServiceClients.CallDeadline, context.CancellationToken);

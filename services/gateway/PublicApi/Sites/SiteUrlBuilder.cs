@@ -1,0 +1,38 @@
+using System.Net;
+using Cluster.Model.Configuration;
+
+namespace Cluster.Gateway.PublicApi.Sites;
+
+/// <summary>Builds the address under which the local content gateway serves a site. It does no I/O.</summary>
+internal static class SiteUrlBuilder
+{
+    /// <summary>Returns the URL of a site's front page; empty if the gateway is off or has no TCP port.</summary>
+    /// <param name="gateway">The settings of the gateway; null if it is off.</param>
+    /// <param name="name">The name of the site.</param>
+    /// <param name="host">The first host of the site; null if it has none.</param>
+    public static string Build(ContentApiSection? gateway, string name, string? host)
+    {
+        if (gateway is null)
+            return string.Empty;
+
+        // A site's own host leads here only once the gateway is public. Until then the name under the domain is the one that works.
+        var hasDomain = gateway.Domain != ContentApiSection.LocalDomain;
+        if (gateway.PublicUrl.Length > 0 && (host is not null || hasDomain))
+        {
+            var front = new Uri(gateway.PublicUrl);
+            return Format(front.Scheme, host ?? $"{name}.{gateway.Domain}", front.Port);
+        }
+
+        foreach (var address in gateway.ListenAddresses)
+        {
+            if (address.TryGetTcpEndPoint(out IPEndPoint? at) && at.Port > 0)
+                return Format(gateway.Tls is null ? "http" : "https", $"{name}.{gateway.Domain}", at.Port);
+        }
+
+        return string.Empty;
+    }
+
+    private static string Format(string scheme, string host, int port) => (scheme, port) is ("http", 80) or ("https", 443)
+        ? $"{scheme}://{host}/"
+        : FormattableString.Invariant($"{scheme}://{host}:{port}/");
+}

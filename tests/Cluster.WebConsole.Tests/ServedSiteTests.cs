@@ -1,0 +1,118 @@
+using System.Text;
+using Cluster.EndToEnd.Tests.Serving;
+
+namespace Cluster.WebConsole.Tests;
+
+/// <summary>Sites as their readers get them from the content gateways of real peers.</summary>
+[Collection(nameof(BrowserFixture))]
+public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) : IClassFixture<SiteFixture>
+{
+    /// <summary>The video is dark for 30 seconds and then bright for 30.</summary>
+    private const string ReadBrightnessAt = """
+        async (seconds) => {
+            const video = document.querySelector('video');
+            const next = (type) => new Promise((resolve, reject) => {
+                video.addEventListener(type, resolve, { once: true });
+                video.onerror = () => reject(new Error(video.error.message));
+            });
+            if (video.readyState < video.HAVE_METADATA) await next('loadedmetadata');
+            video.currentTime = seconds;
+            await next('seeked');
+            const canvas = new OffscreenCanvas(1, 1).getContext('2d');
+            canvas.drawImage(video, 0, 0, 1, 1);
+            return `${Math.round(video.currentTime)} ${canvas.getImageData(0, 0, 1, 1).data[0] > 128 ? 'bright' : 'dark'}`;
+        }
+        """;
+
+    private const string ReachForTheConsole = """
+        async (peer) => {
+            const status = (path, options) => fetch(peer + path, options).then((response) => response.status, () => 'blocked');
+            const body = JSON.stringify({ name: 'intruder' });
+            await status('/api/v1/sites', { method: 'POST', mode: 'no-cors', credentials: 'include', body });
+            const read = await status('/api/v1/sites', { credentials: 'include' });
+            return `${sessionStorage.length} ${localStorage.length} [${document.cookie}] ${read === 200 ? 'read' : 'refused'}`;
+        }
+        """;
+
+    [BrowserFact]
+    public async Task A_reader_never_sees_an_error_during_fifty_publications_and_rollbacks()
+    {
+        const string name = "busy";
+        await sites.AddSiteAsync(name);
+        await PublishAsync(0);
+        await sites.WaitForPageAsync(name, "200 version 0");
+
+        var publishing = ChangeAsync();
+        await Task.WhenAll([publishing, .. sites.Gateways.Cluster.Members.Select(member => ReadUntilPrunedAsync(member, publishing))]);
+        await sites.WaitForPageAsync(name, "200 version 50");
+
+        async Task ChangeAsync()
+        {
+            for (var number = 1; number <= 50; number++)
+                await (number % 3 == 0 ? sites.AddVersionAsync("RollBackSite", name, []) : PublishAsync(number));
+            await sites.Peer.WaitAsync("SiteService/GetSite", new { name }, site => (int)site["versionCount"]! == 2);
+        }
+
+        async Task PublishAsync(int number)
+        {
+            using var form = new MultipartFormDataContent { { new StringContent($"version {number}"), "file", "index.html" } };
+            var target = new Uri("add?replication=2&expire-in=24h&wrap-with-directory=true", UriKind.Relative);
+            using var response = await sites.Peer.Http.PostAsync(target, form);
+            var root = System.Text.Json.Nodes.JsonNode.Parse((await response.Content.ReadAsStringAsync()).Trim().Split('\n')[^1])!;
+            await sites.AddVersionAsync("PublishSite", name, new() { ["cid"] = (string)root["cid"]!, ["endUpload"] = true });
+        }
+
+        async Task ReadUntilPrunedAsync(ClusterMember member, Task changes)
+        {
+            while (!changes.IsCompleted)
+            {
+                Assert.Matches(@"^200 version \d+$", await sites.ReadAsync(member, name));
+                await Task.WhenAny(changes, Task.Delay(50));
+            }
+        }
+    }
+
+    [BrowserFact]
+    public async Task Chromium_shows_a_site_whose_pages_cannot_reach_the_console()
+    {
+        const string head = "<!doctype html><link rel=stylesheet href=/assets/site.css>";
+        using var files = new TemporaryFiles();
+        await WriteAsync("index.html", $"{head}<h1>Home</h1><video src=/assets/film.webm></video>");
+        await WriteAsync("assets/site.css", "h1 { color: rgb(0, 128, 0) }");
+        await WriteAsync("guide/index.html", $"{head}<h1>Guide</h1>");
+        await WriteAsync("missing.html", $"{head}<h1>Missing</h1>");
+        await WriteAsync(".well-known/security.txt", "Contact: anna");
+        await WriteAsync("_redirects", "/old /guide/ 301\n/app/* /index.html 200\n/* /missing.html 404\n");
+        var video = $"{RepositoryPaths.Root}/tests/Cluster.WebConsole.Tests/Fixtures/dark-then-bright.webm";
+        File.Copy(video, $"{files.Root}/assets/film.webm");
+        await sites.AddSiteAsync("docs");
+        Assert.Contains("of docs is live", await sites.RunCtlAsync(sites.OwnerKey, "sites", "publish", "docs", files.Root));
+        await sites.WaitForPageAsync("docs", "200 Contact: anna", "/.well-known/security.txt");
+
+        // The tab holds an administrator's session when it goes to the site.
+        await using var tab = await browser.OpenAsync(sites.Peer);
+        tab.ExpectedErrors.AddRange(["status of 40", "CORS policy", "net::ERR_"]);
+        await tab.LoadAsync();
+        await tab.SignInAsync(sites.AdminKey);
+        var (page, heading) = (tab.Page, tab.Page.Locator("h1"));
+        var origin = $"http://docs.test:{new Uri(ServingFixture.GetUrl(sites.Gateways.Relay)).Port}";
+        await page.GotoAsync($"{origin}/old");
+        Assert.Equal($"{origin}/guide/", page.Url);
+        await Expect(heading).ToHaveCSSAsync("color", "rgb(0, 128, 0)");
+        Assert.Equal(404, (await page.GotoAsync($"{origin}/console"))!.Status);
+        await Expect(heading).ToHaveTextAsync("Missing");
+        await page.GotoAsync($"{origin}/app/settings");
+        await Expect(heading).ToHaveTextAsync("Home");
+        Assert.Equal("45 bright", await page.EvaluateAsync<string>(ReadBrightnessAt, 45));
+        Assert.Equal("10 dark", await page.EvaluateAsync<string>(ReadBrightnessAt, 10));
+
+        Assert.Equal("0 0 [] refused", await page.EvaluateAsync<string>(ReachForTheConsole, $"http://127.0.0.1:{sites.Peer.RestPort}"));
+        Assert.DoesNotContain("intruder", (await sites.Peer.CallAsync("SiteService/ListSites")).ToJsonString());
+
+        var cid = (string)(await sites.Peer.CallAsync("SiteService/GetSite", new { name = "docs" }))["served"]!["cid"]!;
+        Assert.Contains("a version of the site docs", await sites.RunCtlAsync(sites.AdminKey, "deny", "add", cid));
+        await sites.WaitForPageAsync("docs", "410 ");
+
+        Task WriteAsync(string path, string text) => File.WriteAllBytesAsync(files.Create(path), Encoding.UTF8.GetBytes(text));
+    }
+}
