@@ -43,6 +43,7 @@ internal static class DenyCommands
     {
         var request = new CreateDenialRequest { Cid = GetCid(invocation), Reason = invocation.Text("reason") };
         var response = await context.Client.CallAsync<CreateDenialResponse>(request, cancellationToken);
+        await GatewayCache.WaitForExpiryAsync(context, cancellationToken);
         string[] lines =
         [
             $"Denied {request.Cid}.",
@@ -62,6 +63,7 @@ internal static class DenyCommands
     {
         var request = new DeleteDenialRequest { Cid = GetCid(invocation) };
         var denial = await context.Client.CallAsync<Denial>(request, cancellationToken);
+        await GatewayCache.WaitForExpiryAsync(context, cancellationToken);
         await UserCommands.PrintAsync(invocation, context, denial, $"Allowed {request.Cid} again.\n");
     }
 
