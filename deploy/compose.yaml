@@ -18,6 +18,10 @@ x-environment: &environment
   CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
   CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9095
   CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9097
+  CLUSTER_CONTENT_LISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9098
+  # Links must name the port as it is published, which the peer cannot know.
+  CLUSTER_CONTENT_PUBLICURL: ${CONTENT_URL:-http://127.0.0.1:9098}
+  CLUSTER_CONTENT_DOMAIN: ${CONTENT_DOMAIN:-localhost}
   CLUSTER_DISABLEREPINNING: "false"
   CLUSTER_REPLICAS_GCINTERVAL: 24h
   CLUSTER_REPLICAS_UNPINGRACE: 24h
@@ -70,6 +74,7 @@ services:
       - "${REST_LISTEN:-127.0.0.1:9094}:9094"
       - "${PROXY_LISTEN:-127.0.0.1:9095}:9095"
       - "${PINNING_LISTEN:-127.0.0.1:9097}:9097"
+      - "${CONTENT_LISTEN:-127.0.0.1:9098}:9098"
     volumes: [cluster0:/data/ipfs-cluster, shared:/data/shared:ro]
   cluster1:
     <<: *cluster

@@ -15,6 +15,8 @@ export const links = {
   peer: (id: string) => `/console/peers/${encodeURIComponent(id)}`,
   activity: (query?: Query) => withQuery('/console/activity', query),
   users: '/console/users',
+  sites: '/console/sites',
+  site: (id: string) => `/console/sites/${encodeURIComponent(id)}`,
   add: (query?: Query) => withQuery('/console/add', query),
 };
 

@@ -27,6 +27,6 @@ ENV PATH=/usr/bin \
     IPFS_CLUSTER_CONSENSUS=crdt
 USER 1000:1000
 VOLUME /data/ipfs-cluster
-EXPOSE 9094/tcp 9095/tcp 9096/tcp 9097/tcp
+EXPOSE 9094/tcp 9095/tcp 9096/tcp 9097/tcp 9098/tcp
 ENTRYPOINT ["/usr/lib/ipfs-cluster/ipfs-cluster", "container-entrypoint"]
 CMD ["daemon"]

@@ -23,6 +23,10 @@ if [ ! -e "$filters" ]; then
   echo "$list" | while IFS='"' read -r _ filter _; do [ -z "$filter" ] || echo "$filter"; done >"$filters"
 fi
 
+# The content gateway reads from Kubo's gateway. A reader must not make Kubo fetch anything, and must never get a damaged block.
+ipfs config --json Gateway.NoFetch true
+ipfs config --json Datastore.HashOnRead true
+
 if [ -n "${IPFS_STORAGE_MAX-}" ]; then
   ipfs config Datastore.StorageMax "$IPFS_STORAGE_MAX"
 elif [ "$(ipfs config Datastore.StorageMax)" = 10GB ]; then

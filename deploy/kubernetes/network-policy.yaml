@@ -13,8 +13,8 @@ spec:
       from:
         - podSelector:
             matchLabels: {app: ipfs-cluster}
-    # Clients of the REST API: pods of this namespace, and of those with this label.
-    - ports: [{port: 9094, protocol: TCP}]
+    # Clients of the REST API and readers of the content gateway: pods of this namespace, and of those with this label.
+    - ports: [{port: 9094, protocol: TCP}, {port: 9098, protocol: TCP}]
       from:
         - podSelector: {}
         - namespaceSelector:

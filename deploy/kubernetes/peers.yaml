@@ -84,9 +84,13 @@ spec:
             # The addresses of all pods.
             - {name: CLUSTER_PEERADDRESSES, value: /dns4/peers/tcp/9096}
             - {name: CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS, value: /ip4/0.0.0.0/tcp/9094}
+            - {name: CLUSTER_CONTENT_LISTENMULTIADDRESS, value: /ip4/0.0.0.0/tcp/9098}
+            # Links begin with this. Name your ingress here if readers come from outside.
+            - {name: CLUSTER_CONTENT_PUBLICURL, value: "http://ipfs-cluster:9098"}
           ports:
             - {name: rest, containerPort: 9094}
             - {name: libp2p, containerPort: 9096}
+            - {name: content, containerPort: 9098}
           # The first start may read the data of an earlier version, and the IPFS daemon may convert its own.
           startupProbe:
             exec: {command: [ipfs-cluster-service, health, --ready]}

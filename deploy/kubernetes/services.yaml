@@ -11,7 +11,8 @@ spec:
   ports:
     - {name: libp2p, port: 9096}
 ---
-# The REST API of any ready peer. A client stays with one, which knows the client's pins at once; the others learn of them a moment later.
+# The REST API and the content gateway of any ready peer. A client stays with one, which knows the client's pins at once; the others
+# learn of them a moment later.
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,6 +23,7 @@ spec:
   sessionAffinity: ClientIP
   ports:
     - {name: rest, port: 9094}
+    - {name: content, port: 9098}
 ---
 # Maintenance of nodes takes one peer at a time.
 apiVersion: policy/v1

@@ -33,7 +33,7 @@ public sealed class ComposeFixture(Containers containers) : IAsyncLifetime
         _variables["CLUSTER_IMAGE"] = Context.Image;
         _variables["IPFS_IMAGE"] = containers.IpfsImage;
         // Ports of the system's choice on loopback.
-        foreach (var port in new[] { "REST", "PROXY", "PINNING", "GATEWAY", "LIBP2P" })
+        foreach (var port in new[] { "REST", "PROXY", "PINNING", "GATEWAY", "CONTENT", "LIBP2P" })
             _variables[port + "_LISTEN"] = "127.0.0.1:";
     }
 

@@ -87,7 +87,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         var services = defaults["services"]!.AsObject().Select(service => service.Value!).ToArray();
         var ports = services.SelectMany(service => service["ports"]?.AsArray() ?? []).Where(port => (int)port!["target"]! != 9096);
         Assert.Equal(
-            ["127.0.0.1:8080", "127.0.0.1:9094", "127.0.0.1:9095", "127.0.0.1:9097"],
+            ["127.0.0.1:8080", "127.0.0.1:9094", "127.0.0.1:9095", "127.0.0.1:9097", "127.0.0.1:9098"],
             ports.Select(port => $"{port!["host_ip"]}:{port["published"]}").Order());
         Assert.All(services, service => Assert.Matches(@"^(localhost/ipfs-cluster|[\w.]+/ipfs/kubo:v[\d.]+)$", (string?)service["image"]));
         Assert.All(
@@ -97,7 +97,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         await ComposeAsync("up", "-d");
     }
 
-    /// <summary>Adds a file through the REST API, finds it through the three other ports and returns its CID.</summary>
+    /// <summary>Adds a file through the REST API, finds it through the other ports and returns its CID.</summary>
     private async Task<string> AddAndReadAsync(string peer, string ipfs, int copies)
     {
         using var http = new HttpClient();
@@ -106,6 +106,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         var cid = (string)JsonNode.Parse(await added.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!["cid"]!;
 
         Assert.Equal(_project, await http.GetStringAsync(await UrlAsync(ipfs, 8080, "ipfs/" + cid)));
+        Assert.Equal(_project, await http.GetStringAsync(await UrlAsync(peer, 9098, "ipfs/" + cid)));
         using var forwarded = await http.PostAsync(await UrlAsync(peer, 9095, "api/v0/cat?arg=" + cid), null);
         Assert.Equal(_project, await forwarded.Content.ReadAsStringAsync());
         Assert.Contains(cid, await http.GetStringAsync(await UrlAsync(peer, 9097, "pins/" + cid)));

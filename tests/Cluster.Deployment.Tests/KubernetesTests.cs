@@ -66,6 +66,8 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         Assert.True(code == 0, added + error);
         var cid = added.Split(' ')[1];
         var peer = await IdAsync();
+        var link = $"http://{(await ServiceAsync()).Split('/')[2]}:9098/ipfs/{cid}";
+        Assert.Equal(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "README.md")), (await kubernetes.RunAsync("curl", "-fsS", link)).Output);
 
         await kubernetes.KubectlAsync("delete", "pod", "ipfs-cluster-1");
         await kubernetes.UntilReadyAsync();

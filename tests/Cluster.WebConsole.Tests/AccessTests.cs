@@ -69,7 +69,7 @@ public sealed class AccessTests(BrowserFixture browser)
         Assert.True(added.ExitCode == 0, added.Errors);
 
         await SwitchUserAsync(tab, "root", command[^1]);
-        await Expect(tab.Page.Locator("nav a")).ToHaveTextAsync(["Pins", "Activity"]);
+        await Expect(tab.Page.Locator("nav a")).ToHaveTextAsync(["Pins", "Activity", "Sites"]);
         await Expect(tab.PinNames).ToHaveTextAsync(["mine"]);
         await Expect(tab.Fact("Your storage")).ToContainTextAsync("of 1 MB");
         using var files = new TemporaryFiles();
@@ -88,6 +88,17 @@ public sealed class AccessTests(BrowserFixture browser)
         await tab.SeeAsync("You have not pinned this CID.");
         await tab.PressAsync("Undo");
         await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("a and b");
+
+        await peer.CallAsync("SiteService/CreateSite", new { name = "blog", owner = "alice" });
+        await peer.CallAsync("SiteService/CreateSite", new { name = "intranet" });
+        files.Create("public/index.html");
+        await tab.NavigateAsync("Sites");
+        await Expect(tab.Page.Locator("tbody a.name")).ToHaveTextAsync(["blog"]);
+        await tab.PressAsync("blog");
+        await tab.ChooseFilesAsync("Choose a folder", $"{files.Root}/public");
+        await tab.ConfirmAsync("Publish");
+        await Expect(tab.Row("Live")).ToContainTextAsync("alice");
+        await Expect(tab.Control("Edit")).ToHaveCountAsync(0);
 
         await SwitchUserAsync(tab, "alice", await peer.CreateUserAsync("auditor", "read"));
         var buttons = tab.Page.Locator("button.button:not(.quiet), .button.primary");

@@ -11,11 +11,8 @@ public sealed partial class TaskTests
             files.Create($"site/{i % 2}/{i}");
         Directory.CreateDirectory($"{files.Root}/site/empty");
         await BeginAsync(InputDevice.Mouse);
-        var session = await Tab.Page.Context.NewCDPSessionAsync(Tab.Page);
-        var data = new { items = Array.Empty<object>(), files = new[] { $"{files.Root}/site" }, dragOperationsMask = 1 };
 
-        foreach (var type in (string[])["dragEnter", "dragOver", "drop"])
-            await session.SendAsync("Input.dispatchDragEvent", new() { ["type"] = type, ["x"] = 600, ["y"] = 500, ["data"] = data });
+        await Tab.DropAsync($"{files.Root}/site");
         await Tab.PressAsync("Upload and pin");
 
         await Tab.SeeAsync("site is pinned.");

@@ -12,7 +12,8 @@ import { EventList } from './EventList';
 const TYPES = new Map([
   ['pinned', ['pin.added', 'request.added']],
   ['unpinned', ['pin.removed', 'request.removed']],
-  ['faults', ['pin.failed', 'pin.degraded', 'pin.healed', 'request.failed']],
+  ['faults', ['pin.failed', 'pin.degraded', 'pin.healed', 'request.failed', 'site.failed']],
+  ['published', ['site.published']],
   ['peers', ['peer', 'job']],
 ]);
 

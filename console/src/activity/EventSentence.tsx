@@ -1,16 +1,23 @@
-import { ArrowRightLeft, type IconNode, Pencil, Pin, PinOff } from 'lucide';
+import { ArrowRightLeft, Globe, type IconNode, Pencil, Pin, PinOff } from 'lucide';
 import type { ComponentChildren } from 'preact';
 import type { Event } from '../api/schema';
+import { links } from '../links';
 import { Cause } from '../problems/Cause';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 import { SIGNS, type Tone } from '../ui/Status';
+import { UserText } from '../ui/UserText';
 import { PeerLink, PinLink } from '../ui/values';
 
 function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
   const words = text.activity.events;
   const pin = <PinLink cid={event.cid} name={event.name} />;
   const peer = event.peer && <PeerLink id={event.peer} name={event.peerName} />;
+  const site = (
+    <a class="name" href={links.site(event.site)}>
+      <UserText>{event.site}</UserText>
+    </a>
+  );
   switch (event.type) {
     case 'pin.added':
       if (event.change === 'allocations') return ['neutral', words.moved(pin), ArrowRightLeft];
@@ -30,6 +37,10 @@ function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
       return ['bad', words.failed(pin, peer)];
     case 'pin.healed':
       return ['good', words.healed(pin, peer)];
+    case 'site.published':
+      return ['good', words.published(site), Globe];
+    case 'site.failed':
+      return ['bad', words.notPublished(site)];
     case 'peer.away':
       return ['bad', words.away(peer)];
     case 'peer.back':

@@ -5,13 +5,17 @@ import { Button } from '../ui/Button';
 import { Checkbox } from '../ui/fields';
 import { Icon } from '../ui/Icon';
 import { UserText } from '../ui/UserText';
-import { chosenEntries, entriesToSend, fromFiles, includesHidden, isHidden, totalBytes } from './files';
+import { chosenEntries, type Entry, entriesToSend, fromFiles, includesHidden, isHidden, totalBytes } from './files';
 import { suggestName } from './upload';
 
-function ChooseButton({ isFolder = false }: { isFolder?: boolean }) {
+function choose(entries: Entry[]) {
+  chosenEntries.value = entries;
+}
+
+export function ChooseButton({ isFolder = false, onChoose }: { isFolder?: boolean; onChoose: (entries: Entry[]) => void }) {
   const input = useRef<HTMLInputElement>(null);
   function take({ currentTarget }: { currentTarget: HTMLInputElement }) {
-    chosenEntries.value = fromFiles(currentTarget.files ?? []);
+    onChoose(fromFiles(currentTarget.files ?? []));
     currentTarget.value = '';
   }
   return (
@@ -51,8 +55,8 @@ export function FileChooser() {
         />
       )}
       <div class="row">
-        <ChooseButton />
-        <ChooseButton isFolder />
+        <ChooseButton onChoose={choose} />
+        <ChooseButton isFolder onChoose={choose} />
         {entries.length > 0 && (
           <Button
             kind="quiet"

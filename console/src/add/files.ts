@@ -11,18 +11,23 @@ export interface Entry {
 export const chosenEntries = signal<Entry[]>([]);
 export const includesHidden = signal(false);
 
-export const isHidden = ({ path }: Entry) => path.includes('/.');
+/** The part of a path from its first hidden name on. */
+const HIDDEN_PART = /\/\..*/s;
+
+export const isHidden = ({ path }: Entry) => HIDDEN_PART.test(path);
 export const totalBytes = (entries: Entry[]) => entries.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
 export const topNames = (entries: Entry[]) => [...new Set(entries.map(({ path }) => path.replace(/\/.*/s, '')))];
 
-/** The entries in the order of a walk. As with ipfs-cluster-ctl, a hidden file is left out but its directory stays. */
-export const entriesToSend = computed(() => {
-  const kept = chosenEntries.value.map(
-    (entry): Entry => (includesHidden.value || !isHidden(entry) ? entry : { path: entry.path.replace(/\/\..*/s, '') }),
+/** Puts entries in the order of a walk. As with ipfs-cluster-ctl, a hidden file is left out but its directory stays. */
+export function arrange(entries: Entry[], keepsHidden: boolean, hiddenPart = HIDDEN_PART) {
+  const kept = entries.map(
+    (entry): Entry => (keepsHidden || !hiddenPart.test(entry.path) ? entry : { path: entry.path.replace(hiddenPart, '') }),
   );
   const byKey = new Map(kept.map((entry) => [entry.path.replaceAll('/', '\0'), entry]));
   return [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, entry]) => entry);
-});
+}
+
+export const entriesToSend = computed(() => arrange(chosenEntries.value, includesHidden.value));
 
 export const fromFiles = (files: Iterable<File>) => Array.from(files, (file) => ({ path: file.webkitRelativePath || file.name, file }));
 

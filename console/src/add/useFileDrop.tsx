@@ -5,9 +5,26 @@ import { links } from '../links';
 import { mayPin } from '../state/cluster';
 import { text } from '../text';
 import { InfoDialog, openDialog } from '../ui/Dialog';
-import { chosenEntries, fromDrop } from './files';
+import { chosenEntries, type Entry, fromDrop } from './files';
 
-/** Opens Add with the files that are dropped anywhere. Returns whether files are over the page. */
+interface DropTarget {
+  hint: string;
+  take: (entries: Entry[]) => void;
+}
+
+let pageTarget: DropTarget | undefined;
+
+/** Lets the current page take dropped files instead of Add. */
+export function useDropTarget(target: DropTarget) {
+  useLayoutEffect(() => {
+    pageTarget = target;
+    return () => {
+      if (pageTarget === target) pageTarget = undefined;
+    };
+  }, [target]);
+}
+
+/** Opens Add with the files that are dropped anywhere. While files are over the page, returns what a drop would do. */
 export function useFileDrop() {
   const { route } = useLocation();
   const [isDragging, setDragging] = useState(false);
@@ -17,9 +34,12 @@ export function useFileDrop() {
       event.preventDefault();
       setDragging(event.type === 'dragover' || event.relatedTarget !== null);
       if (event.type !== 'drop') return;
-      route(links.add());
+      const target = pageTarget;
+      if (!target) route(links.add());
       try {
-        chosenEntries.value = await fromDrop(event.dataTransfer);
+        const entries = await fromDrop(event.dataTransfer);
+        if (target) target.take(entries);
+        else chosenEntries.value = entries;
       } catch (error) {
         openDialog(
           <InfoDialog title={text.add.title}>
@@ -32,5 +52,5 @@ export function useFileDrop() {
     for (const name of ['dragover', 'dragleave', 'drop'] as const) addEventListener(name, handle, { signal: stop.signal });
     return () => stop.abort();
   }, [route]);
-  return isDragging;
+  return isDragging && (pageTarget?.hint ?? text.add.dropNow);
 }

@@ -9,7 +9,7 @@ import { Loaded } from '../ui/Loaded';
 import { Empty } from '../ui/layout';
 import { UserText } from '../ui/UserText';
 import { DownloadButton, OpenButton } from './ContentButtons';
-import { splitPath } from './contentLinks';
+import { isServed, splitPath } from './contentLinks';
 import { FilePreview } from './FilePreview';
 import { FolderList } from './FolderList';
 
@@ -31,13 +31,14 @@ function Breadcrumbs({ pin, path }: { pin: Pin; path: string }) {
   );
 }
 
-function Actions({ cid, path, info }: { cid: string; path: string; info: ContentInfo }) {
+function Actions({ pin, path, info }: { pin: Pin; path: string; info: ContentInfo }) {
+  const { cid } = pin;
   const isFile = info.type === 'ENTRY_TYPE_FILE';
   const isFolder = info.type === 'ENTRY_TYPE_DIRECTORY';
   return (
     <div class="row">
       {(isFile || isFolder) && <small>{bytes(isFile ? info.sizeBytes : info.dagSizeBytes)}</small>}
-      <OpenButton cid={cid} path={path} info={info} />
+      {(isFile || isServed(pin)) && <OpenButton cid={cid} path={path} info={info} />}
       <DownloadButton cid={cid} path={path}>
         {isFile ? text.content.download : text.content.downloadAs(isFolder ? '.tar' : '.car')}
       </DownloadButton>
@@ -54,7 +55,7 @@ export function ContentCard({ pin }: { pin: Pin }) {
     <section class="card" aria-label={text.content.title}>
       <header class="row apart">
         <Breadcrumbs pin={pin} path={path} />
-        {link.data?.info && <Actions cid={cid} path={path} info={link.data.info} />}
+        {link.data?.info && <Actions pin={pin} path={path} info={link.data.info} />}
       </header>
       <Loaded query={link}>
         {({ url, info }) =>

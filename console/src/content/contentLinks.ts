@@ -6,7 +6,10 @@ import { settings } from '../state/cluster';
 /** Returns whether a pin holds all of its content. A direct pin holds only the root, and a shard only some blocks. */
 export const hasContent = ({ type, maxDepth }: Pin) => type === 'PIN_TYPE_META' || (type === 'PIN_TYPE_DATA' && maxDepth !== 0);
 
-/** Returns the links to some content on the configured IPFS gateways. */
+/** Returns whether a gateway serves a pin. The content gateway needs one peer that has all of its blocks. */
+export const isServed = (pin: Pin) => hasContent(pin) && pin.type !== 'PIN_TYPE_META';
+
+/** Returns the links to some content on the peer's content gateway, or on the gateways that are configured instead. */
 export const getGatewayLinks = (cid: string, path = '') =>
   (settings.value?.gateways ?? [])
     .filter((gateway) => /^https?:\/\//i.test(gateway))

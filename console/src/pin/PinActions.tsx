@@ -1,6 +1,7 @@
 import { Pencil, PinOff, RotateCw, Share2 } from 'lucide';
 import { call } from '../api/client';
 import type { Pin } from '../api/schema';
+import { isServed } from '../content/contentLinks';
 import { shortId } from '../format';
 import { UndoButton } from '../removed/UndoButton';
 import { mayPin, seesCluster } from '../state/cluster';
@@ -35,7 +36,7 @@ export function PinActions({ pin }: { pin: Pin }) {
   const { cid, type, status } = pin;
   const isComplete = status?.copies.every((copy) => copy.state === 'PIN_COPY_STATE_PINNED');
   const share = (
-    <Button icon={Share2} onClick={() => openDialog(<ShareDialog cid={cid} />)}>
+    <Button icon={Share2} onClick={() => openDialog(<ShareDialog cid={cid} isServed={isServed(pin)} />)}>
       {text.share.title}
     </Button>
   );

@@ -7,12 +7,13 @@ import { InfoDialog } from '../ui/Dialog';
 import { Loaded } from '../ui/Loaded';
 
 /** Offers the links under which other people can reach a pin, and says who can open each. */
-export function ShareDialog({ cid }: { cid: string }) {
+export function ShareDialog({ cid, isServed = true }: { cid: string; isServed?: boolean }) {
   const words = text.share;
   const segment = encodeURIComponent(cid);
   const network = useCall('OverviewService/GetIpfsNetwork', {});
+  const gateways = isServed ? getGatewayLinks(cid) : [];
   const choices = [
-    ...getGatewayLinks(cid).map((href) => ({ title: words.gateway, href, audience: isLoopback(href) ? words.localOnly : words.anyone })),
+    ...gateways.map((href) => ({ title: words.gateway, href, audience: isLoopback(href) ? words.localOnly : words.anyone })),
     { title: words.address, href: `ipfs://${segment}`, audience: words.ipfsUsers },
     { title: words.page, href: location.origin + links.pin(cid), audience: words.consoleUsers },
     ...(network.data?.isPublic
@@ -33,6 +34,7 @@ export function ShareDialog({ cid }: { cid: string }) {
           <small>{audience}</small>
         </div>
       ))}
+      {!isServed && <p class="muted">{words.notServed}</p>}
       <Loaded query={network}>{({ isPublic }) => !isPublic && <p class="muted">{words.privateNetwork}</p>}</Loaded>
     </InfoDialog>
   );

@@ -1,5 +1,5 @@
 import { computed } from '@preact/signals';
-import { Activity, LayoutDashboard, Pin, Server, TriangleAlert, Users } from 'lucide';
+import { Activity, Globe, LayoutDashboard, Pin, Server, TriangleAlert, Users } from 'lucide';
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
 import logo from '../logo.svg';
@@ -15,6 +15,7 @@ export const sections = computed(() =>
     seesCluster.value && { href: links.peers, title: text.peers.title, icon: Server },
     { href: links.activity(), title: text.activity.title, icon: Activity },
     mayManage.value && { href: links.users, title: text.users.title, icon: Users },
+    { href: links.sites, title: text.sites.title, icon: Globe },
   ].filter((section) => section !== false),
 );
 

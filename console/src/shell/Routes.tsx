@@ -10,6 +10,8 @@ import { PinPage } from '../pin/PinPage';
 import { PinsPage } from '../pins/PinsPage';
 import { ProblemsPage } from '../problems/ProblemsPage';
 import { RemovedPinsPage } from '../removed/RemovedPinsPage';
+import { SitePage } from '../sites/SitePage';
+import { SitesPage } from '../sites/SitesPage';
 import { mayManage, mayPin, seesCluster } from '../state/cluster';
 import { text } from '../text';
 import { Empty, Page } from '../ui/layout';
@@ -44,6 +46,8 @@ export const Routes = () => (
     <Route path={links.activity()} component={ActivityPage} />
     <Route path={links.add()} component={mayPin.value ? AddPage : NoPage} />
     <Route path={links.users} component={mayManage.value ? UsersPage : NoPage} />
+    <Route path={links.sites} component={SitesPage} />
+    <Route path={`${links.sites}/:id`} component={SitePage} />
     <Route default component={NoPage} />
   </Router>
 );

@@ -16,7 +16,7 @@ import { useShortcuts } from './useShortcuts';
 
 export function Shell() {
   const { url } = useLocation();
-  const isDragging = useFileDrop();
+  const dropHint = useFileDrop();
   useShortcuts();
   useLayoutEffect(closeDialog, [url]);
   return (
@@ -31,7 +31,7 @@ export function Shell() {
         </PageBoundary>
         <ProblemAnnouncer />
       </main>
-      {isDragging && <div class="drop-cover">{text.add.dropNow}</div>}
+      {dropHint && <div class="drop-cover">{dropHint}</div>}
       <DialogHost />
       <Toast />
     </div>

@@ -33,6 +33,7 @@ public sealed class AddressFilterTests
         {
             var first = await RunAsync($"ipfs init --profile=server,autoconf-off; IPFS_MEMBER_NETWORK=172.18.0.5/16 '{script}'");
             Assert.False(new KuboConfiguration(first).HasUnsyncedBlocks);
+            Assert.True((bool)first["Gateway"]!["NoFetch"]! && (bool)first["Datastore"]!["HashOnRead"]!);
             Assert.Matches(@"^\d+MB$", (string?)first["Datastore"]!["StorageMax"]);
             AssertFilters(GetFilters(first), "172.18.0.1 172.18.255.255", "172.17.255.255 172.19.0.0 172.31.0.1 10.0.0.1 fd00::1");
 

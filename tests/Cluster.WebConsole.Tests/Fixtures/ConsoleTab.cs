@@ -84,6 +84,15 @@ public sealed class ConsoleTab : IAsyncDisposable
     public async Task ChooseFilesAsync(string button, params string[] paths) =>
         await (await Page.RunAndWaitForFileChooserAsync(() => PressAsync(button))).SetFilesAsync(paths);
 
+    /// <summary>Drags a file or a folder from the file manager, and drops it on the page.</summary>
+    public async Task DropAsync(string path)
+    {
+        var session = await Page.Context.NewCDPSessionAsync(Page);
+        var data = new { items = Array.Empty<object>(), files = new[] { path }, dragOperationsMask = 1 };
+        foreach (var type in (string[])["dragEnter", "dragOver", "drop"])
+            await session.SendAsync("Input.dispatchDragEvent", new() { ["type"] = type, ["x"] = 600, ["y"] = 500, ["data"] = data });
+    }
+
     public async Task SearchAsync(string text)
     {
         await TypeAsync("Search by CID, name or key=value", text);

@@ -23,7 +23,9 @@ const BINARY = { type: 'string', format: 'binary' };
 const SIGNED_UPLOAD = {
   tags: ['UploadService'],
   operationId: 'Upload',
-  description: 'Adds and pins files through a URL from CreateUploadUrl. It takes no credentials, and pages of any origin may call it.',
+  description:
+    'Adds and pins files through a URL from CreateUploadUrl. It takes no credentials, and pages of any origin may call it. ' +
+    'PUT works like POST.',
   security: [],
   parameters: [
     { name: 'secret', in: 'query', required: true, description: 'The signed part of the URL.', schema: SCALARS.string },

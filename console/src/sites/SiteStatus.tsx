@@ -1,0 +1,44 @@
+import type { Site, SiteVersion } from '../api/schema';
+import { text } from '../text';
+import { Notice, Status } from '../ui/Status';
+import { UserText } from '../ui/UserText';
+
+const words = text.sites.states;
+
+export const isWaiting = (version?: SiteVersion) => version?.state === 'SITE_VERSION_STATE_WAITING';
+export const hasFailed = (version?: SiteVersion) => version?.state === 'SITE_VERSION_STATE_FAILED';
+
+export function VersionStatus({ version }: { version: SiteVersion }) {
+  if (version.served) return <Status tone="good">{words.live}</Status>;
+  if (isWaiting(version)) return <Status tone="busy">{words.waiting}</Status>;
+  return hasFailed(version) ? <Status tone="bad">{words.failed}</Status> : <Status tone="neutral">{words.kept}</Status>;
+}
+
+export function SiteStatus({ site: { served, latest, conflicts } }: { site: Site }) {
+  if (conflicts.length > 0) return <Status tone="warning">{words.conflict}</Status>;
+  if (isWaiting(latest)) return <Status tone="busy">{words.publishing}</Status>;
+  if (hasFailed(latest)) return <Status tone={served ? 'warning' : 'bad'}>{served ? words.updateFailed : words.failed}</Status>;
+  return served ? <Status tone="good">{words.live}</Status> : <Status tone="neutral">{words.empty}</Status>;
+}
+
+/** Explains why readers do not get the newest version, or do not get this site under one of its names. */
+export function SiteNotices({ site: { served, latest, conflicts } }: { site: Site }) {
+  const tone = isWaiting(latest) ? 'busy' : hasFailed(latest) && 'bad';
+  return (
+    <>
+      {tone && (
+        <Notice tone={tone} role="status">
+          <p>
+            {tone === 'busy' ? text.sites.waiting : text.sites.failed} {served && text.sites.previousStays}
+          </p>
+          {latest?.reason && <UserText>{latest.reason}</UserText>}
+        </Notice>
+      )}
+      {conflicts.map((conflict) => (
+        <Notice key={conflict} tone="warning">
+          <UserText>{conflict}</UserText>
+        </Notice>
+      ))}
+    </>
+  );
+}

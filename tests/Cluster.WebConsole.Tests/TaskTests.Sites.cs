@@ -1,0 +1,59 @@
+namespace Cluster.WebConsole.Tests;
+
+public sealed partial class TaskTests
+{
+    [BrowserFact]
+    public async Task A_site_is_created_published_by_a_drop_rolled_back_and_removed()
+    {
+        using var files = new TemporaryFiles();
+        files.Create("first/index.html");
+        files.Create("first/img/logo.png");
+        files.Create("second/about.html");
+        await BeginAsync(InputDevice.Mouse, "/sites");
+        await Tab.PressAsync("New site");
+        await Tab.TypeAsync("Name", "docs");
+        await Tab.TypeAsync("Host names", "docs.example.org");
+        await Tab.ConfirmAsync("Save");
+        await Tab.SeeAsync("Drop a folder here to publish it");
+
+        await Tab.DropAsync($"{files.Root}/first");
+        await Tab.SeeAsync("(2 files, 200 B)");
+        await Tab.ConfirmAsync("Publish");
+        await Expect(FindRow("Live")).ToHaveCountAsync(1);
+        var first = await GetServedAsync();
+
+        await Tab.ChooseFilesAsync("Choose a folder", $"{files.Root}/second");
+        await Tab.SeeAsync("There is no index.html");
+        await Tab.ConfirmAsync("Publish");
+        await Expect(FindRow("Kept")).ToHaveCountAsync(1);
+        Assert.NotEqual(first, await GetServedAsync());
+
+        await Tab.PressAsync("Roll back to this", FindRow("Kept"));
+        await Expect(FindRow("Live")).ToContainTextAsync("rollback");
+        Assert.Equal(first, await GetServedAsync());
+        Assert.Equal(first, await files.AddWithCtlAsync(fixture, "first"));
+
+        // The message about the rollback would cover controls during the audit.
+        await Tab.Page.ReloadAsync();
+        await Expect(FindRow("Kept")).ToHaveCountAsync(2);
+        Assert.Empty(await Tab.AuditLooksAsync("site"));
+
+        await Tab.NavigateAsync("Sites");
+        await Tab.SeeAsync("New site");
+        Assert.Empty(await Tab.AuditLooksAsync("sites"));
+        await Tab.PressAsync("docs", FindRow("Live"));
+        await Expect(Tab.Fact("Host names")).ToHaveTextAsync("docs.example.org");
+
+        // The page may ask for the site once more before it is left.
+        Tab.ExpectedErrors.Add("status of 404");
+        await Tab.PressAsync("Remove");
+        await Tab.ConfirmAsync("Remove");
+        await Tab.SeeAsync("No sites yet.");
+        await Peer.WaitAsync("PinService/ListPins", null, page => page["pins"]!.AsArray().Count == 1);
+
+        ILocator FindRow(string state) => Tab.Page.Locator("tbody tr", new() { Has = Tab.Page.GetByText(state, new() { Exact = true }) });
+
+        async Task<string> GetServedAsync() =>
+            (string)(await Peer.CallAsync("SiteService/GetSite", new { name = "docs" }))["served"]!["cid"]!;
+    }
+}
