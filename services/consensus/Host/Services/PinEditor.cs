@@ -3,6 +3,7 @@ using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
+using Google.Protobuf.Collections;
 using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;
 using V1 = Cluster.Contracts.V1;
 
@@ -46,7 +47,7 @@ internal sealed class PinEditor(PinOperations operations)
     }
 
     /// <summary>If only one factor is edited, the other stays unless it contradicts the new value. Clearing one clears both.</summary>
-    private static ReplicationFactors CompleteFactors(ReplicationFactors edited, ReplicationFactors old, ICollection<Field> fields) =>
+    private static ReplicationFactors CompleteFactors(ReplicationFactors edited, ReplicationFactors old, RepeatedField<Field> fields) =>
         (fields.Contains(Field.ReplicationFactorMin), fields.Contains(Field.ReplicationFactorMax)) switch
         {
             (true, false) when edited.Minimum != 0 => (edited with { Maximum = 0 }).CompleteWith(old),
