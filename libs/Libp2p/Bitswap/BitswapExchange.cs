@@ -30,6 +30,9 @@ public sealed class BitswapExchange : IHostObserver, IAsyncDisposable
     // Counts arrivals of blocks. A block that arrives between the lookup and the want would otherwise be waited for.
     private long _arrivals;
 
+    // The timer runs only while something is wanted, so that it does not wake an idle process.
+    private bool _isTicking;
+
     private sealed class ServedPeer(BitswapOptions options)
     {
         public PeerLedger Wants { get; } = new(options);
@@ -54,7 +57,7 @@ public sealed class BitswapExchange : IHostObserver, IAsyncDisposable
         {
             if (connection.Identified.IsCompleted) OnIdentified(connection);
         }
-        _timer = host.Options.Time.CreateTimer(_ => Tick(), null, TickInterval, TickInterval);
+        _timer = host.Options.Time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The options it was made of.</summary>
@@ -132,6 +135,7 @@ public sealed class BitswapExchange : IHostObserver, IAsyncDisposable
         {
             var output = new WantOutput();
             want = _book.Add(cid, session, Now, output);
+            if (!_isTicking && !_stopping.IsCancellationRequested) _isTicking = _timer.Change(TickInterval, TickInterval);
             Send(output);
             lookAgain = _arrivals != seen;
         }
@@ -233,7 +237,12 @@ public sealed class BitswapExchange : IHostObserver, IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_book.Count == 0) return;
+            if (_book.Count == 0)
+            {
+                _isTicking = false;
+                _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                return;
+            }
             var output = new WantOutput();
             _book.Tick(Now, output);
             Send(output);

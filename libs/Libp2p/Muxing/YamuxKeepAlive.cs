@@ -109,7 +109,10 @@ internal sealed class YamuxKeepAlive(YamuxSession session)
             ? _options.ResponseTimeout - _time.GetElapsedTime(_alarmSince)
             : _options.KeepAliveInterval - _time.GetElapsedTime(Volatile.Read(ref _lastFrame));
         if (silence < next) next = silence;
-        if (next > MaxDelay) next = MaxDelay;
+        // The routine checks of all sessions fall on the same instants, so that they wake an idle process once.
+        var routine = MaxDelay - TimeSpan.FromTicks(_time.GetElapsedTime(0).Ticks % MaxDelay.Ticks);
+        if (routine < MaxDelay / 100) routine = MaxDelay;
+        if (next > routine) next = routine;
         return next < TimeSpan.FromMilliseconds(1) ? TimeSpan.FromMilliseconds(1) : next;
     }
 }

@@ -26,6 +26,9 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
     /// <summary>Concurrent dials of peers that others named; further ones are left out.</summary>
     private const int MaxExchangeDials = 64;
 
+    /// <summary>Well below the length of a peer's queue, which a long frame must not fill at once.</summary>
+    private const int MaxDeliveredTogether = 16;
+
     private readonly Libp2pHost _host;
     private readonly GossipsubOptions _options;
     private readonly GossipsubLog _log;
@@ -63,6 +66,9 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
             if (connection.Identified.IsCompleted) OnIdentified(connection);
         Track(HeartbeatAsync());
     }
+
+    /// <summary>The largest payload of a message, in bytes.</summary>
+    public int MaxDataLength => _options.MaxRpcSize - 1024;
 
     /// <summary>Peers gossiped with.</summary>
     public IReadOnlyList<PeerId> Peers
@@ -117,15 +123,25 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
     /// <summary>Signs and sends a message, and delivers it to local subscribers.</summary>
     /// <returns>The number of peers it was sent to; gossip may reach more.</returns>
     /// <exception cref="ArgumentException">The message exceeds the size of a frame.</exception>
-    public int Publish(string topic, ReadOnlyMemory<byte> data)
+    public int Publish(string topic, ReadOnlyMemory<byte> data) => PublishAll(topic, [data]);
+
+    /// <summary>Signs several messages and sends them together, which costs each receiver less than getting them one by one.</summary>
+    /// <returns>The number of peers that the last one was sent to.</returns>
+    /// <exception cref="ArgumentException">A message is longer than <see cref="MaxDataLength"/>. None is sent then.</exception>
+    public int PublishAll(string topic, IReadOnlyList<ReadOnlyMemory<byte>> data)
     {
-        if (data.Length > _options.MaxRpcSize - 1024) throw new ArgumentException($"A message has at most {_options.MaxRpcSize - 1024} bytes.", nameof(data));
-        var message = PubsubMessage.Create(_host.Options.Key, topic, data, Interlocked.Increment(ref _sequence));
-        _metrics.Counted("published");
+        if (data.Any(each => each.Length > MaxDataLength))
+            throw new ArgumentException($"A message has at most {MaxDataLength} bytes.", nameof(data));
+        var messages = data.Select(each => PubsubMessage.Create(_host.Options.Key, topic, each, Interlocked.Increment(ref _sequence)))
+            .ToArray();
         lock (_gate)
         {
-            var output = new GossipsubOutput();
-            var sent = _core.Publish(message, Now, output);
+            var (output, sent) = (new GossipsubOutput(), 0);
+            foreach (var message in messages)
+            {
+                _metrics.Counted("published");
+                sent = _core.Publish(message, Now, output);
+            }
             Apply(output);
             return sent;
         }
@@ -273,6 +289,7 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
                 else _metrics.Counted("duplicate");
             }
         }
+        List<(PubsubMessage Message, bool IsAccepted)> verified = [];
         foreach (var message in unseen)
         {
             // Signatures are verified outside of the lock: they cost more than all else.
@@ -284,14 +301,27 @@ public sealed class Gossipsub : IHostObserver, IAsyncDisposable
             }
             var accepted = Validate(message, author) == Validation.Accept;
             _metrics.Counted(accepted ? "delivered" : "refused");
-            lock (_gate)
-            {
-                var output = new GossipsubOutput();
-                if (accepted) _core.Deliver(message, peer, Now, output);
-                else _core.Refuse(message, Now);
-                Apply(output);
-            }
+            verified.Add((message, accepted));
+            if (verified.Count == MaxDeliveredTogether) Deliver(peer, verified);
         }
+        Deliver(peer, verified);
+    }
+
+    /// <summary>Delivers and relays messages together, so that those of one frame stay in one frame. Empties the list.</summary>
+    private void Deliver(PeerId from, List<(PubsubMessage Message, bool IsAccepted)> verified)
+    {
+        if (verified.Count == 0) return;
+        lock (_gate)
+        {
+            var output = new GossipsubOutput();
+            foreach (var (message, isAccepted) in verified)
+            {
+                if (isAccepted) _core.Deliver(message, from, Now, output);
+                else _core.Refuse(message, Now);
+            }
+            Apply(output);
+        }
+        verified.Clear();
     }
 
     private Validation Validate(PubsubMessage message, PeerId author)

@@ -13,6 +13,7 @@ public sealed partial class GossipsubCore
         {
             MaintainMesh(topic, members, now, output);
             Gossip(topic, members.Contains, output);
+            OfferToRecipients(topic, output);
         }
         MaintainFanouts(now, output);
         _history.Shift();
@@ -21,6 +22,7 @@ public sealed partial class GossipsubCore
     private static void Refresh(GossipsubPeer peer)
     {
         peer.IHaves = peer.AskedFor = peer.IDontWants = 0;
+        peer.Heartbeats++;
         foreach (var (id, heartbeats) in peer.DontWantMessages.ToArray())
         {
             if (heartbeats <= 1) peer.DontWantMessages.Remove(id);
@@ -70,14 +72,18 @@ public sealed partial class GossipsubCore
     /// <summary>Offers the last messages of a topic to some of the peers that do not get them anyway.</summary>
     private void Gossip(string topic, Func<PeerId, bool> receives, GossipsubOutput output)
     {
-        var ids = _history.GossipIds(topic);
-        if (ids.Count == 0) return;
+        var recent = _history.GetGossiped(topic);
+        if (recent.Count == 0) return;
         var others = MeshPeersOf(topic).Where(peer => !receives(peer)).ToArray();
         foreach (var peer in Choose(others, Math.Max(_options.DegreeLazy, (int)(_options.GossipFactor * others.Length))))
-        {
-            var offered = ids.ToArray();
-            _random.Shuffle(offered);
-            output.To(peer).IHave.Add(new IHave(topic, offered.Length <= _options.MaxIHaveLength ? offered : offered[.._options.MaxIHaveLength]));
-        }
+            Offer(peer, topic, recent.Where(entry => !HasReachedDirectly(entry.Message, peer)), output);
+    }
+
+    private void Offer(PeerId peer, string topic, IEnumerable<(MessageId Id, PubsubMessage Message)> messages, GossipsubOutput output)
+    {
+        var offered = messages.Select(static entry => entry.Id).ToArray();
+        if (offered.Length == 0) return;
+        _random.Shuffle(offered);
+        output.To(peer).IHave.Add(new IHave(topic, offered.Length <= _options.MaxIHaveLength ? offered : offered[.._options.MaxIHaveLength]));
     }
 }

@@ -142,13 +142,21 @@ public sealed partial class GossipsubCore
 
     private int Route(PubsubMessage message, MessageId id, PeerId from, DateTimeOffset now, GossipsubOutput output)
     {
+        var targets = from == _self ? FindDirectTargets(message) : null;
+        if (targets is not null) message.Recipients = Recipients.FromPeers(targets);
+        else if (_options.MaxDirectPeers == 0) message.Recipients = null;
+
+        targets ??= Targets(message.Topic, from == _self, now);
+        if (from != _self && message.Recipients is { } recipients) SpareRecipients(targets, message, recipients);
         _history.Add(id, message);
         var sent = 0;
-        foreach (var target in Targets(message.Topic, from == _self, now))
+        foreach (var target in targets)
         {
             if (target == from || message.From.Span.SequenceEqual(target.Bytes)) continue;
             if (!_peers.TryGetValue(target, out var peer) || peer.DontWantMessages.ContainsKey(id)) continue;
-            output.Send(target, message);
+            // A peer that the author has not reached gets no list. Its neighbours may not be listed either.
+            if (message.Recipients?.Contains(target) == true) output.SendWithRecipients(target, message);
+            else output.Send(target, message);
             sent++;
         }
         return sent;

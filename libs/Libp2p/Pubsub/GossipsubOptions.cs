@@ -60,6 +60,12 @@ public sealed record GossipsubOptions
     /// <summary>Send own messages to all peers of the topic instead of the mesh.</summary>
     public bool FloodPublish { get; init; }
 
+    /// <summary>
+    /// Up to this many subscribers, own messages are sent to all of them together with a list of these recipients, and receivers with this
+    /// option relay them to one listed peer instead of their whole mesh. Other implementations skip the list. 0 turns this off.
+    /// </summary>
+    public int MaxDirectPeers { get; init; }
+
     /// <summary>Minimum size in bytes of messages for which IDONTWANT is sent.</summary>
     public int IDontWantThreshold { get; init; } = 1024;
 

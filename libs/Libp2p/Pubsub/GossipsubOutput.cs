@@ -3,7 +3,10 @@ namespace Libp2p.Pubsub;
 /// <summary>Actions that the core requests after an input.</summary>
 public sealed class GossipsubOutput
 {
+    private const int MaxSharedFrameBytes = 32 << 10;
+
     private readonly Dictionary<PeerId, PubsubRpc> _control = [];
+    private Dictionary<PeerId, PubsubRpc>? _direct;
 
     /// <summary>Frames to send, in order.</summary>
     public List<(PeerId Peer, PubsubRpc Rpc)> Frames { get; } = [];
@@ -32,6 +35,19 @@ public sealed class GossipsubOutput
         var rpc = new PubsubRpc();
         rpc.Publish.Add(message);
         Frames.Add((peer, rpc));
+    }
+
+    /// <summary>Sends a message with the list of its recipients. Messages with the same list share a frame.</summary>
+    internal void SendWithRecipients(PeerId peer, PubsubMessage message)
+    {
+        _direct ??= [];
+        if (!_direct.TryGetValue(peer, out var rpc) || !message.Recipients!.HasSamePeers(rpc.Recipients)
+            || rpc.Publish.Sum(static each => each.Encoded.Length) + message.Encoded.Length > MaxSharedFrameBytes)
+        {
+            Frames.Add((peer, _direct[peer] = rpc = new PubsubRpc { Recipients = message.Recipients }));
+        }
+
+        rpc.Publish.Add(message);
     }
 
     /// <summary>Sends messages in as few frames as their size permits, because each frame takes a place in the queue to the peer.</summary>

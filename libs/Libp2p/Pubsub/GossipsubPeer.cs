@@ -15,6 +15,9 @@ internal sealed class GossipsubPeer(PeerId id, PubsubFeatures features, bool out
     /// <summary>Messages for which the peer sent IDONTWANT, with the remaining heartbeats.</summary>
     public Dictionary<MessageId, int> DontWantMessages { get; } = [];
 
+    /// <summary>The number of heartbeats since the stream to the peer was opened.</summary>
+    public long Heartbeats { get; set; }
+
     // Counters between heartbeats, against floods of control messages.
     public int IHaves { get; set; }
 

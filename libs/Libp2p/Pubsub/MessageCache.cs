@@ -21,9 +21,12 @@ internal sealed class MessageCache(int length, int gossip)
         return (entry.Message, asked);
     }
 
-    /// <summary>Ids of a topic from the windows that are gossiped about.</summary>
-    public List<MessageId> GossipIds(string topic) =>
-        [.. _windows.Take(gossip).SelectMany(window => window).Where(entry => entry.Topic == topic).Select(entry => entry.Id)];
+    /// <summary>Returns the messages of a topic from the windows that are gossiped about.</summary>
+    public List<(MessageId Id, PubsubMessage Message)> GetGossiped(string topic) =>
+    [
+        .. _windows.Take(gossip).SelectMany(window => window).Where(entry => entry.Topic == topic)
+            .Select(entry => (entry.Id, _messages[entry.Id].Message)),
+    ];
 
     /// <summary>A heartbeat has passed.</summary>
     public void Shift()

@@ -37,6 +37,9 @@ public sealed class PubsubMessage
     /// <summary>The message's protobuf as received or made.</summary>
     public ReadOnlyMemory<byte> Encoded => _encoded;
 
+    /// <summary>The peers to which the author has sent the message directly, if its frame has listed them.</summary>
+    internal Recipients? Recipients { get; set; }
+
     /// <summary>Makes and signs a message.</summary>
     public static PubsubMessage Create(PrivateKey author, string topic, ReadOnlyMemory<byte> data, ulong sequenceNumber)
     {

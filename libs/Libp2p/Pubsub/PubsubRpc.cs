@@ -45,6 +45,9 @@ public sealed class PubsubRpc
     /// <summary>Whether nothing is in it.</summary>
     public bool IsEmpty => Subscriptions.Count == 0 && Publish.Count == 0 && !HasControl;
 
+    /// <summary>The peers to which the author has sent the messages of this frame directly.</summary>
+    internal Recipients? Recipients { get; set; }
+
     private bool HasControl => IHave.Count + IWant.Count + Graft.Count + Prune.Count + IDontWant.Count > 0;
 
     /// <summary>The protobuf, without its length.</summary>
@@ -63,6 +66,7 @@ public sealed class PubsubRpc
         }
         foreach (var message in Publish) writer.Bytes(2, message.Encoded.Span);
         if (HasControl) writer.Bytes(3, EncodeControl());
+        if (Recipients is not null) writer.Bytes(Recipients.FieldNumber, Recipients.ToBytes());
         return output.WrittenSpan.ToArray();
     }
 
@@ -86,12 +90,16 @@ public sealed class PubsubRpc
                 case 3:
                     good = rpc.ParseControl(reader.Bytes());
                     break;
+                case Recipients.FieldNumber when reader.Wire == WireType.Bytes:
+                    rpc.Recipients = Recipients.Parse(reader.Bytes());
+                    break;
                 default:
                     reader.Skip();
                     break;
             }
             good &= rpc.Subscriptions.Count <= MaxEntries && rpc.Publish.Count <= MaxEntries;
         }
+        foreach (var message in rpc.Publish) message.Recipients = rpc.Recipients;
         if (good && !reader.Malformed) return true;
         rpc = null;
         return false;

@@ -21,9 +21,13 @@ public sealed class InformerLoop(IInformer informer, PeerId peer, PeerMonitor hu
 
     private readonly Channel<TaskCompletionSource> _asked = Channel.CreateBounded<TaskCompletionSource>(64);
     private IReadOnlyList<InformerMetric> _last = [];
+    private long _ranAt = time.GetTimestamp();
 
     /// <summary>The informer's name.</summary>
     public string Name => informer.Name;
+
+    /// <summary>The loop with which this one keeps in step, so that their metrics reach the other peers in one frame.</summary>
+    public InformerLoop? Leader { get; init; }
 
     /// <summary>Runs the informer now; returns when it has run.</summary>
     public async Task RunNowAsync(CancellationToken cancellationToken)
@@ -42,7 +46,7 @@ public sealed class InformerLoop(IInformer informer, PeerId peer, PeerMonitor hu
         List<TaskCompletionSource> waiting = [];
         while (true)
         {
-            var pause = await RunOnceAsync(cancellationToken);
+            var pause = Align(await RunOnceAsync(cancellationToken));
             waiting.ForEach(asked => asked.TrySetResult());
             waiting.Clear();
             using var deadline = new Deadline(pause < MaxDelay ? pause : MaxDelay, time, cancellationToken);
@@ -57,6 +61,18 @@ public sealed class InformerLoop(IInformer informer, PeerId peer, PeerMonitor hu
             while (_asked.Reader.TryRead(out var asked))
                 waiting.Add(asked);
         }
+    }
+
+    /// <summary>Shortens a pause so that it ends a whole number of such pauses after the leader's last run.</summary>
+    private TimeSpan Align(TimeSpan pause)
+    {
+        Volatile.Write(ref _ranAt, time.GetTimestamp());
+        if (Leader is null || pause <= TimeSpan.Zero)
+            return pause;
+        var rest = pause - TimeSpan.FromTicks(time.GetElapsedTime(Volatile.Read(ref Leader._ranAt)).Ticks % pause.Ticks);
+
+        // A run that came a moment before the leader's is in step already.
+        return rest < pause / 100 ? pause : rest;
     }
 
     private async Task<TimeSpan> RunOnceAsync(CancellationToken cancellationToken)

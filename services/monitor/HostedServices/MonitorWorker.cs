@@ -42,7 +42,7 @@ public sealed class MonitorWorker : BackgroundService
         {
             IsFull = () => _isFull,
         });
-        _informers = [.. Configured(settings, questions, meter).Select(Loop)];
+        _informers = [.. Configured(settings, questions, meter).Select(informer => Loop(informer, _ping))];
         daemon.IpfsAvailable += () =>
         {
             foreach (var informer in _informers.Prepend(_ping))
@@ -98,8 +98,11 @@ public sealed class MonitorWorker : BackgroundService
             _ping.RequestRun();
     }
 
-    private InformerLoop Loop(IInformer informer) =>
-        new(informer, _settings.Peer, _hub, _time, failure => MonitorLog.InformerFailed(_logger, informer.Name, failure));
+    private InformerLoop Loop(IInformer informer, InformerLoop? leader = null) =>
+        new(informer, _settings.Peer, _hub, _time, failure => MonitorLog.InformerFailed(_logger, informer.Name, failure))
+        {
+            Leader = leader,
+        };
 
     private async Task PingAsync(CancellationToken cancellationToken)
     {

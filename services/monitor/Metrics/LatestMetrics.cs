@@ -39,7 +39,7 @@ public sealed class LatestMetrics
     public LatestMetricsChange? Expire(GoTime now)
     {
         List<Metric>? expired = null;
-        while (_deadlines.TryPeek(out var key, out var deadline) && deadline < now.UnixNanoseconds)
+        while (_deadlines.TryPeek(out var key, out var deadline) && (deadline < now.UnixNanoseconds || IsRenewed(key, deadline)))
         {
             _deadlines.Dequeue();
             if (_queued.GetValueOrDefault(key, long.MinValue) == deadline)
@@ -67,6 +67,10 @@ public sealed class LatestMetrics
             _latest.Remove((metric.Peer, metric.Name));
         return gone.Count == 0 ? null : new LatestMetricsChange([], gone);
     }
+
+    /// <summary>Such a deadline is replaced before it is due, so that the monitor does not wake up for each peer that is well.</summary>
+    private bool IsRenewed((PeerId Peer, string Name) key, long deadline) =>
+        _latest.TryGetValue(key, out var metric) && metric.Expire > deadline;
 
     private void Queue((PeerId Peer, string Name) key, long deadline)
     {

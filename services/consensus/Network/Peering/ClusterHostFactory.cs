@@ -36,6 +36,9 @@ internal static class ClusterHostFactory
                     HighWater = marks.HighWater,
                     Grace = marks.GracePeriod.ToTimeSpan(),
                 },
+
+                // The round trip only tunes windows. At the usual 30 seconds, its pings would be as many as all other frames of idle peers.
+                Yamux = new YamuxOptions { RoundTripInterval = TimeSpan.FromMinutes(5) },
                 Transports = settings.Transports,
                 Relay = true,
                 PortMapping = true,

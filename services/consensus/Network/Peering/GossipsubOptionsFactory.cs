@@ -9,6 +9,9 @@ internal static class GossipsubOptionsFactory
     /// <summary>Bytes of the author that take part in a message's name.</summary>
     private const int AuthorBytes = 16;
 
+    /// <summary>The list of so many recipients is as long as the metrics that it accompanies.</summary>
+    private const int MaxDirectPeers = 256;
+
     /// <summary>Fixed in v1.1.6, whatever the configuration says.</summary>
     private static readonly TimeSpan SeenFor = TimeSpan.FromMinutes(30);
 
@@ -29,6 +32,7 @@ internal static class GossipsubOptionsFactory
             MaxIHaveLength = 10_000,
             SeenTtl = SeenFor,
             FloodPublish = pubsub.FloodPublish,
+            MaxDirectPeers = MaxDirectPeers,
             PeerExchange = !cluster.FollowerMode,
             MessageIdOf = MessageId.ShortAuthor(AuthorBytes),
         };

@@ -81,6 +81,7 @@ public sealed class MetricGossip : IAsyncDisposable
     public void Publish(IEnumerable<Metric> metrics)
     {
         ArgumentNullException.ThrowIfNull(metrics);
+        var messages = new List<ReadOnlyMemory<byte>>();
         foreach (var metric in metrics)
         {
             if (metric.IsDiscarded(Now))
@@ -92,12 +93,14 @@ public sealed class MetricGossip : IAsyncDisposable
             PeeringLog.PublishingMetric(_logger, metric.Peer, metric.Name, metric.Value);
 
             // Kept when it could be sent: what is too large for a message once is so every time.
-            if (TrySend(metric) && metric.Peer == _network.Host.Id)
+            if (TryEncode(metric, messages) && metric.Peer == _network.Host.Id)
             {
                 lock (_lock)
                     _own[metric.Name] = metric;
             }
         }
+
+        _network.Gossip.PublishAll(PubsubTopics.Metrics, messages);
     }
 
     /// <summary>Sends again what still holds of this peer's metrics.</summary>
@@ -106,8 +109,10 @@ public sealed class MetricGossip : IAsyncDisposable
         Metric[] own;
         lock (_lock)
             own = [.. _own.Values.Where(m => !m.IsDiscarded(Now))];
+        var messages = new List<ReadOnlyMemory<byte>>();
         foreach (var metric in own)
-            TrySend(metric);
+            TryEncode(metric, messages);
+        _network.Gossip.PublishAll(PubsubTopics.Metrics, messages);
     }
 
     /// <summary>Adds a ping for a connected peer, valid for a limited time and on this peer only, unless the peer has published one.</summary>
@@ -169,20 +174,18 @@ public sealed class MetricGossip : IAsyncDisposable
             _newcomers.Set();
     }
 
-    private bool TrySend(Metric metric)
+    private bool TryEncode(Metric metric, List<ReadOnlyMemory<byte>> messages)
     {
         var data = new ArrayBufferWriter<byte>(256);
         MetricCodec.Write(new MsgpackWriter(data), metric with { ReceivedAt = 0 });
-        try
+        if (data.WrittenCount > _network.Gossip.MaxDataLength)
         {
-            _network.Gossip.Publish(PubsubTopics.Metrics, data.WrittenMemory);
-            return true;
-        }
-        catch (ArgumentException e)
-        {
-            PeeringLog.MetricTooLarge(_logger, metric.Name, e.Message);
+            PeeringLog.MetricTooLarge(_logger, metric.Name, $"a message has at most {_network.Gossip.MaxDataLength} bytes");
             return false;
         }
+
+        messages.Add(data.WrittenMemory);
+        return true;
     }
 
     private async Task SendToNewPeersAsync()

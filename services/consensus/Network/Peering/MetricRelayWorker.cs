@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
+using Cluster.Model;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -14,6 +15,12 @@ namespace Cluster.Consensus.Peering;
 public sealed class MetricRelayWorker(CallInvoker monitor, MetricGossip gossip, TimeProvider clock, ILoggerFactory loggers) : BackgroundService
 {
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(5);
+
+    /// <summary>The informers run at the same moment, but some of them have to ask another service first.</summary>
+    private static readonly TimeSpan MaxOwnDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>With this delay, the number of calls to the monitor does not grow with the number of idle peers.</summary>
+    private static readonly TimeSpan MaxRelayDelay = TimeSpan.FromSeconds(4);
 
     private readonly V1.Monitor.MonitorClient _client = new(monitor);
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
@@ -37,24 +44,80 @@ public sealed class MetricRelayWorker(CallInvoker monitor, MetricGossip gossip, 
         await first;
     }
 
-    private async Task SendOwnAsync(IAsyncStreamReader<V1.MetricBatch> own, Action alive, CancellationToken cancellationToken)
+    private Task SendOwnAsync(IAsyncStreamReader<V1.MetricBatch> own, Action alive, CancellationToken cancellationToken)
     {
-        while (await own.MoveNext(cancellationToken))
+        return ForwardAsync(ReadAsync, PublishAsync, MaxOwnDelay, cancellationToken);
+
+        async Task<IReadOnlyList<Metric>?> ReadAsync(CancellationToken ended)
         {
+            if (!await own.MoveNext(ended))
+                return null;
             alive();
-            gossip.Publish(own.Current.Metrics.Select(MetricMapper.ToModel).Where(metric => !IsWithheld(metric.Name)));
+            return [.. own.Current.Metrics.Select(MetricMapper.ToModel)];
+        }
+
+        Task PublishAsync(IReadOnlyList<Metric> metrics)
+        {
+            gossip.Publish(metrics.Where(metric => !IsWithheld(metric.Name)));
+            return Task.CompletedTask;
         }
     }
 
     private async Task RelayAsync(Action alive, CancellationToken cancellationToken)
     {
         using var reader = gossip.Read();
-        await foreach (var metrics in reader.Batches.ReadAllAsync(cancellationToken))
+        await ForwardAsync(ReadAsync, PublishAsync, MaxRelayDelay, cancellationToken);
+
+        async Task<IReadOnlyList<Metric>?> ReadAsync(CancellationToken ended) =>
+            await reader.Batches.WaitToReadAsync(ended) ? await reader.Batches.ReadAsync(ended) : null;
+
+        async Task PublishAsync(IReadOnlyList<Metric> metrics)
         {
             var request = new V1.PublishRequest();
             request.Metrics.Add(metrics.Select(MetricMapper.ToMessage));
             await _client.PublishAsync(request, deadline: DateTime.UtcNow + CallLimit, cancellationToken: cancellationToken);
             alive();
+        }
+    }
+
+    /// <summary>Passes metrics through a <see cref="RenewalBuffer"/> until their source returns null.</summary>
+    private async Task ForwardAsync(
+        Func<CancellationToken, Task<IReadOnlyList<Metric>?>> readAsync,
+        Func<IReadOnlyList<Metric>, Task> sendAsync,
+        TimeSpan maxDelay,
+        CancellationToken cancellationToken)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var (buffer, reading) = (new RenewalBuffer(maxDelay), readAsync(ending.Token));
+        try
+        {
+            while (true)
+            {
+                if (buffer.GetDelay(GoTime.Now(clock)) is { } delay && !await ArrivesWithinAsync(delay))
+                {
+                    await sendAsync(buffer.Take(GoTime.Now(clock)));
+                    continue;
+                }
+
+                if (await reading is not { } metrics)
+                    return;
+                buffer.Add(metrics, GoTime.Now(clock));
+                reading = readAsync(ending.Token);
+            }
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task<bool> ArrivesWithinAsync(TimeSpan delay)
+        {
+            if (delay == TimeSpan.Zero)
+                return false;
+            await ((Task)reading).WaitAsync(delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            return reading.IsCompleted;
         }
     }
 }

@@ -1,0 +1,68 @@
+namespace Libp2p.Pubsub;
+
+/// <content>
+/// Direct publishing, for networks in which most peers are connected to each other. There a mesh delivers every message once for each of
+/// its members. Instead, the author sends it to all subscribers and lists them, and a receiver relays it only to those that are not listed.
+/// A link can fail unnoticed, so each receiver also relays it to the next peer in the order of the IDs, and offers it to a few others.
+/// </content>
+public sealed partial class GossipsubCore
+{
+    /// <summary>With fewer subscribers, each peer relays a message once in any case.</summary>
+    private const int MinDirectPeers = 3;
+
+    /// <summary>A larger message goes through the mesh, which spreads the cost of sending it.</summary>
+    private const int MaxDirectBytes = 16 << 10;
+
+    /// <summary>The number of peers per heartbeat that are offered the messages which they should have received directly.</summary>
+    private const int CheckedPeers = 2;
+
+    private static bool HasReachedDirectly(PubsubMessage message, PeerId peer) =>
+        message.Recipients is { } recipients && (recipients.Contains(peer) || message.From.Span.SequenceEqual(peer.Bytes));
+
+    /// <summary>Returns all subscribers if an own message is to be sent to them directly, and otherwise null.</summary>
+    private HashSet<PeerId>? FindDirectTargets(PubsubMessage message)
+    {
+        if (_options.MaxDirectPeers == 0 || message.Encoded.Length > MaxDirectBytes || !_mesh.ContainsKey(message.Topic))
+            return null;
+        var subscribers = PeersOf(message.Topic).ToHashSet();
+        return subscribers.Count >= MinDirectPeers && subscribers.Count <= _options.MaxDirectPeers ? subscribers : null;
+    }
+
+    /// <summary>Takes the listed recipients of a message out of the targets of its relay, and adds the next peer in the ring.</summary>
+    private void SpareRecipients(HashSet<PeerId> targets, PubsubMessage message, Recipients recipients)
+    {
+        targets.RemoveWhere(recipients.Contains);
+        if (FindSuccessor(message) is { } successor)
+            targets.Add(successor);
+    }
+
+    /// <summary>Returns the subscriber with the next higher ID, or else that with the lowest. The author is skipped.</summary>
+    private PeerId? FindSuccessor(PubsubMessage message)
+    {
+        PeerId? next = null, lowest = null;
+        foreach (var peer in PeersOf(message.Topic))
+        {
+            if (message.From.Span.SequenceEqual(peer.Bytes))
+                continue;
+            if (lowest is null || peer.CompareTo(lowest.Value) < 0)
+                lowest = peer;
+            if (peer.CompareTo(_self) > 0 && (next is null || peer.CompareTo(next.Value) < 0))
+                next = peer;
+        }
+
+        return next ?? lowest;
+    }
+
+    /// <summary>Offers a few peers the recent messages that list them as recipients.</summary>
+    private void OfferToRecipients(string topic, GossipsubOutput output)
+    {
+        var direct = _history.GetGossiped(topic).FindAll(static entry => entry.Message.Recipients is not null);
+        if (direct.Count == 0)
+            return;
+
+        // A peer that has just restarted has forgotten what it received, and would get old messages after newer ones.
+        var settled = MeshPeersOf(topic).Where(peer => _peers[peer].Heartbeats > _options.HistoryGossip);
+        foreach (var peer in Choose(settled, CheckedPeers))
+            Offer(peer, topic, direct.Where(entry => entry.Message.Recipients!.Contains(peer)), output);
+    }
+}
