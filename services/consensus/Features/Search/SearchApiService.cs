@@ -95,7 +95,7 @@ public sealed class SearchApiService(
     private async Task<Dictionary<Cid, V1.PinCount>> CountAsync(Cid[] cids, CancellationToken cancellationToken)
     {
         var counts = new Dictionary<Cid, V1.PinCount>();
-        await _census.TakeAsync(new CensusQuery { Cids = cids, Measure = true }, pin =>
+        await _census.TakeAsync(new CensusQuery { Cids = cids, Measure = true, StartsWithHolders = true }, pin =>
         {
             var counted = mapper.ToMessage(pin);
             counted.Name = "";

@@ -9,6 +9,12 @@ public sealed record CensusQuery
     /// <summary>Only these pins, at most 256; null for all. Their good copies come with size and time of the last check.</summary>
     public IReadOnlyList<Cid>? Cids { get; init; }
 
+    /// <summary>
+    /// Whether only the peers that <see cref="Cids"/> are allocated to are asked at first. If all their copies are good, the census ends
+    /// there, and so misses copies that other peers retain. Otherwise it asks all peers.
+    /// </summary>
+    public bool StartsWithHolders { get; init; }
+
     /// <summary>Only pins after this CID.</summary>
     public Cid After { get; init; }
 

@@ -5,6 +5,7 @@ using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
+using Ipld;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -34,7 +35,6 @@ public sealed class CopyCensus(
         if (cids is [])
             return new CopyCounter([]).Summarize();
         var members = await consensus.PeersAsync(cancellationToken);
-        var quorum = await knownMembers.GetQuorumAsync(cancellationToken);
         using var before = consensus.State.CreateSnapshot();
         var request = new V1.ReportCopiesRequest
         {
@@ -44,12 +44,15 @@ public sealed class CopyCensus(
             Measure = query.Measure,
             Position = cids is null ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty,
         };
-        var reports = CreateReports(members.Union(before.GetAllocatedPeers()).Union(query.Leaving), members, query);
-        foreach (var report in reports.Where(report => query.Silent.Contains(report.Peer)))
-            report.Fail(PeerPresence.Unreachable, "it does not respond");
-        var asked = Array.FindAll(reports, report => !query.Silent.Contains(report.Peer));
-        await using var streams = new ReportStreams(_source, asked, request, SendsPings, cancellationToken);
-        await Task.WhenAll(asked.Select(report => OpenAsync(streams, report, cancellationToken)));
+        await using var streams = new ReportStreams(_source, request, SendsPings, cancellationToken);
+        var reports = CreateReports(members, members, query);
+        if (query.StartsWithHolders && cids is not null && await TryAskHoldersAsync(cids, reports, AskAsync) is { } pins)
+            return await new CensusWalk(new CopyCounter(reports), streams, query, Standing.Minority, visit).CountAsync(pins);
+
+        var quorum = await knownMembers.GetQuorumAsync(cancellationToken);
+        var others = CreateReports(before.GetAllocatedPeers().Union(query.Leaving).Except(members), members, query);
+        reports = [.. reports.Concat(others).OrderBy(static report => report.Peer)];
+        await AskAsync(reports);
 
         using var after = consensus.State.CreateSnapshot();
         var newcomers = CreateReports(after.GetAllocatedPeers().Except(reports.Select(report => report.Peer)), members, query);
@@ -65,6 +68,35 @@ public sealed class CopyCensus(
         return cids is null
             ? await walk.CountAllAsync(before, after, cancellationToken)
             : await walk.CountAsync(cids.Select(after.Find).OfType<Pin>());
+
+        Task AskAsync(IEnumerable<PeerReport> peers) => Task.WhenAll(
+            peers.Where(static report => report.Presence == PeerPresence.Unspecified)
+                .Select(report => OpenAsync(streams, report, query, cancellationToken)));
+    }
+
+    /// <summary>Asks the members that pins are allocated to. Returns the pins if all their copies are good, and otherwise null.</summary>
+    private async Task<Pin[]?> TryAskHoldersAsync(Cid[] cids, PeerReport[] members, Func<IEnumerable<PeerReport>, Task> askAsync)
+    {
+        var pins = FindPins();
+        await askAsync(members.Where(report => Array.Exists(pins, pin => !pin.IsRemoteFor(report.Peer))));
+
+        // A pin may have been added or moved in the meantime.
+        pins = FindPins();
+        if (!Array.TrueForAll(pins, HasAllCopies))
+            return null;
+        foreach (var report in members.Where(static report => report.Presence == PeerPresence.Unspecified))
+            report.Fail(PeerPresence.Lagging, "it was not asked");
+        return pins;
+
+        Pin[] FindPins() => [.. cids.Select(consensus.State.Find).OfType<Pin>().Where(static pin => pin.Type != PinType.Meta)];
+
+        // A retained copy matters to a pin that has fewer allocations than it needs, or one on a peer that is no member.
+        bool HasAllCopies(Pin pin)
+        {
+            var holders = Array.FindAll(members, report => !pin.IsRemoteFor(report.Peer));
+            var needed = pin.IsOnAllPeers ? 1 : Math.Max(pin.Options.Replication.Minimum, pin.Allocations?.Count ?? 0);
+            return holders.Length >= Math.Max(1, needed) && Array.TrueForAll(holders, report => report.ListsGoodCopy(pin));
+        }
     }
 
     private bool SendsPings(PeerId peer) => metrics.Latest("ping").Any(ping => ping.Peer == peer);
@@ -84,8 +116,14 @@ public sealed class CopyCensus(
         return (silent.Max(peer => lastSeen.GetValueOrDefault(peer, _startedAt)) + SilenceMargin).ToUnixTimeSeconds();
     }
 
-    private async Task OpenAsync(ReportStreams streams, PeerReport report, CancellationToken cancellationToken)
+    private async Task OpenAsync(ReportStreams streams, PeerReport report, CensusQuery query, CancellationToken cancellationToken)
     {
+        if (query.Silent.Contains(report.Peer))
+        {
+            report.Fail(PeerPresence.Unreachable, "it does not respond");
+            return;
+        }
+
         if (await streams.ReadAsync(report) is not { Header: { Presence: PeerPresence.Present, Position: { IsEmpty: false } position } })
             return;
 
@@ -98,10 +136,13 @@ public sealed class CopyCensus(
 
     private PeerReport[] CreateReports(IEnumerable<PeerId> peers, IReadOnlyList<PeerId> members, CensusQuery query)
     {
+        PeerId[] sorted = [.. peers.Order()];
+        if (sorted.Length == 0)
+            return [];
         var latest = PeerMetrics.Create(options.AllocateBy.SelectMany(metrics.Latest), options.AllocateBy, GoTime.Now(timeProvider));
         return
         [
-            .. peers.Order().Select(peer => new PeerReport(peer)
+            .. sorted.Select(peer => new PeerReport(peer)
             {
                 IsMember = members.Contains(peer),
                 IsLeaving = query.Leaving.Contains(peer),

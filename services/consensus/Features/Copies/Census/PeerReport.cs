@@ -1,3 +1,4 @@
+using Cluster.Model;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
@@ -73,6 +74,10 @@ public sealed class PeerReport(PeerId peer)
 
     /// <summary>Ends the report: no further copy of the peer counts.</summary>
     public void Fail(PeerPresence presence, string error) => (Presence, Error, _page, _isComplete) = (presence, error, [], true);
+
+    /// <summary>Returns whether the present page lists a copy that is good for a pin. The cursor does not move.</summary>
+    public bool ListsGoodCopy(Pin pin) => Array.Exists(_page, copy => copy.State is CopyState.Good or CopyState.Retained
+        && (!copy.Direct || pin.MaxDepth == 0) && copy.Cid.Span.SequenceEqual(pin.Cid.Bytes));
 
     /// <summary>Moves forward to a CID. Returns false if only the next page can tell whether the report has it.</summary>
     public bool TrySeek(ReadOnlySpan<byte> cid)

@@ -6,17 +6,17 @@ namespace Cluster.Consensus.Census;
 
 /// <summary>The open streams of one census. Different reports may be read at the same time.</summary>
 internal sealed class ReportStreams(
-    ICopyReportSource source, IEnumerable<PeerReport> reports, V1.ReportCopiesRequest request, Func<PeerId, bool> sendsPings,
-    CancellationToken cancellationToken) : IAsyncDisposable
+    ICopyReportSource source, V1.ReportCopiesRequest request, Func<PeerId, bool> sendsPings, CancellationToken cancellationToken)
+    : IAsyncDisposable
 {
-    private readonly Dictionary<PeerReport, IAsyncEnumerator<V1.ReportCopiesResponse>> _streams = reports.ToDictionary(
-        report => report, report => source.ReadAsync(report.Peer, request, cancellationToken).GetAsyncEnumerator(cancellationToken));
+    private readonly Lock _lock = new();
+    private readonly Dictionary<PeerReport, IAsyncEnumerator<V1.ReportCopiesResponse>> _streams = [];
 
     /// <summary>Gives a report its next page, or ends it with the error of its peer.</summary>
     /// <returns>The page; null after an error.</returns>
     public async Task<V1.ReportCopiesResponse?> ReadAsync(PeerReport report)
     {
-        var stream = _streams[report];
+        var stream = GetStream(report);
         try
         {
             if (await stream.MoveNextAsync())
@@ -36,6 +36,16 @@ internal sealed class ReportStreams(
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_streams.Values.Select(stream => stream.DisposeAsync().AsTask()));
+
+    private IAsyncEnumerator<V1.ReportCopiesResponse> GetStream(PeerReport report)
+    {
+        lock (_lock)
+        {
+            if (!_streams.TryGetValue(report, out var stream))
+                _streams[report] = stream = source.ReadAsync(report.Peer, request, cancellationToken).GetAsyncEnumerator(cancellationToken);
+            return stream;
+        }
+    }
 
     /// <summary>A peer that is busy or slow has not lost anything, so its copies are unknown and not absent as long as it pings.</summary>
     private PeerPresence GetPresence(PeerId peer, ClusterException error) => error switch
