@@ -144,6 +144,13 @@ public sealed class PinStore
         return value.Found ? SequenceOf(value.Span) : _totals.Sequence;
     }
 
+    /// <summary>Returns the results of <see cref="Find"/> and <see cref="LastChangeOf"/> from one read.</summary>
+    public (Pin? Pin, ulong LastChange) FindWithLastChange(Cid cid)
+    {
+        using var value = Get(cid);
+        return value.Found ? (PinRecord.Read(value.Span[8..]), SequenceOf(value.Span)) : (null, _totals.Sequence);
+    }
+
     /// <summary>Whether a CID is in the pinset.</summary>
     public bool Contains(Cid cid)
     {

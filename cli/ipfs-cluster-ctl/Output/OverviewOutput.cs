@@ -16,6 +16,8 @@ internal static class OverviewOutput
         text.Append("\nPins   ").Append(FormatPins(overview));
         text.Append("\nPeers  ").Append(overview.Peers.Count(PeerTables.IsOnline))
             .Append(" of ").Append(overview.Peers.Count).Append(" online");
+        if (overview.ListIndex is { } index)
+            text.Append("\nIndex  ").Append(index.Percent).Append(" % built; lists of the Pinning Service API wait for it");
         foreach (var job in overview.Jobs)
             text.Append("\nJob    ").Append(FormatJob(job, overview));
         text.Append("\n\n").Append(PeerTables.FormatPeers(overview.Peers, now, width, withIds: false));

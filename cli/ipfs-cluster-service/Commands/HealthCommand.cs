@@ -29,14 +29,15 @@ internal static class HealthCommand
             var answer = await new Health.HealthClient(peer.Channels.For(service)).CheckAsync(new HealthCheckRequest(), options);
             return answer.Status == HealthCheckResponse.Types.ServingStatus.Serving ? null : "not serving";
         }))).ToList();
-        if (invocation.Boolean("ready"))
+        ReadyResponse? readiness = null;
+        var asking = FindFaultAsync(async () =>
         {
-            checks.Add(("peer", FindFaultAsync(async () =>
-            {
-                var answer = await new Contracts.V1.Cluster.ClusterClient(peer.Channels.For(ServiceName.Consensus)).ReadyAsync(new ReadyRequest(), options);
-                return answer.Ready ? null : $"waiting for {answer.WaitingFor}";
-            })));
-        }
+            var consensus = new Contracts.V1.Cluster.ClusterClient(peer.Channels.For(ServiceName.Consensus));
+            readiness = await consensus.ReadyAsync(new ReadyRequest(), options);
+            return readiness.Ready ? null : $"waiting for {readiness.WaitingFor}";
+        });
+        if (invocation.Boolean("ready"))
+            checks.Add(("peer", asking));
 
         var healthy = true;
         foreach (var (name, fault) in checks)
@@ -45,6 +46,9 @@ internal static class HealthCommand
             await invocation.Output.WriteAsync($"{name}: {await fault ?? "ok"}\n");
         }
 
+        await asking;
+        if (readiness is { HasListIndexPercent: true, ListIndexPercent: var percent })
+            await invocation.Output.WriteAsync($"index: {percent} % built; lists of the Pinning Service API wait for it\n");
         return healthy ? 0 : 1;
     }
 

@@ -44,6 +44,9 @@ public sealed record ClusterOptions
     /// <summary>Whether peers connect their IPFS daemons. With a <c>connect_swarms_delay</c> of 0 the operator does that.</summary>
     public bool ConnectsIpfsDaemons { get; init; } = true;
 
+    /// <summary>Whether the peer offers the Pinning Service API, whose lists need an index.</summary>
+    public bool ServesPinningService { get; init; }
+
     /// <summary>Allocate to trusted peers only.</summary>
     public bool PinOnlyOnTrustedPeers { get; init; }
 

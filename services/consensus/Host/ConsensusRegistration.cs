@@ -170,6 +170,7 @@ internal static class ConsensusRegistration
             PinOnlyOnTrustedPeers = cluster.PinOnlyOnTrustedPeers,
             PinOnlyOnUntrustedPeers = cluster.PinOnlyOnUntrustedPeers,
             ConnectsIpfsDaemons = configuration.IpfsHttp.ConnectSwarmsDelay > Model.GoDuration.Zero,
+            ServesPinningService = configuration.RunsPinSvcApi,
             StateSyncInterval = cluster.StateSyncInterval.ToTimeSpan(),
             AllocateBy = configuration.AllocateBy,
         };

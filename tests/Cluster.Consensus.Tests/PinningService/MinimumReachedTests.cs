@@ -26,7 +26,7 @@ public sealed class MinimumReachedTests
 
         var unfinished = new UnfinishedContents(local.Consensus, local.Tracker, local.Remote, local.Core.SelfPeer, local.Core.Clock);
         var filter = new PinningFilter { States = new HashSet<V1.PinningState> { expected } };
-        var list = new PinningRequestList(local.Consensus, local.Status, unfinished);
+        var list = new PinningRequestList(local.Consensus, local.Status, unfinished, local.Core.Get<ListIndexWorker>());
         var (count, items) = await list.ListAsync(PinScope.All, filter, 10, default);
         Assert.Equal((1UL, expected), (count, Assert.Single(items).State));
     }

@@ -14,8 +14,7 @@ public sealed class RequestListTests : IAsyncLifetime
 
     private PinningRequestOperations Operations => new(_peer.Consensus, _peer.Operations, _peer.Planner);
 
-    private PinningRequestList List => new(
-        _peer.Consensus, _peer.Status, new UnfinishedContents(_peer.Consensus, _peer.Tracker, _peer.Remote, _peer.SelfPeer, _peer.Clock));
+    private PinningRequestList List => _peer.Create<PinningRequestList>();
 
     public Task InitializeAsync() => Task.CompletedTask;
 

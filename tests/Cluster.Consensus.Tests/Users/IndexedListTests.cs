@@ -90,8 +90,7 @@ public sealed class IndexedListTests : IAsyncLifetime
         To = random.Next(2) == 0 ? GetTime(random) : long.MaxValue,
     };
 
-    private PinningRequestList CreateList() =>
-        new(_peer.Consensus, _peer.Status, new(_peer.Consensus, _peer.Tracker, _peer.Remote, _peer.SelfPeer, _peer.Clock));
+    private PinningRequestList CreateList() => _peer.Create<PinningRequestList>();
 
     private List<PinningEntry> Scan()
     {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
@@ -7,8 +8,8 @@ using Cluster.Storage;
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>
-/// The index of the Pinning Service API's lists. A peer that never serves such a list does not pay for it: the first one builds it, in
-/// pages between other writes, and transactions keep the part that is built. Thread-safe.
+/// The index of the Pinning Service API's lists. It is built in pages between other writes, and transactions keep the part that is built
+/// up to date. Until the first page it costs them nothing. Thread-safe.
 /// </summary>
 public sealed class ListIndex(PinStore store)
 {
@@ -18,6 +19,13 @@ public sealed class ListIndex(PinStore store)
     private byte[]? _next;
 
     internal static ReadOnlySpan<byte> End => [RequestKeys.Requests + 1];
+
+    /// <summary>Returns how far the build is now.</summary>
+    public ListIndexProgress GetProgress()
+    {
+        using var snapshot = store.CreateSnapshot();
+        return snapshot.Lists.Progress;
+    }
 
     /// <summary>Indexes the next pins and requests, if there are any.</summary>
     public void BuildPage(int maxRows = 1000)
@@ -30,7 +38,8 @@ public sealed class ListIndex(PinStore store)
             var writer = new ListIndexWriter(store, batch, [.. End]);
             byte[] start = [prefix[0], .. _next ?? [StateKeys.Pins]], end = [prefix[0], .. End];
             using var rows = store.Database.CreateCursor(CursorRange.FromRange(start, end), fillCache: false);
-            for (var (count, bytes) = (0, 0); rows.MoveNext() && count < maxRows && bytes < MaxPageBytes; count++)
+            var count = 0;
+            for (var bytes = 0; rows.MoveNext() && count < maxRows && bytes < MaxPageBytes; count++)
             {
                 bytes += rows.Value.Length;
                 if (rows.Key[1] == RequestKeys.Requests)
@@ -47,6 +56,9 @@ public sealed class ListIndex(PinStore store)
             var next = (rows.IsValid ? rows.Key[1..] : End).ToArray();
             writer.WriteCounts();
             batch.Put(prefix, next);
+            Span<byte> builtRows = stackalloc byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(builtRows, snapshot.Lists.BuiltRows + count);
+            batch.Put(ListKeys.GetBuiltRows(snapshot.Totals.Generation), builtRows);
             store.Database.Write(batch, Durability.Buffered);
             _next = next;
         }

@@ -12,6 +12,13 @@ public sealed class ListIndexReader(StateSnapshot snapshot)
     /// <summary>Whether the index has all entries.</summary>
     public bool IsBuilt => ListIndex.End.SequenceEqual(snapshot.Database.GetBytes(ListKeys.GetPrefix(Generation), snapshot.Native));
 
+    /// <summary>The state of the build.</summary>
+    public ListIndexProgress Progress => new(IsBuilt, BuiltRows, (long)snapshot.Totals.Count + (long)snapshot.Requests.Totals.Requests);
+
+    internal long BuiltRows => snapshot.Database.GetBytes(ListKeys.GetBuiltRows(Generation), snapshot.Native) is { } row
+        ? BinaryPrimitives.ReadInt64LittleEndian(row)
+        : 0;
+
     private byte Generation => snapshot.Totals.Generation;
 
     /// <summary>Lists the entries that have a term, the newest first.</summary>

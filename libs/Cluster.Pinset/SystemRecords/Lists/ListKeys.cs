@@ -14,6 +14,9 @@ internal static class ListKeys
     /// <summary>Returns the prefix of all keys. As a key, it has the position up to which the index is built.</summary>
     internal static byte[] GetPrefix(byte generation) => [(byte)(StateKeys.Generation0 + generation), Kind];
 
+    /// <summary>Returns the key of the number of rows that the build has passed (8 bytes, little-endian). No name has 0xFF.</summary>
+    internal static byte[] GetBuiltRows(byte generation) => [.. GetPrefix(generation), 0xFF];
+
     /// <summary>scope, term, time, key of the pin or request without its first byte → nothing.</summary>
     internal static KeyBuilder BeginTerm(this KeyBuilder key, byte generation, ListScope scope, ListTerm term) =>
         key.BeginScope(generation, scope).Add(0).AddNumber((ulong)(term.Hash >> 64)).AddNumber((ulong)term.Hash);

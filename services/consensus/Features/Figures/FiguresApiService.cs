@@ -1,6 +1,7 @@
 using Cluster.Consensus.Allocation;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.PinningService;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -14,11 +15,12 @@ namespace Cluster.Consensus.Figures;
 /// <summary>The contract <c>FiguresService</c>.</summary>
 public sealed class FiguresApiService(
     IConsensus consensus, IPinAllocator allocator, PlacementReader placement, PeerFiguresReader reader, PinPlanner planner,
-    PinOperations pins, PeersetService peerset, ExpiryDiagnosis expiry) : V1.FiguresService.FiguresServiceBase
+    PinOperations pins, PeersetService peerset, ExpiryDiagnosis expiry, ListIndexWorker listIndex) : V1.FiguresService.FiguresServiceBase
 {
     /// <inheritdoc/>
-    public override async Task<V1.GetFiguresResponse> GetFigures(V1.GetFiguresRequest request, ServerCallContext context) =>
-        new V1.GetFiguresResponse
+    public override async Task<V1.GetFiguresResponse> GetFigures(V1.GetFiguresRequest request, ServerCallContext context)
+    {
+        var figures = new V1.GetFiguresResponse
         {
             Peers = { await reader.ReadAsync(context.CancellationToken) },
             Pins = consensus.State.Totals.Count,
@@ -26,6 +28,10 @@ public sealed class FiguresApiService(
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(context.CancellationToken) },
             ExpiryObstacle = await expiry.RunAsync(context.CancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
         };
+        if (listIndex.Percent is { } percent)
+            figures.ListIndexPercent = percent;
+        return figures;
+    }
 
     /// <inheritdoc/>
     public override Task<V1.PreviewAllocationResponse> PreviewAllocation(V1.PreviewAllocationRequest request, ServerCallContext context)

@@ -59,6 +59,7 @@ internal static class PinningRegistration
         services.AddSingleton<PinningRequestIds>();
         services.AddSingleton<PinningRequestOperations>();
         services.AddSingleton<UnfinishedContents>();
+        services.AddWorker<ListIndexWorker>();
         services.AddSingleton<PinningRequestList>();
         services.AddSingleton<DelegateSelector>();
         services.AddSingleton<SettlingPlanner>();

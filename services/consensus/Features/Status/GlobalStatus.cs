@@ -83,10 +83,9 @@ public sealed class GlobalStatus(
 
     private ValueTask<V1.GlobalPinInfo> GetAsync(Cid cid, bool local, bool recover, CancellationToken cancellationToken)
     {
-        var sequence = consensus.State.LastChangeOf(cid);
         if (local || settings.FollowerMode)
-            return QueryLocalAsync(cid, sequence, recover, cancellationToken);
-        var pin = consensus.State.Find(cid);
+            return QueryLocalAsync(cid, consensus.State.LastChangeOf(cid), recover, cancellationToken);
+        var (pin, sequence) = consensus.State.FindWithLastChange(cid);
         return pin is null
             ? QueryUnknownCidAsync(cid, sequence, recover, cancellationToken)
             : QueryAllocatedPeersAsync(pin, sequence, recover, cancellationToken);

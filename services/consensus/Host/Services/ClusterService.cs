@@ -1,6 +1,7 @@
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.PinningService;
 using Cluster.Consensus.RawMessages;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Status;
@@ -28,6 +29,7 @@ public class ClusterService(
     LocalPeer self,
     AlertList alerts,
     Readiness readiness,
+    ListIndexWorker listIndex,
     PeeringManager peering,
     IHostApplicationLifetime lifetime,
     ILoggerFactory loggers)
@@ -60,7 +62,10 @@ public class ClusterService(
             }
         }
 
-        return new V1.ReadyResponse { Ready = readiness.IsReady, WaitingFor = readiness.WaitingFor };
+        var response = new V1.ReadyResponse { Ready = readiness.IsReady, WaitingFor = readiness.WaitingFor };
+        if (listIndex.Percent is { } percent)
+            response.ListIndexPercent = percent;
+        return response;
     }
 
     /// <summary>See the contract.</summary>

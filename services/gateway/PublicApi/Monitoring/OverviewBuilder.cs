@@ -48,6 +48,8 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
             Jobs = { jobs },
         };
         AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
+        if (figures.HasListIndexPercent)
+            overview.ListIndex = new() { Percent = figures.ListIndexPercent };
         if (figures.UnjoinedAddresses.Count > 0)
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
         if (figures.ExpiryObstacle.Length > 0)

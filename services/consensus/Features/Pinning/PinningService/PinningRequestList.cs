@@ -2,7 +2,6 @@ using Cluster.Consensus.Replication;
 using Cluster.Consensus.Status;
 using Cluster.Contracts;
 using Cluster.Model;
-using Cluster.Pinset;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -74,7 +73,7 @@ public readonly record struct PinningItem(PinningEntry Entry, V1.GlobalPinInfo S
 /// Lists the entries of the Pinning Service API, the newest first. The page is read from the index of times, and each of its entries gets the
 /// status that all peers report now. Entries beyond the page are only counted. Thread-safe.
 /// </summary>
-public sealed class PinningRequestList(IConsensus consensus, GlobalStatus statuses, UnfinishedContents unfinished)
+public sealed class PinningRequestList(IConsensus consensus, GlobalStatus statuses, UnfinishedContents unfinished, ListIndexWorker index)
 {
     private const int StatusesAtOnce = 64;
 
@@ -85,8 +84,10 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
     public async Task<(ulong Count, IReadOnlyList<PinningItem> Items)> ListAsync(
         PinScope scope, PinningFilter filter, int limit, CancellationToken cancellationToken)
     {
+        // A list that has to wait for the index fails before it asks any other peer.
+        (await index.CreateSnapshotAsync(cancellationToken)).Dispose();
         var states = filter.WantsAnyState ? ContentStates.AllPinned : await unfinished.ReadAsync(cancellationToken);
-        using var snapshot = await CreateIndexedSnapshotAsync(cancellationToken);
+        using var snapshot = await index.CreateSnapshotAsync(cancellationToken);
         var (entries, count) = new PinningEntryReader(snapshot, scope.Owner ?? string.Empty, filter, states, cancellationToken).Read();
         var items = new List<PinningItem>();
         var candidates = new List<PinningEntry>();
@@ -151,19 +152,5 @@ public sealed class PinningRequestList(IConsensus consensus, GlobalStatus status
         var first = items.FindIndex(item => item.Entry.Microseconds / 1000 == beyond.Microseconds / 1000);
         if (first > 0)
             items.RemoveRange(first, items.Count - first);
-    }
-
-    private async Task<StateSnapshot> CreateIndexedSnapshotAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var snapshot = consensus.State.CreateSnapshot();
-            if (snapshot.Lists.IsBuilt)
-                return snapshot;
-            snapshot.Dispose();
-            cancellationToken.ThrowIfCancellationRequested();
-            consensus.State.Lists.BuildPage();
-            await Task.Yield();
-        }
     }
 }
