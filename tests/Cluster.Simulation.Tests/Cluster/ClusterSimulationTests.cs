@@ -73,9 +73,12 @@ public sealed class ClusterSimulationTests
         return lines;
     }
 
-    private static async Task<(int ExitCode, string[] Lines)> RunProgramAsync(int first, int count, BrokenFeature broken)
+    private static Task<(int ExitCode, string[] Lines)> RunProgramAsync(int first, int count, BrokenFeature broken) =>
+        RunProgramAsync($"{first}", $"{count}", $"{broken}");
+
+    internal static async Task<(int ExitCode, string[] Lines)> RunProgramAsync(params string[] arguments)
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(SimulationProgram).Assembly.Location, $"{first}", $"{count}", $"{broken}"])
+        var start = new ProcessStartInfo("dotnet", [typeof(SimulationProgram).Assembly.Location, .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

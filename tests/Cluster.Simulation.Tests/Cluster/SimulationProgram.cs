@@ -7,12 +7,20 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>
 /// Runs seeds of the simulated cluster. It is a process of its own because it needs the whole thread pool (see <see cref="Scheduler"/>).
 /// The arguments are the first seed and the number of seeds. With one seed alone it prints the whole history and the logs of the peers.
-/// With the name of a <see cref="BrokenFeature"/> it ends at the first seed that fails.
+/// With the name of a <see cref="BrokenFeature"/> it ends at the first seed that fails. The arguments <c>traffic PEERS</c> run the
+/// <see cref="TrafficScenario"/> instead, and a further <c>mesh</c> runs it with the gossip of v1.1.6.
 /// </summary>
 internal static class SimulationProgram
 {
     public static int Main(string[] args)
     {
+        if (args is ["traffic", var size, .. var rest] && rest is [] or ["mesh"] && byte.TryParse(size, out var peers) && peers > 3)
+        {
+            Scheduler.UseOneThread();
+            Task.Run(() => MeasureTrafficAsync(peers, isDirect: rest is [])).GetAwaiter().GetResult();
+            return 0;
+        }
+
         var broken = Array.Find(Enum.GetValues<BrokenFeature>(), feature => args.Contains(feature.ToString()));
         int[] numbers =
         [
@@ -21,7 +29,7 @@ internal static class SimulationProgram
         ];
         if (numbers is not ([> 0] or [> 0, > 0]))
         {
-            Console.Error.WriteLine("usage: dotnet Cluster.Simulation.Tests.dll SEED [COUNT] [BROKEN-FEATURE]");
+            Console.Error.WriteLine("usage: dotnet Cluster.Simulation.Tests.dll SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh]");
             return 2;
         }
 
@@ -56,15 +64,26 @@ internal static class SimulationProgram
         return failures == 0 ? 0 : 1;
     }
 
-    private static async Task<SimCluster> RunAsync(int seed, BrokenFeature broken, TextWriter? trace)
+    private static Task<SimCluster> RunAsync(int seed, BrokenFeature broken, TextWriter? trace) => RunAsync(
+        folder => new SimCluster(seed, folder, trace) { BrokenFeature = broken }, cluster => new ClusterScenario(cluster).RunAsync());
+
+    private static Task<SimCluster> MeasureTrafficAsync(int peers, bool isDirect)
+    {
+        var gossip = isDirect ? TrafficMeter.DefaultOptions : TrafficMeter.DefaultOptions with { MaxDirectPeers = 0 };
+        return RunAsync(
+            folder => new SimCluster(1, folder, null, TrafficScenario.CreateSettings(peers)),
+            cluster => new TrafficScenario(cluster, gossip, Console.Out).RunAsync());
+    }
+
+    private static async Task<SimCluster> RunAsync(Func<string, SimCluster> create, Func<SimCluster, Task> play)
     {
         // The databases sync each write, which costs nothing in memory.
         var parent = Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath();
         var folder = Directory.CreateDirectory(Path.Combine(parent, $"cluster-simulation-{Guid.NewGuid():N}"));
         try
         {
-            using var cluster = new SimCluster(seed, folder.FullName, trace) { BrokenFeature = broken };
-            await new ClusterScenario(cluster).RunAsync();
+            using var cluster = create(folder.FullName);
+            await play(cluster);
             return cluster;
         }
         finally

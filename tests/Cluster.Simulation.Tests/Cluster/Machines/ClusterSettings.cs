@@ -10,6 +10,8 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// </summary>
 internal sealed record ClusterSettings(int Peers, int Regions, ClusterOptions Cluster, CrdtOptions Crdt, TrackerOptions Tracker)
 {
+    public TimeSpan PingInterval { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>Chooses mostly small clusters, because the cost of a run grows with the square of the size.</summary>
     public static ClusterSettings Choose(Random random) => new(
         random.OneIn(5) ? random.Pick([5, 5, 5, 6, 7]) : random.Pick([3, 3, 3, 4]),

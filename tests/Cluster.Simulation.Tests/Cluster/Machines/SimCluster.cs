@@ -9,8 +9,7 @@ internal sealed class SimCluster : IDisposable
     private const int ContentCount = 10;
     private const int HistoryLines = 40;
 
-    private static readonly Identity[] Identities =
-        [.. Enumerable.Range(1, 12).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
+    private static readonly Identity[] Identities = CreateIdentities(12);
 
     private readonly List<(string Text, Content? Subject)> _history = [];
     private readonly List<IDisposable> _disposables = [];
@@ -19,16 +18,18 @@ internal sealed class SimCluster : IDisposable
     /// <param name="seed">Decides everything.</param>
     /// <param name="folder">Receives the databases.</param>
     /// <param name="trace">Receives the whole history and the logs of the peers, if it is not null.</param>
-    public SimCluster(int seed, string folder, TextWriter? trace)
+    /// <param name="settings">Replaces the settings that the seed chooses, if it is not null.</param>
+    public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null)
     {
         (Folder, _trace, Random) = (folder, trace, new Random(seed));
         Scheduler = new Scheduler(Random);
         HasOnlyPartitions = seed % 300 is > 100 and <= 115;
-        Settings = ClusterSettings.Choose(Random);
+        Settings = settings ?? ClusterSettings.Choose(Random);
         if (HasOnlyPartitions)
             Settings = Settings with { Cluster = Settings.Cluster with { DisableRepinning = false, AutoRebalance = false } };
         Network = new SimNetwork(this);
-        Machines = [.. Random.Sample(Identities, Settings.Peers).Select((identity, number) => new Machine(this, number, identity))];
+        var identities = Settings.Peers <= Identities.Length ? Identities : CreateIdentities(Settings.Peers);
+        Machines = [.. Random.Sample(identities, Settings.Peers).Select((identity, number) => new Machine(this, number, identity))];
         _disposables.AddRange(Machines);
         SimBlock[] leaves = [.. Enumerable.Range(0, ContentCount - 2).Select(number => new SimBlock($"leaf {seed} {number}"))];
         Contents =
@@ -118,6 +119,9 @@ internal sealed class SimCluster : IDisposable
     public void DisposeAtEnd(IDisposable disposable) => _disposables.Add(disposable);
 
     public void Dispose() => _disposables.ForEach(disposable => disposable.Dispose());
+
+    private static Identity[] CreateIdentities(int count) =>
+        [.. Enumerable.Range(1, count).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
 
     private string Stamp(string text) => $"{Scheduler.Now.TotalSeconds,9:0.000} {text}";
 }

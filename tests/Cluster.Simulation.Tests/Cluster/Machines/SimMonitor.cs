@@ -11,16 +11,16 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>Publishes the metrics of a peer, and raises an alert when the pings of another one stop.</summary>
 internal sealed class SimMonitor(PeerProcess process, ILogger logger)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-
     private readonly Machine _machine = process.Machine;
     private readonly Dictionary<PeerId, Metric> _pings = [];
 
     /// <summary>The product's estimate of the other peers' clocks.</summary>
-    public PeerClocks Clocks { get; } = new(2 * Interval, process.Clock, logger);
+    public PeerClocks Clocks { get; } = new(2 * process.Machine.Cluster.Settings.PingInterval, process.Clock, logger);
 
     /// <summary>The metrics that were published last.</summary>
     public Metric[] Published { get; private set; } = [];
+
+    private TimeSpan Interval => _machine.Cluster.Settings.PingInterval;
 
     public async Task RunAsync()
     {
@@ -29,6 +29,7 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
         {
             var metrics = Published = [.. Measure()];
             process.Metrics.Update(metrics, []);
+            _machine.Cluster.Network.Traffic?.PublishMetrics(_machine, metrics);
             _machine.Cluster.Network.Broadcast(process, other => other.Monitor.Receive(metrics));
             foreach (var ping in _pings.Values.Where(ping => ping.IsExpired(GoTime.Now(process.Clock))).ToList())
             {

@@ -8,6 +8,9 @@ internal sealed class SimNetwork(SimCluster cluster)
 {
     private readonly Dictionary<(Machine From, Machine To), TimeSpan> _lastArrivals = [];
 
+    /// <summary>Counts what the peers receive, in a run that measures that.</summary>
+    public TrafficMeter? Traffic { get; set; }
+
     /// <summary>Returns the other peers that a peer can reach now.</summary>
     public IEnumerable<PeerProcess> GetNeighbors(PeerProcess process) =>
         cluster.Machines.Select(machine => machine.Process).OfType<PeerProcess>().Where(other => AreConnected(process, other));

@@ -37,6 +37,7 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
     {
         var frames = new List<byte[]>();
         await CallAsync(peer, ServeAsync, cancellationToken);
+        _network.Traffic?.CountCall(process.Machine, peer, method.Protocol, request.Length, frames.Select(frame => frame.Length));
         foreach (var frame in frames)
             yield return frame;
 
@@ -77,6 +78,7 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
         {
             var responses = new List<byte[]>();
             await CallAsync(peer, server => server.Server.Find(method)(requests, Collect, context), context.CancellationToken);
+            _network.Traffic?.CountCall(process.Machine, peer, method.Name, 0, responses.Select(response => response.Length));
             foreach (var response in responses)
                 await send(response);
 

@@ -24,12 +24,16 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
 
     public IReadOnlyList<PeerId> Remembered => [];
 
-    public void Announce(ReadOnlyMemory<byte> message) => _network.Broadcast(process, other =>
+    public void Announce(ReadOnlyMemory<byte> message)
     {
-        // Gossip is not reliable. The periodic broadcast makes up for it.
-        if (!_cluster.Random.OneIn(30))
-            other.Consensus.HeadsAnnounced(process.Machine.Id, message);
-    });
+        _network.Traffic?.PublishHeads(process.Machine, message);
+        _network.Broadcast(process, other =>
+        {
+            // Gossip is not reliable. The periodic broadcast makes up for it.
+            if (!_cluster.Random.OneIn(30))
+                other.Consensus.HeadsAnnounced(process.Machine.Id, message);
+        });
+    }
 
     public async Task<ReadOnlyMemory<byte>> FetchAsync(Cid block, PeerId? announcedBy, CancellationToken cancellationToken)
     {
@@ -39,6 +43,7 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
             {
                 if (await other.Consensus.Blocks.GetAsync(block, cancellationToken) is not { } bytes)
                     continue;
+                _network.Traffic?.CountCall(process.Machine, announcedBy ?? other.Machine.Id, "nodes", block.Bytes.Length, [bytes.Length]);
                 await Task.Delay(_network.GetLatency(process, other), process.Clock, cancellationToken);
                 return bytes;
             }
