@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Ipld;
 using KuboRpc;
 
@@ -193,11 +194,10 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     /// <returns>0 if the size is not known in time.</returns>
     private async Task<ulong> GetSizeAsync(Cid cid, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(SizeTimeout, timeProvider);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var deadline = new Deadline(SizeTimeout, timeProvider, cancellationToken);
         try
         {
-            return await client.GetStatedSizeAsync(cid, missingOnly: false, ended.Token);
+            return await client.GetStatedSizeAsync(cid, missingOnly: false, deadline.Token);
         }
         catch (Exception error) when (error is KuboException or OperationCanceledException)
         {
