@@ -4,6 +4,7 @@ using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
 namespace Cluster.Consensus.Pinning;
@@ -28,7 +29,7 @@ public sealed class MajorityClock(
     /// <inheritdoc/>
     public async Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken)
     {
-        var quorum = await known.GetQuorumAsync(cancellationToken);
+        var quorum = AddConnectedDrainingPeers(await known.GetQuorumAsync(cancellationToken));
         var pinging = metrics.Latest("ping").Select(ping => ping.Peer).ToHashSet();
         PeerId[] asked = [.. quorum.Members.Where(peer => peer == calls.LocalPeer || pinging.Contains(peer) || calls.IsConnected(peer))];
         if (!quorum.IsReachedBy(asked))
@@ -50,6 +51,17 @@ public sealed class MajorityClock(
         var time = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(time, GoTime.Now(timeProvider).UnixNanoseconds);
         return Task.FromResult<byte[]>([.. time, .. consensus.GetPosition()]);
+    }
+
+    /// <summary>
+    /// A draining peer is a known member only while its pings are valid, and a clock that jumps ahead makes all pings look expired. The
+    /// peer with the wrong clock could then be a majority by itself, so a draining peer votes for as long as it is connected.
+    /// </summary>
+    private Quorum AddConnectedDrainingPeers(Quorum quorum)
+    {
+        var draining = consensus.State.Jobs.All.Where(static job => job.Type == ClusterJobType.Drain).Select(static job => job.Peer);
+        var voters = draining.Where(peer => consensus.IsMember(peer) && consensus.IsTrusted(peer) && calls.IsConnected(peer));
+        return new(quorum.Members.Union(voters).ToHashSet());
     }
 
     /// <summary>Returns the time of a member, once its changes are merged; null if it does not count.</summary>
