@@ -54,6 +54,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         var (first, second) = (serving.Holders[0], serving.Holders[1]);
         await serving.WaitUntilServedAsync(cid);
         await second.Ipfs.StopAsync();
+        await serving.WaitUntilServedAsync(cid, serving.Relay);
         using var response = await serving.GetAsync(serving.Relay, $"/ipfs/{cid}");
         await second.Ipfs.RestartAsync();
         await first.Peer.KillDaemonAsync();
@@ -68,8 +69,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         finally
         {
             await first.Peer.StartDaemonAsync();
-            await serving.Cluster.ConnectDaemonsAsync();
-            await serving.Cluster.WaitUntilCompleteAsync();
+            await serving.WaitUntilRecoveredAsync();
         }
     }
 
@@ -198,9 +198,8 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         {
             serving.KuboFetches = false;
             await holder.Ipfs.RestartAsync();
-            await serving.Cluster.ConnectDaemonsAsync();
             await serving.WaitUntilServedAsync(cid);
-            await serving.Cluster.WaitUntilCompleteAsync();
+            await serving.WaitUntilRecoveredAsync();
         }
     }
 

@@ -93,6 +93,24 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
         },
         Cluster.Logs);
 
+    /// <summary>Waits after a restart until every peer knows that all IPFS daemons are up, so that the next test can add to them.</summary>
+    public async Task WaitUntilRecoveredAsync()
+    {
+        await Cluster.ConnectDaemonsAsync();
+        await Cluster.WaitUntilCompleteAsync();
+        foreach (var member in Cluster.Members)
+        {
+            await Eventually.HoldsAsync(
+                TimeSpan.FromMinutes(2),
+                async () =>
+                {
+                    var pings = await member.Peer.Http.GetStringAsync(new Uri("monitor/metrics/ping", UriKind.Relative));
+                    return Cluster.Members.All(other => pings.Contains(other.Ipfs.Id)) && !pings.Contains("ipfs_down") ? null : pings;
+                },
+                Cluster.Logs);
+        }
+    }
+
     public async Task DisposeAsync()
     {
         if (_cluster is not null)
