@@ -69,6 +69,16 @@ public sealed class AddCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_list_says_how_many_pins_keep_more_copies_for_the_requests_of_users()
+    {
+        await using var peer = new StubPeer(Json("""{"results":[{"keepsMoreCopies":true},{}]}"""));
+
+        var run = await TerminalRun.InProcessAsync(peer, "pin add --from - -r 1", null, $"bafkqaaa\n{Cid}\n");
+
+        Assert.StartsWith("note: users have requested 1 of the 2 items, so these keep more copies than you asked for.", run.Error);
+    }
+
+    [Fact]
     public async Task A_list_sends_only_what_it_or_an_option_names_and_claims_no_copies()
     {
         const string List = $$"""

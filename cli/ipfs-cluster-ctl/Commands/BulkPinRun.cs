@@ -18,6 +18,7 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
     private int _absent;
     private int _failed;
     private int _late;
+    private int _keptHigher;
 
     /// <summary>Returns a wait for the time that is left of <c>--wait-timeout</c>; null without <c>--wait</c>.</summary>
     public PinWait? CreateWait()
@@ -44,6 +45,7 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
         var response = await context.Client.CallAsync<BatchPinsResponse>(request, cancellationToken);
         foreach (var (item, result) in items.Zip(response.Results))
         {
+            _keptHigher += result.KeepsMoreCopies ? 1 : 0;
             if (result.Error is null && _awaited is not null)
                 _awaited.Add(item with { Target = result.Cid });
             else
@@ -63,6 +65,12 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
     {
         _bar.Clear();
         _bar.Dispose();
+        if (_keptHigher > 0)
+        {
+            await invocation.NoteAsync($"users have requested {_keptHigher} of the {total} items, so these keep more copies than you "
+                + "asked for. Your options apply when their requests end.");
+        }
+
         var rest = _absent > 0 ? $"; {_absent} not in the pinset" : "";
         if (context.Json)
             return;

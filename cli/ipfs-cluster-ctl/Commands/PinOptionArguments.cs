@@ -58,7 +58,7 @@ internal static class PinOptionArguments
     {
         const string Reason = "because users have requested this content. Your options apply when their requests end.";
         var (minimum, maximum) = pinned.Replication;
-        if (IsRaised(asked.Replication.Minimum, minimum) || IsRaised(asked.Replication.Maximum, maximum))
+        if (pinned.Replication.Exceed(asked.Replication))
         {
             var copies = pinned.Replication.IsAllPeers ? "a copy on every peer" : $"{minimum} to {maximum} copies";
             await invocation.NoteAsync($"the pin keeps {copies}, more than you asked for, {Reason}");
@@ -67,8 +67,6 @@ internal static class PinOptionArguments
         {
             await invocation.NoteAsync($"the pin does not expire for now, {Reason}");
         }
-
-        static bool IsRaised(int asked, int pinned) => asked > 0 && (pinned < 0 || pinned > asked);
     }
 
     /// <summary>Tells the user if the pin is not on the peers of <c>--allocations</c>, which are only a preference.</summary>

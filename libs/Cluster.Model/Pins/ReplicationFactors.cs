@@ -19,6 +19,10 @@ public readonly record struct ReplicationFactors(int Minimum, int Maximum)
     public ReplicationFactors CompleteWith(ReplicationFactors defaults) =>
         WithDefaults(defaults) is var filled && filled.Validate() is null ? filled : WithDefaults(new(Maximum, Minimum));
 
+    /// <summary>Returns whether one of these factors keeps more copies than a factor that was asked for explicitly.</summary>
+    public bool Exceed(ReplicationFactors asked) =>
+        (asked.Minimum > 0 && (Minimum < 0 || Minimum > asked.Minimum)) || (asked.Maximum > 0 && (Maximum < 0 || Maximum > asked.Maximum));
+
     /// <summary>Returns the error text of v1.1.6, or null if the factors are valid.</summary>
     public string? Validate()
     {

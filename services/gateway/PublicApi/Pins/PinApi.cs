@@ -106,10 +106,20 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         RepeatedField<string> cids = [.. items.Select(item => item.Cid)];
         var batch = new PinCallBatch(peer, cids.Count);
         await batch.SendAsync(index => CreatePinCall(items[index], wait), cancellationToken);
-        return await RunBatchAsync(cids, WriteAsync, IsPath, wait, _statuses.WaitForCopiesAsync, cancellationToken);
+        var keepsMore = new bool[cids.Count];
+        var response = await RunBatchAsync(cids, WriteAsync, IsPath, wait, _statuses.WaitForCopiesAsync, cancellationToken);
+        foreach (var (index, result) in response.Results.Index())
+            result.KeepsMoreCopies = keepsMore[index];
+        return response;
 
-        ValueTask<V1.Pin> WriteAsync(int index) =>
-            batch.GetPin(index) is { } pin ? new(pin) : PinAsync(items[index], wait, cancellationToken);
+        async ValueTask<V1.Pin> WriteAsync(int index)
+        {
+            var pin = batch.GetPin(index) ?? await PinAsync(items[index], wait, cancellationToken);
+            keepsMore[index] = items[index].Options is { } asked && pin.Options is { } kept
+                && new Model.ReplicationFactors(kept.ReplicationFactorMin, kept.ReplicationFactorMax)
+                    .Exceed(new(asked.MinCopies, asked.MaxCopies));
+            return pin;
+        }
     }
 
     public override async Task<BatchPinsResponse> BatchDeletePins(BatchDeletePinsRequest request, ServerCallContext context)
