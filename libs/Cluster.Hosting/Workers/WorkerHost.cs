@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Hosting.Workers;
@@ -9,7 +10,7 @@ namespace Cluster.Hosting.Workers;
 public sealed class WorkerHost(WorkerRunner runner, IEnumerable<IWorker> workers, Task ready) : IHostedService, IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
-    private IDisposable? _metrics;
+    private Meter? _metrics;
 
     /// <summary>Completes when all registered workers have ended.</summary>
     public Task Completion { get; private set; } = Task.CompletedTask;

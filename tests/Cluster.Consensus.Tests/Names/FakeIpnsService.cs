@@ -33,7 +33,10 @@ internal sealed class FakeIpnsService : V1.IpnsService.IpnsServiceClient
         Answer(new V1.GetNameRecordResponse { Record = ByteString.CopyFrom(Found.Span) });
 
     public override AsyncUnaryCall<V1.ResolveNameResponse> ResolveNameAsync(V1.ResolveNameRequest request, CallOptions options) =>
-        Answer(new V1.ResolveNameResponse { Cid = (request.Path.Split('/') is ["", "ipfs", var cid] ? Cid.Parse(cid) : Linked).ToByteString() });
+        Answer(new V1.ResolveNameResponse
+        {
+            Cid = (request.Path.Split('/') is ["", "ipfs", var cid] ? Cid.Parse(cid) : Linked).ToByteString(),
+        });
 
     private AsyncUnaryCall<T> Answer<T>(T response) => new(
         IsDown ? Task.FromException<T>(new RpcException(new(StatusCode.Unavailable, "connection refused"))) : Task.FromResult(response),

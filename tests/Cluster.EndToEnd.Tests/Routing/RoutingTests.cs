@@ -19,7 +19,7 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
     private PeerProcess _peer = null!;
     private string _name = "";
 
-    private string Gateway => $"http://127.0.0.1:{_ports.First}";
+    private string GatewayUrl => $"http://127.0.0.1:{_ports.First}";
 
     public async Task InitializeAsync()
     {
@@ -40,7 +40,7 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
         _peer = await PeerProcess.StartAsync(_ipfs.ApiMultiaddress, json => json["api"]!["content"] = new JsonObject
         {
             ["listen_multiaddress"] = $"/ip4/127.0.0.1/tcp/{_ports.First}",
-            ["public_url"] = Gateway,
+            ["public_url"] = GatewayUrl,
             ["serve"] = "blocks",
             ["names_secret_file"] = secret,
         });
@@ -48,7 +48,8 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
         _name = Regex.Match(await CtlAsync("sites", "set", "--ipns", "docs"), @"/ipns/(k51\w+)").Groups[1].Value;
         Assert.NotEmpty(_name);
         await CtlAsync("sites", "publish", "docs", site);
-        await UntilAsync(async () => $"{(await GetSiteAsync("docs"))["nameStatus"]}" is not "handed to Kubo" and var status ? status : null);
+        await UntilAsync(async () =>
+            $"{(await GetSiteAsync("docs"))["nameStatus"]}" is not "handed to Kubo" and var status ? status : null);
     }
 
     public async Task DisposeAsync()
@@ -70,7 +71,7 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
             Routing = "delegated",
             ConfigureKubo = json =>
             {
-                json["Routing"]!["DelegatedRouters"] = new JsonArray(Gateway);
+                json["Routing"]!["DelegatedRouters"] = new JsonArray(GatewayUrl);
                 json["Provide"]!["Enabled"] = false;
             },
         });
@@ -92,13 +93,13 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
         foreach (var (daemon, other) in new[] { (stranger, _ipfs), (_ipfs, stranger) })
             await UntilAsync(async () => (await daemon.CallAsync("stats/dht?arg=lan")).Contains(other.Id) ? null : "there is no DHT");
         await UntilAsync(async () =>
-            await stranger.CallAsync($"name/resolve?nocache=true&arg={_name}") is var resolved && resolved.Contains(path) ? null : resolved);
+            await stranger.CallAsync($"name/resolve?nocache=true&arg={_name}") is var found && found.Contains(path) ? null : found);
 
         await stranger.CallAsync($"name/publish?arg={await stranger.AddFileAsync("followed"u8.ToArray())}");
         await CtlAsync("sites", "add", "--follow", $"/ipns/{stranger.Id}", "mirror");
-        await UntilAsync(async () => await GetAsync($"/ipns/{stranger.Id}", accept: "octet-stream") is var answer && answer == "200 followed"
+        await UntilAsync(async () => await GetAsync($"/ipns/{stranger.Id}", accept: "octet-stream") is var text && text == "200 followed"
             ? null
-            : $"{answer} {await GetSiteAsync("mirror")}");
+            : $"{text} {await GetSiteAsync("mirror")}");
 
         await CtlAsync("deny", "add", root);
         Assert.Equal("""200 {"Providers":[]}""", await GetAsync($"/routing/v1/providers/{root}"));
@@ -111,7 +112,7 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
         var node = Path.Combine(PublishedPrograms.Repository, ".programs", "node22", "bin", "node");
         await NpmInstaller.EnsureAsync(folder);
 
-        var (code, output) = await PublishedPrograms.RunAsync(node, [Path.Combine(folder, "fetch.mjs"), Gateway, _name, "data.bin"]);
+        var (code, output) = await PublishedPrograms.RunAsync(node, [Path.Combine(folder, "fetch.mjs"), GatewayUrl, _name, "data.bin"]);
 
         Assert.True(code == 0, output);
         Assert.Contains($"\"status\":200,\"sha256\":\"{Convert.ToHexStringLower(SHA256.HashData(_file))}\"", output);
@@ -124,7 +125,8 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
 
     private async Task<string> GetAsync(string target, string accept = "json", string? forwardedFor = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, Gateway + target) { Headers = { { "Accept", $"application/{accept}" } } };
+        using var request = new HttpRequestMessage(HttpMethod.Get, GatewayUrl + target);
+        request.Headers.Add("Accept", $"application/{accept}");
         if (forwardedFor is not null)
             request.Headers.Add("X-Forwarded-For", forwardedFor);
         using var response = await _peer.Http.SendAsync(request);

@@ -42,7 +42,8 @@ public sealed class ProviderTests
         var random = new Random(1);
         for (var i = 0; i < 2000; i++)
         {
-            var filter = new ProviderFilter(string.Concat(random.GetItems(parts, random.Next(8))), string.Concat(random.GetItems(parts, i % 2)));
+            var addresses = string.Concat(random.GetItems(parts, random.Next(8)));
+            var filter = new ProviderFilter(addresses, string.Concat(random.GetItems(parts, i % 2)));
             Assert.All(Providers, provider => Assert.Empty((filter.Apply(provider)?.Addresses ?? []).Except(provider.Addresses)));
         }
     }

@@ -43,7 +43,8 @@ internal sealed class NameFollower(
         foreach (var gone in _resolvedAt.Keys.Except(following.Select(static site => (site.Id, site.Follow))).ToList())
             _resolvedAt.Remove(gone);
         var now = time.GetUtcNow();
-        var due = following.Where(site => now - GetLastResolution(site) >= Interval).OrderBy(GetLastResolution).Take(MaxConcurrent).ToList();
+        var due = following.Where(site => now - GetLastResolution(site) >= Interval)
+            .OrderBy(GetLastResolution).Take(MaxConcurrent).ToList();
         await Task.WhenAll(due.Select(site => FollowAsync(site, cancellationToken)));
         foreach (var site in due)
             _resolvedAt[(site.Id, site.Follow)] = now;

@@ -39,7 +39,8 @@ public static class NameRules
 
     /// <summary>Returns the IPNS name that a site follows; null if it follows none, or a DNSLink name.</summary>
     public static PeerId? GetFollowedKey(Site site) =>
-        site.Follow.StartsWith(IpnsPrefix, StringComparison.Ordinal) && PeerId.TryParse(site.Follow[IpnsPrefix.Length..], out var name, out _)
+        site.Follow.StartsWith(IpnsPrefix, StringComparison.Ordinal)
+        && PeerId.TryParse(site.Follow[IpnsPrefix.Length..], out var name, out _)
             ? name
             : null;
 

@@ -19,7 +19,8 @@ internal sealed class SiteNames(PinStore state, TimeProvider time, NameSigner? s
 
     public async Task WaitForNameAsync(Site site, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(signer is { Problem: null } ? LocalSigningTimeout : RemoteSigningTimeout, time, cancellationToken);
+        var timeout = signer is { Problem: null } ? LocalSigningTimeout : RemoteSigningTimeout;
+        using var deadline = new Deadline(timeout, time, cancellationToken);
         try
         {
             for (var change = state.Names.WhenChanged; site.HasIpns && GetIpnsName(site).Length == 0; change = state.Names.WhenChanged)
@@ -37,7 +38,7 @@ internal sealed class SiteNames(PinStore state, TimeProvider time, NameSigner? s
     {
         var sites = state.Sites.Current;
         if (PeerId.TryParse(ipnsName, out var key, out _))
-            return FindInUse(key, sites).OrderBy(static signed => signed.Use).Select(signed => sites.FindById(signed.SiteId)).FirstOrDefault();
+            return FindInUse(key, sites).MinBy(static signed => signed.Use) is { } found ? sites.FindById(found.SiteId) : null;
         var path = NameRules.IpnsPrefix + ipnsName;
         return sites.Sites.FirstOrDefault(site => site.Follow == path);
     }
@@ -65,7 +66,9 @@ internal sealed class SiteNames(PinStore state, TimeProvider time, NameSigner? s
                 : report;
         }
 
-        var problem = record is null ? "not signed yet" : record.Expiry <= now ? "the record has expired" : "the record has an older version";
+        var problem = record is null ? "not signed yet"
+            : record.Expiry <= now ? "the record has expired"
+            : "the record has an older version";
         return $"{problem}: {DescribeSigning()}";
     }
 

@@ -12,7 +12,7 @@ public sealed record Provider(string Id, string Protocol, IReadOnlyList<Multiadd
     public const string Bitswap = "transport-bitswap";
     public const string Http = "transport-ipfs-gateway-http";
 
-    /// <summary>Describes an IPFS daemon. Its private addresses are of no use to a caller from outside, and are not revealed to it.</summary>
+    /// <summary>Describes an IPFS daemon. Its private addresses are not revealed to a caller from outside.</summary>
     public static Provider ForDaemon(string id, IEnumerable<string> addresses, bool isCallerPrivate) => new(
         id,
         Bitswap,

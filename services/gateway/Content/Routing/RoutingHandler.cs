@@ -128,7 +128,8 @@ internal sealed class RoutingHandler(ServiceClients clients, string publicUrl, T
         var remaining = Math.Max(0, (long)(record.Expiry - time.GetUtcNow()).TotalSeconds);
         var maxAge = Math.Min(remaining, record.TimeToLive > TimeSpan.Zero ? (long)record.TimeToLive.TotalSeconds : FoundMaxAge);
         var headers = context.ResponseHeaders;
-        headers.CacheControl = string.Create(CultureInfo.InvariantCulture, $"public, max-age={maxAge}, stale-if-error={remaining - maxAge}");
+        headers.CacheControl =
+            string.Create(CultureInfo.InvariantCulture, $"public, max-age={maxAge}, stale-if-error={remaining - maxAge}");
         headers.ContentDisposition = $"attachment; filename=\"{name.ToCidBase36()}.ipns-record\"";
         headers.Expires = record.Expiry.ToString("R", CultureInfo.InvariantCulture);
         headers.ETag = $"\"{Convert.ToHexStringLower(SHA256.HashData(record.Bytes.Span), 0, 16)}\"";
