@@ -12,6 +12,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Check 6: no expiry removes content for which a majority knows a newer wish.
 /// Check 7: in the end, content without a wish is gone from the pinset, and no pin is stronger than its wishes.
 /// Check 8: content that a user keeps is charged to that user.
+/// Check 9: the served version of a site is never pruned, and all peers come to serve the same one.
 /// </remarks>
 public sealed class ClusterSimulationTests
 {
@@ -26,7 +27,7 @@ public sealed class ClusterSimulationTests
         "moves", "scrubs", "maintenances", "orders of a Rebalance", "orders of a Repair", "health checks passed",
         "machines destroyed after a drain", "machines destroyed after ok-to-stop", "partitions", "kills", "outages of IPFS daemons",
         "lost disks", "rotten blocks", "wrong clocks", "slow peers", "blocks healed", "states merged", "releases of wanted content",
-        "automatic collections",
+        "automatic collections", "publications", "rollbacks", "removals of sites",
     ];
 
     [Fact]

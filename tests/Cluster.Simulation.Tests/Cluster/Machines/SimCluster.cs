@@ -24,6 +24,7 @@ internal sealed class SimCluster : IDisposable
         (Folder, _trace, Random) = (folder, trace, new Random(seed));
         Scheduler = new Scheduler(Random);
         HasOnlyPartitions = seed % 300 is > 100 and <= 115;
+        HasSite = seed % 300 is > 200 and <= 260;
         Settings = settings ?? ClusterSettings.Choose(Random);
         if (HasOnlyPartitions)
             Settings = Settings with { Cluster = Settings.Cluster with { DisableRepinning = false, AutoRebalance = false } };
@@ -39,6 +40,7 @@ internal sealed class SimCluster : IDisposable
         ];
         Oracle = new Oracle(this);
         Claims = new ClaimOracle(this);
+        Sites = new SiteOracle(this);
     }
 
     public Random Random { get; }
@@ -65,6 +67,11 @@ internal sealed class SimCluster : IDisposable
     public Oracle Oracle { get; }
 
     public ClaimOracle Claims { get; }
+
+    public SiteOracle Sites { get; }
+
+    /// <summary>Whether the users also publish a site.</summary>
+    public bool HasSite { get; }
 
     /// <summary>How often each kind of event has happened.</summary>
     public Dictionary<string, int> Tally { get; } = [];

@@ -83,12 +83,14 @@ internal sealed class Oracle(SimCluster cluster)
     /// <summary>Notes the start of a question to a peer. Its answer covers the contents whose calls the peer knows by now.</summary>
     public Question BeginQuestion(Machine asked) => new(
         _facts.Where(each => each.Value.Ledger.IsProtected && each.Value.Ledger.IsKnownTo(asked))
-            .ToDictionary(each => each.Key, each => (each.Value.Ledger.Version, each.Value.Changes)));
+            .ToDictionary(each => each.Key, each => (each.Value.Ledger.Version, each.Value.Changes)),
+        [.. _facts.Keys.Where(content => !cluster.Machines.Exists(machine => machine.Repo.Keeps(content)))]);
 
     /// <summary>Destroys a machine that the cluster has called safe to stop, and checks that no content goes with it.</summary>
     public void CheckDestruction(Question question, Machine machine, Action destroy)
     {
-        var held = GetCovered(question).Where(machine.Repo.Keeps).ToList();
+        // A fetch can complete the very first copy between the check and its answer, which no check can prevent.
+        var held = GetCovered(question).Except(question.WithoutCopy).Where(machine.Repo.Keeps).ToList();
         foreach (var content in machine.Repo.Pins.Except(held))
             Excuse(content);
         OnBlocksChanged();
@@ -162,4 +164,4 @@ internal sealed class Oracle(SimCluster cluster)
 }
 
 /// <summary>The contents that an answer of a peer must be right about, with their state when it was asked.</summary>
-internal sealed record Question(Dictionary<Content, (int Version, int Changes)> Contents);
+internal sealed record Question(Dictionary<Content, (int Version, int Changes)> Contents, HashSet<Content> WithoutCopy);

@@ -67,14 +67,18 @@ internal sealed class ClusterScenario
         _ = GuardAsync(WatchWishesAsync);
         await _scheduler.DelayAsync(TimeSpan.FromSeconds(6));
         await _users.CreateAccountsAsync();
+        if (_cluster.HasSite)
+            await _users.CreateSiteAsync();
 
         // Each seed uses only some kinds of action, so that rare combinations of few kinds are not drowned by all the others.
         Func<Task>[] requests = [_users.AddRequestAsync, _users.RemoveRequestAsync, .. Choose(_users.ReplaceRequestAsync)];
+        Func<Task>[] versions = [_users.PublishAsync, _users.PublishAsync, _users.RollBackAsync];
         Func<Task>[] calls =
         [
             _users.AddAsync,
             .. Choose(_users.PinAsync, _users.UnpinAsync, _users.UpdateAsync, _users.RestoreAsync),
             .. _random.OneIn(2) ? requests : [],
+            .. _cluster.HasSite ? versions : [],
         ];
         Func<Task>[] commands =
         [
@@ -109,6 +113,7 @@ internal sealed class ClusterScenario
         if (_cluster.Contents.Any(content => _cluster.Oracle.GetLedger(content).WillExpire))
             Leap(LeapPastExpiries);
         await _users.RemoveAllRequestsAsync();
+        await _users.RemoveSiteAsync();
         await CheckSettledAsync();
     }
 
@@ -143,6 +148,7 @@ internal sealed class ClusterScenario
             await _scheduler.DelayAsync(Tick);
             ExpireWishes();
             _cluster.Claims.CheckKept();
+            _cluster.Sites.CheckServed();
         }
     }
 
@@ -213,12 +219,14 @@ internal sealed class ClusterScenario
                 Leap(LeapPastExpiries);
             for (var end = _scheduler.Now + MaxSettling; _scheduler.Now < end; await _scheduler.DelayAsync(Tick))
             {
-                if (_cluster.Claims.FindUnsettled() is null)
+                if (_cluster.Claims.FindUnsettled() is null && _cluster.Sites.FindUnsettled() is null)
                     return;
             }
         }
 
         if (_cluster.Claims.FindUnsettled() is var (content, reason))
             _cluster.Fail(reason, content);
+        else if (_cluster.Sites.FindUnsettled() is { } siteReason)
+            _cluster.Fail(siteReason);
     }
 }

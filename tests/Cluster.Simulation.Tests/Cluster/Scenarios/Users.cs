@@ -169,6 +169,8 @@ internal sealed partial class Users(SimCluster cluster)
     private Task UnpinAsync(Content content, string party) => CallAsync("unpins by CID", content, call =>
     {
         call.Text = $"{party} unpins {content}";
+        if (party == Wish.Administrator)
+            cluster.Sites.OnUnpinning(content);
         var request = new UnpinRequest { Cid = content.Cid };
         return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
     });

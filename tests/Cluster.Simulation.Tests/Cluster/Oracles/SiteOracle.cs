@@ -1,0 +1,55 @@
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Checks that the served version of the site is never pruned, and that the peers come to serve the same one.</summary>
+internal sealed class SiteOracle(SimCluster cluster)
+{
+    /// <summary>Each version that some peer has served, with the position of that peer when it was first seen to.</summary>
+    private readonly Dictionary<long, Acknowledgement> _served = [];
+
+    private readonly HashSet<Ipld.Cid> _versionContents = [];
+    private readonly HashSet<Ipld.Cid> _unpinned = [];
+    private bool _isExcused;
+
+    /// <summary>Notes that the administrator unpins a content. If it is that of a version, the site may fall back to an older one.</summary>
+    public void OnUnpinning(Content content) => _unpinned.Add(content.Root.Cid);
+
+    /// <summary>Ends the promise that the site is served, because it is about to be removed.</summary>
+    public void Excuse() => _isExcused = true;
+
+    /// <summary>Checks that a peer which knows of a served version serves that one or a newer one.</summary>
+    public void CheckServed()
+    {
+        foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
+        {
+            var (_, versions) = Read(machine);
+            var served = versions.FirstOrDefault(version => version.IsLive);
+            if (served is not null && !_served.ContainsKey(served.Number))
+                _served[served.Number] = new(machine.Replica!.GetPosition());
+
+            _versionContents.UnionWith(versions.Select(version => version.Cid));
+            if (_isExcused || _unpinned.Overlaps(_versionContents))
+                continue;
+            foreach (var (number, _) in _served.Where(each => each.Key > (served?.Number ?? 0) && each.Value.IsKnownTo(machine)))
+                cluster.Fail($"check 9: {machine} knows that the version {number} was served, but serves {served?.Number ?? 0}");
+        }
+    }
+
+    /// <summary>Returns why the site has not settled; null if all peers list the same versions, and none is due to change.</summary>
+    public string? FindUnsettled()
+    {
+        var (site, versions) = Read(cluster.Machines[0]);
+        if (cluster.Machines.Find(machine => !Read(machine).Versions.SequenceEqual(versions)) is { } other)
+            return $"check 9: {cluster.Machines[0]} and {other} list different versions of the site";
+        if (versions.Count(version => version.IsLive) > site?.Keep)
+            return $"check 9: the site has more than {site!.Keep} live versions";
+        var late = versions.FirstOrDefault(version => version.IsWaiting
+            && cluster.Contents.First(content => content.Root.Cid == version.Cid) is var content
+            && cluster.Machines.TrueForAll(machine => machine.Repo.Keeps(content)));
+        return late is null ? null : $"check 9: the version {late.Number} is waiting, although every machine has its content";
+    }
+
+    private static (Site? Site, SiteVersion[] Versions) Read(Machine machine) =>
+        machine.Replica!.State.Sites.Current is { Sites: [var site] } catalog ? (site, [.. catalog.GetVersions(site.Id)]) : (null, []);
+}

@@ -1,0 +1,103 @@
+using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <content>One web site, whose versions are wishes like any other. Its publishers make one call at a time, through any peer.</content>
+internal sealed partial class Users
+{
+    private readonly List<Publication> _publications = [];
+    private Api.Site? _site;
+    private bool _isPublishing;
+
+    /// <summary>Whether a version may exist that no publisher knows of, which could supersede any other.</summary>
+    private bool _hasUnknownVersion;
+
+    public async Task CreateSiteAsync()
+    {
+        var options = PickOptions();
+        var knowsOwner = cluster.Machines.First(machine => machine.Replica!.State.Access.Current.Users.ContainsKey(Owners[0]));
+        _site = await new Api.SiteService.SiteServiceClient(knowsOwner.Process!.Channel).CreateSiteAsync(new Api.CreateSiteRequest
+        {
+            Name = "docs",
+            Owner = _random.OneIn(2) ? Owners[0] : string.Empty,
+            Keep = _random.Next(1, 3),
+            ReplicationMin = options.ReplicationFactorMin,
+            ReplicationMax = options.ReplicationFactorMax,
+        });
+    }
+
+    public Task PublishAsync() => AddVersionAsync("publications", PickContent(isUnused: _random.OneIn(2)), (call, client, headers) =>
+    {
+        PublishIfUnused(call.Content);
+        return client.PublishSiteAsync(new Api.PublishSiteRequest { Name = _site!.Name, Cid = $"{call.Content.Root.Cid}" }, headers);
+    });
+
+    public Task RollBackAsync() => _random.PickOrNull(_publications.TakeLast(3)) is { } old
+        ? AddVersionAsync("rollbacks", old.Content, (_, client, headers) =>
+            client.RollBackSiteAsync(new Api.RollBackSiteRequest { Name = _site!.Name, Version = old.Version.Id }, headers))
+        : Task.CompletedTask;
+
+    /// <summary>Removes the site from a cluster that has settled, which ends the wishes of all its versions.</summary>
+    public async Task RemoveSiteAsync()
+    {
+        if (_site is null || cluster.PickPeer() is not { } peer)
+            return;
+        cluster.Sites.Excuse();
+        _publications.ForEach(Doubt);
+        try
+        {
+            await new Api.SiteService.SiteServiceClient(peer.Channel).DeleteSiteAsync(new Api.DeleteSiteRequest { Name = _site.Name });
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
+        {
+            // The site was lost with the only disk that had it, and the ledgers have noted the same for its versions.
+        }
+
+        cluster.Note("removals of sites", $"the site is removed through {peer.Machine}");
+        _publications.ForEach(publication => publication.Wish.State = WishState.Ended);
+    }
+
+    private async Task AddVersionAsync(
+        string kind, Content content, Func<UserCall, Api.SiteService.SiteServiceClient, Metadata, AsyncUnaryCall<Api.SiteVersion>> send)
+    {
+        if (_isPublishing)
+            return;
+        _isPublishing = true;
+        await CallAsync(kind, content, async call =>
+        {
+            var party = _site!.Owner.Length > 0 && _random.OneIn(2) ? _site.Owner : Wish.Administrator;
+            call.Text = $"{party} makes {content} a version of the site";
+
+            // The cluster may drop an earlier version as soon as this one is live, which can be before the answer arrives.
+            _publications.ForEach(Doubt);
+            try
+            {
+                Record(call, await send(call, new(call.Peer.Channel), CreateHeaders(party)));
+            }
+            catch (RpcException error) when (!IsRejection(error))
+            {
+                _hasUnknownVersion = true;
+                throw;
+            }
+        });
+        _isPublishing = false;
+    }
+
+    /// <summary>Notes an acknowledged version. Only that with the highest number is certain to stay.</summary>
+    private void Record(UserCall call, Api.SiteVersion version)
+    {
+        var copies = GetMinCopies(new() { ReplicationFactorMin = _site!.ReplicationMin });
+        var publication = new Publication(version, call.Content, call.AddWish(version.Id, copies, TimeSpan.MaxValue, TimeSpan.MaxValue));
+        publication.Wish.Payer = _site.Owner.Length > 0 ? _site.Owner : null;
+        if (_hasUnknownVersion || _publications.Exists(earlier => earlier.Version.Number >= version.Number))
+            Doubt(publication);
+        _publications.Add(publication);
+        call.Text += $" as {version.Number}";
+    }
+
+    // Any peer may drop the version, whichever other wishes for its content it knows.
+    private void Doubt(Publication publication) => _oracle.GetLedger(publication.Content).BeginRemoval(publication.Wish.Party, known: []);
+
+    private sealed record Publication(Api.SiteVersion Version, Content Content, Wish Wish);
+}
