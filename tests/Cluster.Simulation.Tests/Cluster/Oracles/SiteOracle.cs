@@ -12,7 +12,7 @@ internal sealed class SiteOracle(SimCluster cluster)
     private readonly HashSet<Ipld.Cid> _unpinned = [];
     private bool _isExcused;
 
-    /// <summary>Notes that the administrator unpins a content. If it is that of a version, the site may fall back to an older one.</summary>
+    /// <summary>Notes that the administrator unpins a content. If it is a version, the site may fall back to an older one.</summary>
     public void OnUnpinning(Content content) => _unpinned.Add(content.Root.Cid);
 
     /// <summary>Ends the promise that the site is served, because it is about to be removed.</summary>
