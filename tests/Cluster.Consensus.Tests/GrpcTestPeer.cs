@@ -1,104 +1,80 @@
-using System.Net.Sockets;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Peering;
 using Cluster.Consensus.PeerRpc;
-using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Tests.Peering;
-using Cluster.Hosting.Server;
-using Grpc.AspNetCore.Server.Model;
+using Cluster.Hosting;
+using Cluster.Hosting.Clients;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests;
 
-/// <summary>A peer's core behind a real gRPC server on a Unix socket, and a client of it.</summary>
+/// <summary>A <see cref="TestPeer"/> behind the real host of the service, and clients of its Unix socket.</summary>
 internal sealed class GrpcTestPeer : IAsyncDisposable
 {
-    private readonly WebApplication _application;
+    private readonly RegisteredPeer _server;
     private readonly GrpcChannel _channel;
-    private readonly string _socket;
 
-    private GrpcTestPeer(TestPeer peer, PeeringManager peering, WebApplication application, GrpcChannel channel, string socket)
+    private GrpcTestPeer(TestPeer peer, RegisteredPeer server)
     {
         Peer = peer;
-        Peering = peering;
-        _application = application;
-        _channel = channel;
-        _socket = socket;
-        Cluster = new V1.Cluster.ClusterClient(channel);
-        State = new V1.State.StateClient(channel);
-        Network = new V1.PeerNetwork.PeerNetworkClient(channel);
+        _server = server;
+
+        // The channel has none of the product's interceptors, so that the tests see exactly what the server sends.
+        var endpoint = server.Get<ServiceEndpoints>().GetTarget(ServiceName.Consensus);
+        var connector = new ServiceConnectCallback(endpoint, null, TimeProvider.System);
+        var handler = new SocketsHttpHandler { ConnectCallback = connector.ConnectAsync };
+        _channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
     }
 
     public TestPeer Peer { get; }
 
-    public PeeringManager Peering { get; }
+    public PeeringManager Peering => _server.Get<PeeringManager>();
 
-    public V1.Cluster.ClusterClient Cluster { get; }
+    public V1.Cluster.ClusterClient Cluster => new(_channel);
 
-    public V1.State.StateClient State { get; }
+    public V1.State.StateClient State => new(_channel);
 
-    public V1.PeerNetwork.PeerNetworkClient Network { get; }
+    public V1.PeerNetwork.PeerNetworkClient Network => new(_channel);
 
     public CallInvoker Invoker => _channel.CreateCallInvoker();
 
-    public static async Task<GrpcTestPeer> StartAsync(ClusterOptions? settings = null, Action<Grpc.AspNetCore.Server.GrpcServiceOptions>? configure = null)
+    public static async Task<GrpcTestPeer> StartAsync(Action<GrpcServiceOptions>? configure = null)
     {
-        var setup = PeeringTestPeer.SettingsFor();
-        var network = new ClusterNetwork(setup, TimeProvider.System, NullLoggerFactory.Instance);
-        var peer = new TestPeer(settings, remote: new RemotePeers(network.Host, TimeProvider.System));
-        var peering = new PeeringManager(network, setup, peer.Consensus, peer.Remote, peer.Tracker, peer.Metrics, _ => Task.CompletedTask, TimeProvider.System, NullLoggerFactory.Instance);
-        await peering.StartAsync(CancellationToken.None);
-        var socket = Path.Combine(Path.GetTempPath(), $"c{Guid.NewGuid():n}.sock");
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.WebHost.ConfigureKestrel(k => k.ListenUnixSocket(socket, l => l.Protocols = HttpProtocols.Http2));
-        builder.Services.AddSingleton(TimeProvider.System).AddSingleton(peer.Settings);
-        builder.Services.AddSingleton(new ExceptionInterceptor(NullLogger<ExceptionInterceptor>.Instance, new ErrorTranslator(NullLogger.Instance)));
-        builder.Services.AddSingleton<ILogger>(NullLogger.Instance);
-        builder.Services.AddGrpc(options =>
+        var peering = PeeringTestPeer.SettingsFor();
+        var network = new ClusterNetwork(peering, TimeProvider.System, NullLoggerFactory.Instance);
+        var peer = new TestPeer(remote: new RemotePeers(network.Host, TimeProvider.System));
+        var server = await RegisteredPeer.StartPartsAsync(service =>
         {
-            options.Interceptors.Add<ExceptionInterceptor>();
-            configure?.Invoke(options);
+            var parts = service.Services;
+            ConsensusRegistration.AddPeering(parts, network, peering, NullLoggerFactory.Instance, static (_, _) => Task.CompletedTask);
+            service.MapGrpc<ClusterService>();
+            service.MapGrpc<StateService>();
+            service.MapGrpc<PeerNetworkService>();
+            parts.Configure<GrpcServiceOptions>(options => configure?.Invoke(options));
+
+            // A later registration replaces an earlier one.
+            parts.AddSingleton(peer.Settings).AddSingleton(peer.Consensus).AddSingleton(peer.SelfPeer).AddSingleton(peer.Metrics);
+            parts.AddSingleton<IPinTracker>(peer.Tracker).AddSingleton<IIpfsConnector>(peer.Daemon).AddSingleton(peer.Remote);
+            parts.AddSingleton<IErrorTranslator>(peer.Create<ErrorTranslator>());
+            parts.AddSingleton(p =>
+                peer.Create<ClusterService>(p.GetRequiredService<PeeringManager>(), p.GetRequiredService<IHostApplicationLifetime>()));
         });
-        builder.Services.AddSingleton(peering).AddSingleton<IConsensus>(peer.Consensus).AddSingleton(peer.SelfPeer)
-            .AddSingleton<IPinTracker>(peer.Tracker).AddSingleton<IIpfsConnector>(peer.Daemon).AddSingleton<IRemotePeers>(peer.Remote);
-        builder.Services.AddSingleton(provider => peer.Create<ClusterService>(peering, provider.GetRequiredService<IHostApplicationLifetime>()));
-        builder.Services.AddSingleton<StateService>().AddSingleton<PeerNetworkService>();
-        builder.Services.AddSingleton(provider => new GrpcMethods([new(typeof(ClusterService)), new(typeof(StateService)), new(typeof(PeerNetworkService))], provider));
-        builder.Services.AddSingleton<IServiceMethodProvider<GrpcMethods>>(provider => provider.GetRequiredService<GrpcMethods>());
-        var application = builder.Build();
-        application.MapGrpcService<GrpcMethods>();
-        await application.StartAsync();
-        var channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
-        {
-            HttpHandler = new SocketsHttpHandler
-            {
-                ConnectCallback = async (_, token) =>
-                {
-                    var connection = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                    await connection.ConnectAsync(new UnixDomainSocketEndPoint(socket), token);
-                    return new NetworkStream(connection, ownsSocket: true);
-                },
-            },
-        });
-        return new GrpcTestPeer(peer, peering, application, channel, socket);
+        var served = new GrpcTestPeer(peer, server);
+        await served.Peering.StartAsync(CancellationToken.None);
+        return served;
     }
 
     public async ValueTask DisposeAsync()
     {
         _channel.Dispose();
-        await _application.DisposeAsync();
-        await Peering.DisposeAsync();
+        await _server.DisposeAsync();
         await Peer.DisposeAsync();
-        File.Delete(_socket);
     }
 }

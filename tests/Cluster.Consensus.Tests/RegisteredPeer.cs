@@ -20,8 +20,29 @@ internal sealed class RegisteredPeer : IAsyncDisposable
     /// <param name="mode">The consensus mode.</param>
     /// <param name="variables">Environment variables that change the default configuration.</param>
     /// <param name="substitute">Adds clients of other services, which the registration then leaves alone.</param>
-    public static async Task<RegisteredPeer> StartAsync(
-        string mode = "crdt", Dictionary<string, string>? variables = null, Action<IServiceCollection>? substitute = null)
+    public static Task<RegisteredPeer> StartAsync(
+        string mode = "crdt", Dictionary<string, string>? variables = null, Action<IServiceCollection>? substitute = null) =>
+        StartHostAsync(mode, variables, service =>
+        {
+            substitute?.Invoke(service.Services);
+            ConsensusRegistration.Configure(service);
+        });
+
+    /// <summary>Starts the real host of the service with only the parts that <paramref name="configure"/> adds.</summary>
+    public static Task<RegisteredPeer> StartPartsAsync(Action<ServiceBuilder> configure) => StartHostAsync("crdt", null, configure);
+
+    public T Get<T>()
+        where T : notnull => Services.GetRequiredService<T>();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _application.StopAsync();
+        await _application.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task<RegisteredPeer> StartHostAsync(
+        string mode, Dictionary<string, string>? variables, Action<ServiceBuilder> configure)
     {
         var folder = Directory.CreateTempSubdirectory("registered-").FullName;
         var context = new ConfigurationContext { Folder = folder };
@@ -39,22 +60,11 @@ internal sealed class RegisteredPeer : IAsyncDisposable
             new LogOutput([Stream.Null], LogFormat.Plain, [], TimeProvider.System),
             service =>
             {
-                substitute?.Invoke(service.Services);
-                ConsensusRegistration.Configure(service);
+                configure(service);
                 return Task.CompletedTask;
             },
             CancellationToken.None);
         await application.StartAsync();
         return new RegisteredPeer(folder, application);
-    }
-
-    public T Get<T>()
-        where T : notnull => Services.GetRequiredService<T>();
-
-    public async ValueTask DisposeAsync()
-    {
-        await _application.StopAsync();
-        await _application.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
     }
 }

@@ -102,15 +102,25 @@ internal static class ConsensusRegistration
         service.MapGrpc<TunnelApiService>();
     }
 
+    /// <summary>Adds a network and the parts that keep it connected. Tests run them without the rest of the service.</summary>
+    internal static void AddPeering(
+        IServiceCollection parts, ClusterNetwork network, PeeringOptions peering, ILoggerFactory loggers,
+        Func<IServiceProvider, CancellationToken, Task> connectDaemons)
+    {
+        parts.AddSingleton(network);
+        parts.AddSingleton(network.Host);
+        parts.AddSingleton<IRemotePeers>(p => new RemotePeers(network.Host, p.GetRequiredService<TimeProvider>()));
+        parts.AddSingleton(p => new PeeringManager(
+            network, peering, p.GetRequiredService<IConsensus>(), p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<IPinTracker>(),
+            p.GetRequiredService<MetricCache>(), token => connectDaemons(p, token), p.GetRequiredService<TimeProvider>(), loggers));
+    }
+
     /// <summary>Adds the libp2p side of the interfaces through which the features reach other peers.</summary>
     private static void AddNetwork(ServiceBuilder service, ClusterNetwork network, PeeringOptions peering, IConsensus consensus)
     {
         var (parts, configuration) = (service.Services, service.Configuration);
-        parts.AddSingleton(network);
-        parts.AddSingleton(network.Host);
-        parts.AddSingleton(p => new PeeringManager(
-            network, peering, consensus, p.GetRequiredService<IRemotePeers>(), p.GetRequiredService<IPinTracker>(), p.GetRequiredService<MetricCache>(),
-            token => p.GetRequiredService<IpfsSwarmConnector>().ConnectAsync(token), p.GetRequiredService<TimeProvider>(), service.Context.Loggers));
+        AddPeering(
+            parts, network, peering, service.Context.Loggers, (p, token) => p.GetRequiredService<IpfsSwarmConnector>().ConnectAsync(token));
         parts.AddSingleton(p => new IpfsSwarmConnector(
             network.Host.Id, service.Context.Channels.For(ServiceName.Connector), p.GetRequiredService<PeersetService>().DescribeAllAsync,
             configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), network.Workers, p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
@@ -119,7 +129,6 @@ internal static class ConsensusRegistration
         });
         if (configuration.Metrics.EnableStats)
             parts.AddSingleton(new Libp2pMetrics(network.Host, network.Relay));
-        parts.AddSingleton<IRemotePeers>(p => new RemotePeers(network.Host, p.GetRequiredService<TimeProvider>()));
         parts.AddSingleton<IPeerTransport, Libp2pPeerTransport>();
         parts.AddSingleton<INetworkView, NetworkView>();
         parts.AddSingleton(_ => new ClosureWatcher(network.Host, consensus.State.Access, consensus.IsTrusted, peering.ClusterName));

@@ -1,4 +1,5 @@
 using Cluster.Consensus.CrdtReplication;
+using Cluster.Consensus.Tests.CrdtReplication;
 using Crdt;
 using Libp2p;
 
@@ -18,10 +19,10 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_peer_that_joins_reads_a_long_chain_in_one_stream()
     {
-        await using var old = await new ReplicatingTestPeer(pins: 5_000).StartAsync();
+        await using var old = await CrdtTestPeer.OnLoopback(pins: 5_000).StartAsync();
 
         // A fake clock, so that no timeout expires while the other peer is slow.
-        await using var fresh = await new ReplicatingTestPeer(clock: new FakeTimeProvider()).StartAsync();
+        await using var fresh = await CrdtTestPeer.OnLoopback(clock: new FakeTimeProvider()).StartAsync();
         await fresh.DialAsync(old);
         await fresh.CatchUpAsync(old);
         Assert.Equal(1, fresh.Asked.Streams);
@@ -32,8 +33,8 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_returning_peer_reads_little_more_than_the_missing_nodes()
     {
-        await using var old = await new ReplicatingTestPeer(pins: 3_500).StartAsync();
-        await using var returning = await new ReplicatingTestPeer(pins: 3_000, clock: new FakeTimeProvider()).StartAsync();
+        await using var old = await CrdtTestPeer.OnLoopback(pins: 3_500).StartAsync();
+        await using var returning = await CrdtTestPeer.OnLoopback(pins: 3_000, clock: new FakeTimeProvider()).StartAsync();
         await returning.DialAsync(old);
         await returning.CatchUpAsync(old);
         Assert.InRange(returning.Asked.Fetches, 1, FewFetches);
@@ -44,8 +45,8 @@ public sealed class AncestorTests
     [Fact]
     public async Task Peers_that_keep_up_request_no_ancestors()
     {
-        await using var writer = await new ReplicatingTestPeer(pins: 10).StartAsync();
-        await using var reader = await new ReplicatingTestPeer(pins: 10).StartAsync();
+        await using var writer = await CrdtTestPeer.OnLoopback(pins: 10).StartAsync();
+        await using var reader = await CrdtTestPeer.OnLoopback(pins: 10).StartAsync();
         await reader.DialAsync(writer);
         await Eventually.HoldsAsync(() => writer.Network.Gossip.MeshOf(writer.Protocols.HeadsTopic).Contains(reader.Id));
         for (var i = 10; i < 40; i++)
@@ -61,10 +62,10 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_peer_without_the_protocol_is_asked_for_one_block_after_the_other()
     {
-        await using var old = new ReplicatingTestPeer(pins: 300);
+        await using var old = CrdtTestPeer.OnLoopback(pins: 300);
         old.Network.Host.RemoveHandler(AncestorProtocol.Protocol);
         await old.StartAsync();
-        await using var fresh = await new ReplicatingTestPeer().StartAsync();
+        await using var fresh = await CrdtTestPeer.OnLoopback().StartAsync();
         await fresh.DialAsync(old);
         await fresh.CatchUpAsync(old);
         Assert.Equal(0, fresh.Asked.Streams);
@@ -80,7 +81,7 @@ public sealed class AncestorTests
     [InlineData("a reset")]
     public async Task Ancestors_that_were_not_requested_are_ignored(string lie)
     {
-        await using var old = new ReplicatingTestPeer(pins: 400);
+        await using var old = CrdtTestPeer.OnLoopback(pins: 400);
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         old.Network.Host.Handle(AncestorProtocol.Protocol, async (stream, token) =>
         {
@@ -124,7 +125,7 @@ public sealed class AncestorTests
             }
         });
         await old.StartAsync();
-        await using var fresh = await new ReplicatingTestPeer(clock: new FakeTimeProvider()).StartAsync();
+        await using var fresh = await CrdtTestPeer.OnLoopback(clock: new FakeTimeProvider()).StartAsync();
         await fresh.DialAsync(old);
         await fresh.CatchUpAsync(old);
         await ended.Task.WaitAsync(_limit);
@@ -137,7 +138,7 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_peer_that_falls_silent_is_waited_for_so_long_and_the_rest_is_fetched()
     {
-        await using var old = new ReplicatingTestPeer(pins: 400);
+        await using var old = CrdtTestPeer.OnLoopback(pins: 400);
         old.Network.Host.Handle(AncestorProtocol.Protocol, async (stream, token) =>
         {
             await TellAsync(old, stream, Rightly, token);
@@ -145,7 +146,7 @@ public sealed class AncestorTests
         });
         await old.StartAsync();
         var clock = new FakeTimeProvider();
-        await using var fresh = await new ReplicatingTestPeer(clock: clock).StartAsync();
+        await using var fresh = await CrdtTestPeer.OnLoopback(clock: clock).StartAsync();
         await fresh.DialAsync(old);
         await Eventually.HoldsAsync(() => fresh.Asked.WaitsFor == Rightly + 1);
         clock.Advance(TimeSpan.FromSeconds(10));
@@ -156,7 +157,7 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_cut_in_the_middle_is_made_good_by_another_stream()
     {
-        await using var old = new ReplicatingTestPeer(pins: 2_000);
+        await using var old = CrdtTestPeer.OnLoopback(pins: 2_000);
         var cut = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         old.Network.Host.Handle(AncestorProtocol.Protocol, async (stream, token) =>
         {
@@ -172,7 +173,7 @@ public sealed class AncestorTests
             cut.SetResult();
         });
         await old.StartAsync();
-        await using var fresh = await new ReplicatingTestPeer().StartAsync();
+        await using var fresh = await CrdtTestPeer.OnLoopback().StartAsync();
         var first = await fresh.DialAsync(old);
         await first.Closed.WaitAsync(_limit);
         await cut.Task.WaitAsync(_limit);
@@ -185,8 +186,8 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_follower_reads_a_long_chain_in_one_stream()
     {
-        await using var source = await new ReplicatingTestPeer(pins: 500, settings: new CrdtOptions { TrustAll = false }).StartAsync();
-        await using var follower = await new ReplicatingTestPeer(clock: new FakeTimeProvider()).StartAsync();
+        await using var source = await CrdtTestPeer.OnLoopback(pins: 500, settings: new CrdtOptions { TrustAll = false }).StartAsync();
+        await using var follower = await CrdtTestPeer.OnLoopback(clock: new FakeTimeProvider()).StartAsync();
         var connection = await follower.DialAsync(source);
         await connection.Identified.WaitAsync(_limit);
         await follower.CatchUpAsync(source);
@@ -198,10 +199,10 @@ public sealed class AncestorTests
     public async Task Followers_are_served_a_few_at_once_and_leave_room_for_trusted_peers()
     {
         var wary = new CrdtOptions { TrustAll = false };
-        await using var source = await new ReplicatingTestPeer(pins: 5, clock: new FakeTimeProvider(), settings: wary).StartAsync();
-        await using var first = await new ReplicatingTestPeer(settings: wary).StartAsync();
-        await using var second = await new ReplicatingTestPeer(settings: wary).StartAsync();
-        await using var third = await new ReplicatingTestPeer(settings: wary).StartAsync();
+        await using var source = await CrdtTestPeer.OnLoopback(pins: 5, clock: new FakeTimeProvider(), settings: wary).StartAsync();
+        await using var first = await CrdtTestPeer.OnLoopback(settings: wary).StartAsync();
+        await using var second = await CrdtTestPeer.OnLoopback(settings: wary).StartAsync();
+        await using var third = await CrdtTestPeer.OnLoopback(settings: wary).StartAsync();
         PeerConnection[] connections = [await first.DialAsync(source), await second.DialAsync(source)];
         for (var i = 0; i < AncestorProtocol.MaxUntrustedStreams; i++)
         {
@@ -221,8 +222,8 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_peer_that_is_not_trusted_is_not_asked()
     {
-        await using var old = await new ReplicatingTestPeer(pins: 100).StartAsync();
-        await using var wary = await new ReplicatingTestPeer(settings: new CrdtOptions { TrustAll = false }).StartAsync();
+        await using var old = await CrdtTestPeer.OnLoopback(pins: 100).StartAsync();
+        await using var wary = await CrdtTestPeer.OnLoopback(settings: new CrdtOptions { TrustAll = false }).StartAsync();
         var connection = await wary.DialAsync(old);
         await connection.Identified.WaitAsync(_limit);
         Assert.Null(wary.Protocols.ReadAncestors([old.Heads.Keys.Single()], old.Id));
@@ -235,8 +236,8 @@ public sealed class AncestorTests
     public async Task Ancestor_streams_are_limited_and_end_when_they_are_not_read()
     {
         var clock = new FakeTimeProvider();
-        await using var old = await new ReplicatingTestPeer(pins: 10_000, clock: clock).StartAsync();
-        await using var asker = await new ReplicatingTestPeer(settings: new CrdtOptions { TrustAll = false }).StartAsync();
+        await using var old = await CrdtTestPeer.OnLoopback(pins: 10_000, clock: clock).StartAsync();
+        await using var asker = await CrdtTestPeer.OnLoopback(settings: new CrdtOptions { TrustAll = false }).StartAsync();
         var connection = await asker.DialAsync(old);
         await using var first = await AskAsync(connection, old);
         await using var second = await AskAsync(connection, old);
@@ -254,9 +255,10 @@ public sealed class AncestorTests
     [Fact]
     public async Task A_joining_peer_serves_a_wanted_block_as_soon_as_it_is_received()
     {
-        await using var old = await new ReplicatingTestPeer(pins: 200).StartAsync();
-        await using var between = await new ReplicatingTestPeer().StartAsync();
-        await using var behind = await PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor(ReplicatingTestPeer.Hidden), p => p.Replica.TrustAll = false);
+        await using var old = await CrdtTestPeer.OnLoopback(pins: 200).StartAsync();
+        await using var between = await CrdtTestPeer.OnLoopback().StartAsync();
+        await using var behind = await PeeringTestPeer.StartAsync(
+            PeeringTestPeer.SettingsFor(PeeringTestPeer.Hidden), p => p.Replica.TrustAll = false);
         await behind.Network.Host.DialAsync(between.Network.Host.ListenAddresses[0].WithPeer(between.Id), _limit);
         var bytes = await OldestAsync(old);
         var waiting = behind.Protocols.FetchAsync(BlockId.FromBlock(bytes).ToCid(), between.Id, _limit);
@@ -266,7 +268,7 @@ public sealed class AncestorTests
         Assert.Equal(bytes, (await waiting.WaitAsync(_limit)).ToArray());
     }
 
-    private async Task<byte[]> OldestAsync(ReplicatingTestPeer peer)
+    private async Task<byte[]> OldestAsync(CrdtTestPeer peer)
     {
         var walk = new AncestorTraversal(peer.Consensus.Blocks);
         await walk.BeginAsync(peer.Heads.Keys.Single(), _limit);
@@ -277,7 +279,7 @@ public sealed class AncestorTests
     }
 
     /// <summary>Requests the ancestors of a peer's heads; returns the stream after its first block, or null if it was reset.</summary>
-    private async Task<PeerStream?> AskAsync(PeerConnection connection, ReplicatingTestPeer of)
+    private async Task<PeerStream?> AskAsync(PeerConnection connection, CrdtTestPeer of)
     {
         PeerStream? stream = null;
         try
@@ -296,7 +298,7 @@ public sealed class AncestorTests
     }
 
     /// <summary>Sends valid blocks; returns the last one.</summary>
-    private static async Task<byte[]> TellAsync(ReplicatingTestPeer peer, PeerStream stream, int blocks, CancellationToken cancellationToken)
+    private static async Task<byte[]> TellAsync(CrdtTestPeer peer, PeerStream stream, int blocks, CancellationToken cancellationToken)
     {
         var question = await stream.Input.ReadFrameBytesAsync(1 << 18, cancellationToken);
         var walk = new AncestorTraversal(peer.Consensus.Blocks);

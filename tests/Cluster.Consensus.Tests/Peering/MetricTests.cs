@@ -151,9 +151,6 @@ public sealed class MetricTests
         Assert.Equal("""{"peer_name":"b"}""", Assert.Single(await second.Batches.ReadAsync(_limit)).Value);
     }
 
-    private async Task ListensAsync(PeeringTestPeer from, PeeringTestPeer to)
-    {
-        while (!from.Network.Gossip.MeshOf("monitor.metrics").Contains(to.Id))
-            await Task.Delay(5, _limit);
-    }
+    private static Task ListensAsync(PeeringTestPeer from, PeeringTestPeer to) =>
+        Eventually.HoldsAsync(() => from.Network.Gossip.MeshOf("monitor.metrics").Contains(to.Id));
 }

@@ -10,6 +10,7 @@ using Cluster.Model.Configuration;
 using GoRpc;
 using GoRpc.Msgpack;
 using Libp2p;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Tests.Peering;
@@ -19,6 +20,8 @@ internal sealed class PeeringTestPeer : IAsyncDisposable
 {
     public static readonly byte[] Secret = [.. Enumerable.Range(1, 32).Select(i => (byte)i)];
 
+    private readonly ServiceProvider _services;
+
     private PeeringTestPeer(PeeringOptions settings, CapturingLoggerFactory log, TimeProvider clock, IPinTracker? tracker)
     {
         Settings = settings;
@@ -27,8 +30,15 @@ internal sealed class PeeringTestPeer : IAsyncDisposable
         Replica = new FakeReplica(Network.Host.Id);
         Protocols = new CrdtNetwork(Network, Replica, settings.ClusterName, OperationKinds.Current, log);
         Latest = new MetricCache(clock);
-        Peering = new PeeringManager(Network, settings, Replica, new RemotePeers(Network.Host, clock), tracker ?? new FakePinTracker(), Latest, _ => Task.CompletedTask, clock, log);
+        var services = new ServiceCollection();
+        services.AddSingleton<IConsensus>(Replica).AddSingleton(tracker ?? new FakePinTracker()).AddSingleton(Latest).AddSingleton(clock);
+        ConsensusRegistration.AddPeering(services, Network, settings, log, static (_, _) => Task.CompletedTask);
+        _services = services.BuildServiceProvider();
+        Peering = _services.GetRequiredService<PeeringManager>();
     }
+
+    /// <summary>A configuration with an unreachable announced address, so that only the test connects the peer.</summary>
+    public static ClusterSection Hidden => Section() with { AnnounceAddresses = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/1")] };
 
     public PeeringOptions Settings { get; }
 
@@ -100,7 +110,7 @@ internal sealed class PeeringTestPeer : IAsyncDisposable
             await connected.Task.WaitAsync(cancellationToken);
     }
 
-    public async ValueTask DisposeAsync() => await Peering.DisposeAsync();
+    public ValueTask DisposeAsync() => _services.DisposeAsync();
 
     private sealed class ConnectedObserver(PeerId other, TaskCompletionSource connected) : IHostObserver
     {

@@ -45,13 +45,9 @@ public sealed class RelayReservationTests : IAsyncLifetime
         Assert.False(client.Unprotect(first.Id, "another tag"));
     }
 
-    private async Task UsesAsync(Libp2pHost client, params Libp2pHost[] relays)
-    {
-        // A host has no signal for a change of its own addresses.
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!relays.All(relay => client.AnnouncedAddresses().Any(address => $"{address}".Contains($"{relay.Id}/p2p-circuit"))))
-            await timer.WaitForNextTickAsync(_limit);
-    }
+    // A host has no signal for a change of its own addresses.
+    private static Task UsesAsync(Libp2pHost client, params Libp2pHost[] relays) => Eventually.HoldsAsync(
+        () => relays.All(relay => client.AnnouncedAddresses().Any(address => $"{address}".Contains($"{relay.Id}/p2p-circuit"))));
 
     private async Task<Libp2pHost> StartRelayAsync()
     {

@@ -1,7 +1,6 @@
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Tests.Peering;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
@@ -22,8 +21,8 @@ public sealed class BoundedHistoryTests
     [Fact]
     public async Task Both_sides_of_a_partition_keep_their_pins_and_unpins_without_history()
     {
-        await using var a = await new ReplicatingTestPeer(10, settings: Limited).StartAsync();
-        await using var b = await new ReplicatingTestPeer(10, settings: Limited).StartAsync();
+        await using var a = await CrdtTestPeer.OnLoopback(10, settings: Limited).StartAsync();
+        await using var b = await CrdtTestPeer.OnLoopback(10, settings: Limited).StartAsync();
         var before = b.State.Totals;
         var mark = new ClusterJob(ClusterJobType.Drain, a.Id);
         await CommitAsync(a, Unpin(1), Unpin(2), StateOperation.Put(mark.ToPin()), Pin(20), Pin(21));
@@ -35,8 +34,9 @@ public sealed class BoundedHistoryTests
         int[] expected = [0, 2, 4, 5, 6, 7, 8, 9, 20, 21, 30, 31];
         foreach (var peer in new[] { a, b })
         {
-            await peer.UntilAsync(() => Enumerable.Range(0, 40).Where(i => peer.State.Contains(TestPeer.Cid(i))).SequenceEqual(expected));
-            await peer.UntilAsync(() => peer.Consensus.StateMerges == 1 && peer.State.Totals.Count == 12);
+            await Eventually.HoldsAsync(
+                () => Enumerable.Range(0, 40).Where(i => peer.State.Contains(TestPeer.Cid(i))).SequenceEqual(expected));
+            await Eventually.HoldsAsync(() => peer.Consensus.StateMerges == 1 && peer.State.Totals.Count == 12);
         }
 
         await b.CatchUpAsync(a);
@@ -56,12 +56,12 @@ public sealed class BoundedHistoryTests
     {
         // The interval also bounds the wait for a block that nobody has.
         var settings = (isTrimmed ? Limited : Unlimited) with { HistoryInterval = TimeSpan.FromSeconds(1) };
-        await using var away = await new ReplicatingTestPeer(10, settings: settings).StartAsync();
+        await using var away = await CrdtTestPeer.OnLoopback(10, settings: settings).StartAsync();
         Assert.Equal(PeerContact.Current, await away.Consensus.CatchUpWithPeersAsync(default));
         away.Network.Host.Peerstore.AddAddresses(TestPeer.Id(7), [Libp2p.Multiaddr.Parse("/ip4/127.0.0.1/tcp/1")], TimeSpan.FromHours(1));
         Assert.Equal(PeerContact.None, await away.Consensus.CatchUpWithPeersAsync(default));
 
-        await using (var other = await new ReplicatingTestPeer(10, settings: settings).StartAsync())
+        await using (var other = await CrdtTestPeer.OnLoopback(10, settings: settings).StartAsync())
         {
             await CommitAsync(other, Unpin(1), Pin(20), Pin(21));
             if (isTrimmed)
@@ -77,11 +77,11 @@ public sealed class BoundedHistoryTests
     [Fact]
     public async Task A_follower_without_a_limit_joins_by_a_state_and_gives_none()
     {
-        await using var source = await new ReplicatingTestPeer(3000, settings: Limited with { TrustAll = false }).StartAsync();
+        await using var source = await CrdtTestPeer.OnLoopback(3000, settings: Limited with { TrustAll = false }).StartAsync();
         await UntilTrimmedAsync(source);
-        await using var follower = await new ReplicatingTestPeer(settings: Unlimited).StartAsync();
+        await using var follower = await CrdtTestPeer.OnLoopback(settings: Unlimited).StartAsync();
         await follower.DialAsync(source);
-        await follower.UntilAsync(() => follower.Consensus.StateMerges == 1);
+        await Eventually.HoldsAsync(() => follower.Consensus.StateMerges == 1);
         await follower.CatchUpAsync(source);
         Assert.False(ReadHistory(follower).IsComplete);
         Assert.False(StateMerge.HasStagedPages(new CrdtStoreReader(follower.State)));
@@ -91,14 +91,14 @@ public sealed class BoundedHistoryTests
     [Fact]
     public async Task A_source_keeps_the_nodes_that_are_written_while_it_sends_its_state()
     {
-        await using var source = await new ReplicatingTestPeer(settings: Limited).StartAsync();
+        await using var source = await CrdtTestPeer.OnLoopback(settings: Limited).StartAsync();
 
         // More than the buffers of a stream hold.
         var options = CrdtTestPeer.Pin(0).Options with { Name = new string('n', 100_000) };
         for (var i = 10; i < 70; i++)
             await CommitAsync(source, StateOperation.Put(CrdtTestPeer.Pin(i) with { Options = options }));
         await UntilTrimmedAsync(source);
-        await using var peer = await new ReplicatingTestPeer(settings: Unlimited with { TrustAll = false }).StartAsync();
+        await using var peer = await CrdtTestPeer.OnLoopback(settings: Unlimited with { TrustAll = false }).StartAsync();
         await peer.DialAsync(source);
         var client = new StateProtocol(peer.Network.Host, peer.State, static _ => true, NullLogger.Instance);
 
@@ -114,7 +114,7 @@ public sealed class BoundedHistoryTests
             var node = Assert.Single(source.Heads.Keys);
             await CommitAsync(source, Pin(2));
             var delays = CountDelays();
-            await source.UntilAsync(() => CountDelays() >= delays + 3);
+            await Eventually.HoldsAsync(() => CountDelays() >= delays + 3);
             Assert.True(MerkleCrdt.TryGetBlock(new CrdtStoreReader(source.State), node, out _));
         }
     }
@@ -122,7 +122,7 @@ public sealed class BoundedHistoryTests
     [Fact]
     public async Task A_merge_continues_after_a_kill_and_settles_no_pin_until_its_end()
     {
-        await using var source = await new ReplicatingTestPeer(5).StartAsync();
+        await using var source = await CrdtTestPeer.OnLoopback(5).StartAsync();
         await CommitAsync(source, Unpin(1), Pin(20));
         await using var peer = new CrdtTestPeer(1, new InMemoryCrdtNetwork(), Unlimited);
         var settle = StateOperation.Settle(TestPeer.Cid(30), GoTime.FromUnix(1_700_000_000));
@@ -136,7 +136,7 @@ public sealed class BoundedHistoryTests
         Assert.False(peer.Consensus.StateMergedAsync(default).IsCompleted);
         Assert.False(peer.Consensus.Includes(source.Consensus.GetPosition()));
 
-        await using var unconnected = new ReplicatingTestPeer();
+        await using var unconnected = CrdtTestPeer.OnLoopback();
         peer.Consensus.StartHistory(unconnected.Network.Host);
         await peer.UntilAsync(() => peer.Consensus.StateMergedAsync(default).IsCompleted);
         Assert.Equal([0, 2, 3, 4, 20, 30], Enumerable.Range(0, 40).Where(i => peer.State.Contains(TestPeer.Cid(i))));
@@ -148,11 +148,12 @@ public sealed class BoundedHistoryTests
     [Fact]
     public async Task An_old_trusted_peer_suspends_the_limit_until_it_is_removed()
     {
-        await using var peer = await new ReplicatingTestPeer(settings: Limited).StartAsync();
+        await using var peer = await CrdtTestPeer.OnLoopback(settings: Limited).StartAsync();
         await using (var old = await StartOldAsync())
         {
             await old.DialAsync(peer);
-            await peer.UntilAsync(() => peer.Log.Lines.Any(line => line.Text.Contains($"not applied: {old.Id}", StringComparison.Ordinal)));
+            await Eventually.HoldsAsync(
+                () => peer.Log.Lines.Any(line => line.Text.Contains($"not applied: {old.Id}", StringComparison.Ordinal)));
         }
 
         await CommitAsync(peer, Pin(1), Pin(1), Pin(1));
@@ -163,7 +164,7 @@ public sealed class BoundedHistoryTests
         await peer.Consensus.RemovePeerAsync(Assert.Single(await restarted.FindBlockersAsync(default)), default);
 
         await UntilTrimmedAsync(peer);
-        await peer.UntilAsync(() => peer.Consensus.LegacyPeers!.AreAllCurrent);
+        await Eventually.HoldsAsync(() => peer.Consensus.LegacyPeers!.AreAllCurrent);
         await CommitAsync(peer, Pin(1));
         Assert.Equal(1, CountAdditions(peer, 1));
     }
@@ -171,14 +172,14 @@ public sealed class BoundedHistoryTests
     [Fact]
     public async Task An_untrusted_old_peer_raises_an_alert_and_suspends_nothing()
     {
-        await using var peer = await new ReplicatingTestPeer(settings: Limited with { TrustAll = false }).StartAsync();
+        await using var peer = await CrdtTestPeer.OnLoopback(settings: Limited with { TrustAll = false }).StartAsync();
         var alerts = new AlertList();
         using var reporter = new HistoryHostedService(peer.Consensus, alerts, TimeProvider.System);
         await using var old = await StartOldAsync();
         await old.DialAsync(peer);
         await CommitAsync(peer, Pin(1), Pin(2));
         await UntilTrimmedAsync(peer);
-        await peer.UntilAsync(() => alerts.NewestFirst().Count > 0);
+        await Eventually.HoldsAsync(() => alerts.NewestFirst().Count > 0);
         Assert.Equal(old.Id.Bytes.ToArray(), Assert.Single(alerts.NewestFirst()).Metric.Peer.ToByteArray());
     }
 
@@ -219,23 +220,23 @@ public sealed class BoundedHistoryTests
 
     private static StateOperation Unpin(int number) => StateOperation.Remove(TestPeer.Cid(number));
 
-    private static BlockHistory ReadHistory(ReplicatingTestPeer peer) => BlockHistory.Read(new CrdtStoreReader(peer.State));
+    private static BlockHistory ReadHistory(CrdtTestPeer peer) => BlockHistory.Read(new CrdtStoreReader(peer.State));
 
-    private static int CountAdditions(ReplicatingTestPeer peer, int number) =>
+    private static int CountAdditions(CrdtTestPeer peer, int number) =>
         new AdditionReader(new CrdtStoreReader(peer.State)).Read(CrdtPinEntry.FromCid(TestPeer.Cid(number))).Count();
 
-    private static Task UntilTrimmedAsync(ReplicatingTestPeer peer) => peer.UntilAsync(
+    private static Task UntilTrimmedAsync(CrdtTestPeer peer) => Eventually.HoldsAsync(
         () => ReadHistory(peer).Bytes == peer.Heads.Keys.Sum(head => new CrdtStoreReader(peer.State).SizeOf(MerkleCrdt.KeyOfBlock(head))));
 
-    private static async Task CommitAsync(ReplicatingTestPeer peer, params StateOperation[] operations)
+    private static async Task CommitAsync(CrdtTestPeer peer, params StateOperation[] operations)
     {
         foreach (var operation in operations)
             await peer.Consensus.CommitAsync([operation], default);
     }
 
-    private static async Task<ReplicatingTestPeer> StartOldAsync()
+    private static async Task<CrdtTestPeer> StartOldAsync()
     {
-        var old = await new ReplicatingTestPeer().StartAsync();
+        var old = await CrdtTestPeer.OnLoopback().StartAsync();
         old.Network.Host.RemoveHandler(StateProtocol.Protocol);
         old.Network.Host.Handle(PeerRpcClient.Protocol, static (_, _) => Task.CompletedTask);
         return old;

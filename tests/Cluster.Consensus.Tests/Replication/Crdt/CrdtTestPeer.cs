@@ -1,6 +1,8 @@
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Peering;
 using Cluster.Consensus.Replication;
+using Cluster.Consensus.Tests.Peering;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.CrdtStore;
@@ -14,13 +16,17 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.CrdtReplication;
 
-/// <summary>One peer's replicated set on a real database; others are reached through a <see cref="InMemoryCrdtNetwork"/>.</summary>
+/// <summary>
+/// One peer's replicated set on a real database. It reaches other peers either through an <see cref="InMemoryCrdtNetwork"/> or, if it
+/// comes from <see cref="OnLoopback"/>, through libp2p.
+/// </summary>
 internal sealed class CrdtTestPeer : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     private readonly string _root;
-    private readonly InMemoryCrdtNetwork _network;
+    private readonly InMemoryCrdtNetwork? _memory;
+    private readonly LoopbackLink? _loopback;
     private readonly CrdtOptions _settings;
     private readonly ILogger _logger;
     private int _lives;
@@ -30,10 +36,24 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
     {
         _root = disk is null ? Directory.CreateTempSubdirectory("crdt-peer-test-").FullName : Path.Combine(disk, "peer");
         Id = TestPeer.Id(number);
-        _network = network;
+        _memory = network;
         _settings = settings ?? new CrdtOptions();
         _logger = logger ?? NullLogger.Instance;
-        Open(Path.Combine(_root, "0"), join);
+        Start(Path.Combine(_root, "0"), join);
+    }
+
+    private CrdtTestPeer(int pins, TimeProvider clock, CrdtOptions settings)
+    {
+        var log = new CapturingLoggerFactory();
+        var peering = PeeringTestPeer.SettingsFor(PeeringTestPeer.Hidden);
+        _root = Directory.CreateTempSubdirectory("crdt-peer-test-").FullName;
+        Id = peering.Key.PeerId;
+        _settings = settings;
+        _logger = log.CreateLogger("crdt");
+        Open(Path.Combine(_root, "0"), pins);
+        var network = new ClusterNetwork(peering, clock, log);
+        var protocols = new CrdtNetwork(network, Consensus, peering.ClusterName, OperationKinds.Current, log);
+        _loopback = new LoopbackLink(network, protocols, new CountingCrdtNetwork(protocols), log);
     }
 
     public PeerId Id { get; }
@@ -51,6 +71,37 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
     public IReadOnlyDictionary<BlockId, ulong> Heads => MerkleCrdt.Open(Set).Heads;
 
     public int Missing => MerkleCrdt.Open(Set).Missing.Count;
+
+    public ClusterNetwork Network => Loopback.Network;
+
+    public CrdtNetwork Protocols => Loopback.Protocols;
+
+    /// <summary>Counts of requests to other peers.</summary>
+    public CountingCrdtNetwork Asked => Loopback.Asked;
+
+    public CapturingLoggerFactory Log => Loopback.Log;
+
+    private InMemoryCrdtNetwork Memory => _memory ?? throw new InvalidOperationException("This needs a peer of an in-memory network.");
+
+    private LoopbackLink Loopback => _loopback ?? throw new InvalidOperationException("This needs a peer from OnLoopback.");
+
+    /// <summary>Creates a peer that listens on a loopback port after <see cref="StartAsync"/>. Only the test connects it.</summary>
+    /// <param name="pins">Number of initial pins, one per node.</param>
+    /// <param name="clock">Clock of the network; the system's by default.</param>
+    /// <param name="settings">Options; all peers are trusted by default.</param>
+    public static CrdtTestPeer OnLoopback(int pins = 0, TimeProvider? clock = null, CrdtOptions? settings = null) =>
+        new(pins, clock ?? TimeProvider.System, settings ?? new CrdtOptions());
+
+    public async Task<CrdtTestPeer> StartAsync()
+    {
+        Consensus.Start(Asked);
+        Consensus.StartHistory(Network.Host);
+        await Network.StartAsync(CancellationToken.None);
+        return this;
+    }
+
+    public Task<PeerConnection> DialAsync(CrdtTestPeer other) =>
+        Network.Host.DialAsync(other.Network.Host.ListenAddresses[0].WithPeer(other.Id));
 
     public static Pin Pin(int number, string name = "") =>
         Model.Pin.WithOptions(TestPeer.Cid(number), new PinOptions { Name = name, Replication = ReplicationFactors.AllPeers });
@@ -135,12 +186,19 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until this peer has all that another has, then compares their pinsets byte for byte.</summary>
+    public async Task CatchUpAsync(CrdtTestPeer other)
+    {
+        await Eventually.HoldsAsync(() => MerkleCrdt.Open(Set) is { Missing.Count: 0 } core && core.Heads.SequenceEqual(other.Heads));
+        Assert.Equal(other.Export(), Export());
+    }
+
     /// <summary>Stops and starts on the same folder.</summary>
     public async Task RestartAsync()
     {
         var path = Database.Path;
         await StopAsync();
-        Open(path, join: true);
+        Start(path, join: true);
     }
 
     /// <summary>
@@ -152,19 +210,21 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
         var copy = Path.Combine(_root, $"{++_lives}");
         Copy(copy, logBytes);
         await StopAsync();
-        Open(copy, join: false);
+        Start(copy, join: false);
     }
 
     /// <summary>Connects to the others again.</summary>
-    public void Join() => _network.Join(Id, Consensus);
+    public void Join() => Memory.Join(Id, Consensus);
 
     /// <summary>Bytes of the newest log.</summary>
     public long LogBytes() => new FileInfo(NewestLog(Database.Path)).Length;
 
     public async Task StopAsync()
     {
-        _network.Leave(Id);
+        _memory?.Leave(Id);
         await Consensus.DisposeAsync();
+        if (_loopback is not null)
+            await _loopback.Network.DisposeAsync();
         Database.Dispose();
     }
 
@@ -188,14 +248,24 @@ internal sealed class CrdtTestPeer : IAsyncDisposable
         log.SetLength(Math.Min(log.Length, logBytes(log.Length)));
     }
 
-    private void Open(string path, bool join)
+    private void Open(string path, int pins = 0)
     {
         Database = Database.Open(path, new DatabaseOptions { Format = PinStore.Format });
         State = PinStore.Open(Database);
+        if (pins > 0)
+            LinearHistory.Write(State, 0, pins);
         Metrics = new MetricCache(TimeProvider.System);
         Consensus = new CrdtConsensus(Id, State, _settings, Metrics, TimeProvider.System, new Random(1), _logger);
-        Consensus.Start(_network.Of(Id));
+    }
+
+    private void Start(string path, bool join)
+    {
+        Open(path);
+        Consensus.Start(Memory.Of(Id));
         if (join)
             Join();
     }
+
+    private sealed record LoopbackLink(
+        ClusterNetwork Network, CrdtNetwork Protocols, CountingCrdtNetwork Asked, CapturingLoggerFactory Log);
 }

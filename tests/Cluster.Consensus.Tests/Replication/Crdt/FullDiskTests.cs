@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Cluster.Testing;
 
 namespace Cluster.Consensus.Tests.CrdtReplication;
@@ -22,18 +21,19 @@ public sealed class FullDiskTests
         Assert.Contains("no space left", rejected.Message, StringComparison.Ordinal);
 
         disk.Free();
-        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(100))
+        await Eventually.HoldsAsync(Patience, async () =>
         {
             try
             {
                 await peer.PinAsync(pins, "after");
-                break;
+                return null;
             }
-            catch (ClusterException) when (waited.Elapsed < Patience)
+            catch (ClusterException error)
             {
                 // RocksDB looks for space every five seconds.
+                return error.Message;
             }
-        }
+        });
 
         Assert.All(Enumerable.Range(0, pins + 1), number => Assert.True(peer.State.Contains(TestPeer.Cid(number))));
         Assert.Equal(peer.ExportOfTheSet(), peer.Export());

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Tests.Peering;
 using Xunit.Abstractions;
 
 namespace Cluster.Consensus.Tests.CrdtReplication;
@@ -71,11 +70,11 @@ public sealed class JoinTests(ITestOutputHelper output)
     public async Task A_chain_of_single_pins_is_read_over_real_connections(bool inOneStream)
     {
         const int pins = 20_000;
-        await using var first = new ReplicatingTestPeer(pins);
+        await using var first = CrdtTestPeer.OnLoopback(pins);
         if (!inOneStream)
             first.Network.Host.RemoveHandler(AncestorProtocol.Protocol);
         await first.StartAsync();
-        await using var second = await new ReplicatingTestPeer().StartAsync();
+        await using var second = await CrdtTestPeer.OnLoopback().StartAsync();
         var (started, cpu) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         await second.DialAsync(first);
         await second.UntilAsync(() => second.State.Totals.Count == pins);
