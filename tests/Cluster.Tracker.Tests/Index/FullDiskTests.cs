@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Cluster.Contracts.V1;
 using Cluster.Testing;
 using Cluster.Tracker.Index;
@@ -30,18 +29,19 @@ public class FullDiskTests
         Assert.False(tracker.Failed.IsCompleted);
 
         disk.Free();
-        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(100))
+        await Eventually.HoldsAsync(TrackerFixture.Patience, () =>
         {
             try
             {
                 Put(tracker, pins - 1);
-                break;
+                return Task.FromResult<string?>(null);
             }
-            catch (IOException) when (waited.Elapsed < TrackerFixture.Patience)
+            catch (IOException error)
             {
                 // RocksDB looks for space every five seconds.
+                return Task.FromResult<string?>(error.Message);
             }
-        }
+        });
 
         Assert.Equal(pins, tracker.Total);
         Assert.Equal((ulong)pins, tracker.Position.Sequence);

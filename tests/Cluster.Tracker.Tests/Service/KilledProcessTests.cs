@@ -80,9 +80,8 @@ public sealed class KilledProcessTests : IAsyncLifetime
 
         Start();
         await StatusAsync(OperationTrackerFixture.CidOf(0));
-        for (var begun = Stopwatch.GetTimestamp(); !IsPinned(wanted) && Stopwatch.GetElapsedTime(begun) < TrackerFixture.Patience;)
-            await Task.Delay(20);
-        Assert.True(IsPinned(wanted), Log);
+        await Eventually.HoldsAsync(
+            TrackerFixture.Patience, () => Task.FromResult(IsPinned(wanted) ? null : "the pins differ from the pinset"), () => Log);
         // Nothing is handled twice from the beginning: each life but the first begins at a number.
         Assert.Single(_state.WatchedAfter, after => after == 0);
 
