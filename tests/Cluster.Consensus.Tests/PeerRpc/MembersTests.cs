@@ -76,7 +76,8 @@ public sealed class MembersTests : IAsyncLifetime
         {
             using var ending = token.Register(givenUp.SetResult);
             asked.SetResult();
-            await Task.Delay(Timeout.Infinite, token);
+            await givenUp.Task;
+            token.ThrowIfCancellationRequested();
         };
         await foreach (var member in _cluster[0].Core.Membership.DescribeAllAsync(CancellationToken.None))
         {

@@ -3,6 +3,7 @@ using System.Reflection.Emit;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
+using Cluster.Consensus.Names;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.PinningService;
 using Cluster.Consensus.Replication;
@@ -24,7 +25,9 @@ public sealed class WritePathTests
     public void Only_the_batch_of_user_writes_and_the_automatic_writers_commit()
     {
         var commits = Types.Where(typeof(IConsensus).IsAssignableFrom).Select(type => type.GetMethod(nameof(IConsensus.CommitAsync))!);
-        Assert.Equal([nameof(PinExpirer), nameof(PinSettlingWorker), nameof(Reallocator), nameof(UserWriteBatch)], FindCallers(commits));
+        Assert.Equal(
+            [nameof(NameWriter), nameof(PinExpirer), nameof(PinSettlingWorker), nameof(Reallocator), nameof(UserWriteBatch)],
+            FindCallers(commits));
     }
 
     [Fact]
