@@ -67,6 +67,25 @@ public sealed class SiteCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_directory_with_unreadable_redirects_is_not_uploaded()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "_redirects"), "/old /new", System.Text.Encoding.Unicode);
+        await using var peer = new StubPeer(Json(Site));
+        var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "docs", _folder);
+        Assert.Equal((1, 1), (result.Exit, peer.Requests.Count));
+        Assert.Contains("_redirects begins with a byte order mark", result.Error);
+    }
+
+    [Fact]
+    public async Task Denying_a_path_does_not_suggest_the_CID_of_its_directory()
+    {
+        await using var peer = new StubPeer(Json(Site));
+        var result = await CtlResult.OfAsync("-l", peer.Host, "deny", "add", $"{Cid}/secret.txt");
+        Assert.Equal((1, 0), (result.Exit, peer.Requests.Count));
+        Assert.Contains("a path cannot be denied", result.Error);
+    }
+
+    [Fact]
     public async Task Set_sends_only_what_is_given_and_prints_texts_of_the_peer_escaped()
     {
         await using var peer = new StubPeer(Json("""{"name":"docs","keep":3,"ipnsName":"/ipns/k51","nameStatus":"a\u001bc"}"""));

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.EndToEnd.Tests.Guides;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Deployment.Tests;
 

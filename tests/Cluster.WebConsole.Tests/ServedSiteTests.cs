@@ -110,6 +110,10 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
         Assert.DoesNotContain("intruder", (await sites.Peer.CallAsync("SiteService/ListSites")).ToJsonString());
 
         var cid = (string)(await sites.Peer.CallAsync("SiteService/GetSite", new { name = "docs" }))["served"]!["cid"]!;
+        var car = files.Create("site.car");
+        await File.WriteAllBytesAsync(car, await sites.Gateways.DownloadAsync(sites.Gateways.Relay, $"/ipfs/{cid}?format=car"));
+        Assert.Contains($"of docs is live: {cid}", await sites.RunCtlAsync(sites.OwnerKey, "sites", "publish", "--car", car, "docs"));
+
         Assert.Contains("a version of the site docs", await sites.RunCtlAsync(sites.AdminKey, "deny", "add", cid));
         await sites.WaitForPageAsync("docs", "410 ");
 

@@ -67,5 +67,13 @@ internal static class DenyCommands
         await UserCommands.PrintAsync(invocation, context, denial, $"Allowed {request.Cid} again.\n");
     }
 
-    private static string GetCid(Invocation invocation) => CidArgument.Parse(UserCommands.GetArgument(invocation, "one CID")).ToString();
+    private static string GetCid(Invocation invocation)
+    {
+        var text = UserCommands.GetArgument(invocation, "one CID");
+
+        // The usual advice names the CID at the start of a path, and following it would deny the whole directory.
+        if (PinLists.PinListItem.ParseTarget(text)?.Split('/', StringSplitOptions.RemoveEmptyEntries) is ["ipfs", _, _, ..])
+            throw new CommandException(string.Empty, "a path cannot be denied. Give the file's own CID, which \"ipfs resolve\" prints.");
+        return CidArgument.Parse(text).ToString();
+    }
 }

@@ -78,7 +78,11 @@ internal static class SitePublishCommands
     private static Cid ParseRoot(string text)
     {
         if (File.Exists(text))
-            throw new CommandException(string.Empty, $"{text} is a file. Give the directory with the site's index.html, or --car {text}.");
+        {
+            var advice = text.EndsWith(".car", StringComparison.OrdinalIgnoreCase) ? $"Use --car {text}" : "Give the directory of the site";
+            throw new CommandException(string.Empty, $"{text} is a file. {advice}.");
+        }
+
         var isCid = Cid.TryParse(text.StartsWith("/ipfs/", StringComparison.Ordinal) ? text[6..] : text, out var cid, out _);
         return isCid ? cid : throw new CommandException(string.Empty, $"\"{text}\" is neither a directory nor a CID. Check the path.");
     }
@@ -95,6 +99,8 @@ internal static class SitePublishCommands
         // A build that has failed often leaves an empty directory, which would replace the whole site.
         if (!isCar && sources.TotalBytes() == 0)
             throw new CommandException(string.Empty, $"{path} has no files to publish. Check that the site was built into it.");
+        if (!isCar && await RedirectsFile.FindMistakeAsync(path, cancellationToken) is { } mistake)
+            throw new CommandException(string.Empty, mistake);
         var options = new Model.PinOptions
         {
             Name = $"upload for site {site.Name}",

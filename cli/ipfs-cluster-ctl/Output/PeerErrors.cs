@@ -58,6 +58,8 @@ internal static partial class PeerErrors
         { Code: 0, Message: "" } => NotRestApi,
         { Code: 0 } => Find(WithoutResponse, error) ?? NoAnswer,
         { Code: 401 } => "Log in with a valid key (--key or CLUSTER_API_KEY), or with a password (--basic-auth USER:PASSWORD).",
+        { Code: 403 } when error.Message.Contains("has denied the CID", StringComparison.Ordinal) =>
+            "An administrator sees the reason with \"deny ls\", and can allow the CID again with \"deny rm\".",
         { Code: 403 } => "\"users ls --me\" shows your role and limits. An administrator can change them with \"users set\".",
         _ => Find(FromPeer, error),
     };

@@ -74,7 +74,8 @@ internal static class InviteCommand
         if (addresses.TrueForAll(static address => address.IsLoopback))
         {
             yield return "The cluster listens on loopback, so only peers on this machine can join. For others, add /ip4/0.0.0.0/tcp/9096 "
-                + "or /ip6/::/tcp/9096 to cluster.listen_multiaddress, and restart the peer.";
+                + "or /ip6/::/tcp/9096 to cluster.listen_multiaddress, and restart the peer. If that is set already, this machine "
+                + "has no network address.";
         }
 
         if (invite.TrustedPeers.Count > 0)

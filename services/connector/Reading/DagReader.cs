@@ -89,7 +89,7 @@ public sealed class DagReader(BlockSource source)
         };
         var mode = (int)(node.Fields.Mode & PermissionBits ?? 0);
         entry.Mode = (UnixFileMode)(mode > 0 ? mode : node.IsDirectory ? DefaultDirectoryMode : DefaultFileMode);
-        if (node.Fields.Mtime is (>= 0 and <= uint.MaxValue and var seconds, _))
+        if (node.Fields.Mtime is ( >= 0 and <= uint.MaxValue and var seconds, _))
             entry.ModificationTime = DateTimeOffset.FromUnixTimeSeconds(seconds);
         await archive.WriteEntryAsync(entry, cancellationToken);
     }

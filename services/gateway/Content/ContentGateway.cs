@@ -145,6 +145,8 @@ internal sealed class ContentGateway : IDisposable
                 && _serve == ServedContent.Blocks && Routing is not null:
                 await Routing(context);
                 break;
+            case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal):
+                throw new ContentException(404, "this gateway does no routing: its operator must set api.content.serve to blocks");
             default:
                 throw new ContentException(404, "no site has this host, and the path begins with neither /ipfs/CID nor /ipns/NAME");
         }

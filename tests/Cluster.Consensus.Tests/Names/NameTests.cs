@@ -129,6 +129,18 @@ public sealed class NameTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_missing_secret_shows_while_the_record_is_still_current()
+    {
+        await SetAsync(new() { Ipns = true });
+        await StepAsync();
+        File.Delete(_secretFile);
+
+        await Assert.ThrowsAsync<ClusterException>(() => StepAsync());
+
+        Assert.StartsWith("handed to Kubo, but this peer cannot renew it: names_secret_file cannot be read", Status);
+    }
+
+    [Fact]
     public async Task A_name_that_is_turned_off_is_no_longer_served_and_returns_unchanged()
     {
         await SetAsync(new() { Ipns = true });
@@ -218,7 +230,7 @@ public sealed class NameTests : IAsyncLifetime
     {
         await File.WriteAllTextAsync(_secretFile, text);
         Assert.StartsWith(
-            $"names_secret_file {_secretFile} must hold 64 hexadecimal digits. Create it",
+            $"names_secret_file {_secretFile} must hold 64 hexadecimal digits. Copy it",
             Assert.Throws<ClusterException>(() => NameSecret.Read(_secretFile)).Message);
     }
 

@@ -1,5 +1,4 @@
 using System.Text;
-using Cluster.Consensus.Census;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
@@ -137,7 +136,7 @@ public sealed class SiteTests : IAsyncLifetime
     [Fact]
     public async Task A_user_reaches_only_its_own_site_and_changes_no_settings()
     {
-        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "no user carol", _peer.AddSiteAsync("carol"));
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "and carol is not", _peer.AddSiteAsync("carol"));
         await _peer.AddSiteAsync("alice");
         await AssertFailsAsync(ClusterErrorKind.NotFound, "bob owns no site", _peer.PublishAsync(1, Bob.GetScope()));
         var sites = _peer.Get<SiteAdministration>();

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
 using Cluster.Testing.LocalIpfs;
 

@@ -1,6 +1,5 @@
 using Cluster.Gateway.Content.Routing;
 using Libp2p;
-using Xunit;
 
 namespace Cluster.Gateway.Tests.Content;
 

@@ -1,5 +1,4 @@
 using Libp2p.Ipns;
-using Xunit;
 
 namespace Libp2p.Core.Tests.Ipns;
 

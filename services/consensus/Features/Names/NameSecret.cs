@@ -26,7 +26,7 @@ public sealed class NameSecret
     /// <exception cref="ClusterException">The file cannot be read, or holds no secret.</exception>
     public static NameSecret Read(string path)
     {
-        const string Advice = "Create it with \"openssl rand -hex 32\", or copy it from a peer that has it";
+        const string Advice = "Copy it from a peer or a backup. Only if no site has a name yet, create it with \"openssl rand -hex 32\"";
         try
         {
             using var reader = new StreamReader(path);

@@ -63,6 +63,7 @@ internal sealed class SiteNames(PinStore state, TimeProvider time, NameSigner? s
             var report = state.Names.FindReport(site.Id, NameUse.Own) ?? "signed";
             return record.Expiry - now < NameRules.Lifetime / 2
                 ? FormattableString.Invariant($"the record expires on {record.Expiry:yyyy-MM-dd}: {DescribeSigning()}")
+                : signer?.Problem is { } cause ? $"{report}, but this peer cannot renew it: {cause}"
                 : report;
         }
 

@@ -72,7 +72,7 @@ internal sealed class SiteAdministration(SiteStore sites, PinStore state, PinPla
         if (site.Owner.Length == 0)
             return;
         if (state.Access.Current.Users.GetValueOrDefault(site.Owner) is not { Role: UserRole.Pin } owner)
-            throw Rejected($"there is no user {SiteSettingsRule.Shorten(site.Owner)} with the role pin: see 'users ls' and 'users add'");
+            throw Rejected($"an owner is a user with the role pin, and {SiteSettingsRule.Shorten(site.Owner)} is not: see 'users ls'");
         if (owner.MaxReplication > 0 && (factors.IsAllPeers || factors.Maximum > owner.MaxReplication))
             throw Rejected($"the highest replication factor of {owner.Name} is {owner.MaxReplication}: raise it, or lower the site's");
     }

@@ -13,7 +13,8 @@ internal sealed class ContentProtocol(Libp2pHost host, IConsensus consensus, Loc
 {
     public const string Protocol = "/cluster-micro/content/1.0.0";
 
-    private const int BufferBytes = 64 * 1024;
+    // With its framing, a chunk still fits into a pooled array of 64 KiB.
+    private const int BufferBytes = (64 * 1024) - 32;
 
     /// <summary>The limit of the text with which the holder accepts or rejects a stream.</summary>
     public const int MaxGreetingBytes = 4096;
@@ -32,7 +33,7 @@ internal sealed class ContentProtocol(Libp2pHost host, IConsensus consensus, Loc
         Stream source, Func<ReadOnlyMemory<byte>, Task> writeAsync, CancellationToken cancellationToken)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
-        while (await source.ReadAsync(buffer, cancellationToken) is > 0 and var length)
+        while (await source.ReadAsync(buffer.AsMemory(0, BufferBytes), cancellationToken) is > 0 and var length)
             await writeAsync(buffer.AsMemory(0, length));
 
         // After a failure the buffer is left to the garbage collector, because a cancelled write may still be reading it.

@@ -20,7 +20,7 @@ namespace Cluster.Gateway.Content.Holders;
 /// also after it restarts with other settings. Thread-safe.
 /// </summary>
 internal sealed class HolderConnections(
-    TunnelService.TunnelServiceClient tunnels, IReadOnlyDictionary<PeerId, Uri> peerGateways, TimeProvider timeProvider, ILogger logger)
+    CallInvoker tunnels, IReadOnlyDictionary<PeerId, Uri> peerGateways, TimeProvider timeProvider, ILogger logger)
     : IDisposable
 {
     private const string Fetches = "its IPFS daemon needs the setting Gateway.NoFetch";
@@ -114,8 +114,8 @@ internal sealed class HolderConnections(
         if (HasUrl(holder))
             return await ConnectAsync(peerGateways[holder.Peer.ToPeerId()], cancellationToken);
         if (!holder.Local)
-            return new TunnelStream(tunnels.OpenTunnel(cancellationToken: CancellationToken.None), holder.Peer);
-        var gateway = await tunnels.GetIpfsGatewayAsync(new(), cancellationToken: cancellationToken);
+            return new TunnelStream(tunnels.AsyncDuplexStreamingCall(TunnelChunk.OpenTunnel, host: null, options: default), holder.Peer);
+        var gateway = await new TunnelService.TunnelServiceClient(tunnels).GetIpfsGatewayAsync(new(), cancellationToken: cancellationToken);
         return await KuboGateway.ConnectAsync(KuboEndpoint.Parse(gateway.Address), cancellationToken);
     }
 }

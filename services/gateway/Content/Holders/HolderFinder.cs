@@ -32,7 +32,7 @@ internal sealed class HolderFinder
     /// <param name="logger">The log.</param>
     public HolderFinder(CallInvoker consensus, CallInvoker bulk, TimeProvider timeProvider, ILogger logger)
     {
-        (_serving, _scrubs, Files, Tunnels) = (new(consensus), new(consensus), new(bulk), new(bulk));
+        (_serving, _scrubs, Files, Tunnels) = (new(consensus), new(consensus), new(bulk), bulk);
         (_locations, _wholeCopies, _denials) = (new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider));
         _scrubbed = new(TimeSpan.FromHours(1), timeProvider);
         (_timeProvider, _logger) = (timeProvider, logger);
@@ -47,7 +47,8 @@ internal sealed class HolderFinder
     /// <summary>The client for <c>ReadFromHolder</c>.</summary>
     public ServingService.ServingServiceClient Files { get; }
 
-    public TunnelService.TunnelServiceClient Tunnels { get; }
+    /// <summary>The channel for <c>TunnelService</c>.</summary>
+    public CallInvoker Tunnels { get; }
 
     /// <summary>Returns the verdict on a root, and its holders. The caller must change neither the request nor the result.</summary>
     /// <exception cref="RpcException">The consensus service is unavailable.</exception>

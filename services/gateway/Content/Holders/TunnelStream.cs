@@ -8,9 +8,9 @@ namespace Cluster.Gateway.Content.Holders;
 /// A connection to the gateway of another peer's IPFS daemon, through the consensus services of both peers. One read and one write may run
 /// at the same time. Cancelling either ends the connection.
 /// </summary>
-internal sealed class TunnelStream(AsyncDuplexStreamingCall<HttpData, HttpData> call, ByteString peer) : Stream
+internal sealed class TunnelStream(AsyncDuplexStreamingCall<HttpData, TunnelChunk> call, ByteString peer) : Stream
 {
-    private ReadOnlyMemory<byte> _received;
+    private TunnelChunk _received = new();
     private ByteString _unsentPeer = peer;
 
     public override bool CanRead => true;
@@ -28,17 +28,14 @@ internal sealed class TunnelStream(AsyncDuplexStreamingCall<HttpData, HttpData> 
         try
         {
             while (_received.IsEmpty && await call.ResponseStream.MoveNext(cancellationToken))
-                _received = call.ResponseStream.Current.Data.Memory;
+                _received = call.ResponseStream.Current;
         }
         catch (RpcException error)
         {
             throw new IOException(error.Status.Detail, error);
         }
 
-        var length = Math.Min(buffer.Length, _received.Length);
-        _received[..length].CopyTo(buffer);
-        _received = _received[length..];
-        return length;
+        return _received.MoveTo(buffer.Span);
     }
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)

@@ -2,7 +2,6 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Model;
-using Ipld;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
 
