@@ -27,7 +27,8 @@ internal sealed class CountingCrdtNetwork(CrdtNetwork network) : ICrdtNetwork
 
     public void Announce(ReadOnlyMemory<byte> message) => network.Announce(message);
 
-    public Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken) => network.RequestHeadsAsync(cancellationToken);
+    public Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken) =>
+        network.RequestHeadsAsync(cancellationToken);
 
     public void Stored(IReadOnlyCollection<BlockId> blocks) => network.Stored(blocks);
 
