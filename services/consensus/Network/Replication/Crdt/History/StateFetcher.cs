@@ -72,7 +72,9 @@ internal sealed class StateFetcher(HistoryDependencies dependencies, IStateExcha
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentProbes, CancellationToken = cancellationToken },
             async (peer, token) => responses[peer] = await protocol.ProbeAsync(peer, links, token));
         int[] lost = [.. Enumerable.Range(0, links.Length).Where(i => responses.All(each => each.Value[i] != BlockAvailability.Stored))];
-        return [.. responses.Keys.Where(peer => lost.Any(i => responses[peer][i] == BlockAvailability.Deleted))];
+
+        // The order of the keys differs between processes, which would keep a simulated seed from repeating.
+        return [.. responses.Keys.Order().Where(peer => lost.Any(i => responses[peer][i] == BlockAvailability.Deleted))];
     }
 
     /// <summary>Merges the state of one of some peers. If they all fail, the merge stays due.</summary>
