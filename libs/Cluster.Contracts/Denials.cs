@@ -11,6 +11,9 @@ public static class Denials
     /// <summary>Start of the text if a call would pass a limit of the caller.</summary>
     public const string QuotaExceeded = "quota exceeded: ";
 
+    /// <summary>End of the text if the limit is one of bytes, against which the versions of a user's sites count too.</summary>
+    public const string BytesAdvice = "remove pins, drop old versions if you own a site ('sites drop'), or ask an administrator for more";
+
     /// <summary>Returns whether a status is a denial of either kind.</summary>
     public static bool IsDenial(Status status) => Is(status, Forbidden) || IsQuotaExceeded(status);
 

@@ -23,8 +23,7 @@ internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDi
         _sizes[root] = GetSize(root) + bytes;
         if (Reserve(bytes) > remainingBytes)
         {
-            var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: "
-                + "remove pins, or ask an administrator for more";
+            var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: {Denials.BytesAdvice}";
             throw new RpcException(new Status(StatusCode.PermissionDenied, text));
         }
     }

@@ -110,7 +110,8 @@ public sealed class SiteTests : IAsyncLifetime
         await UploadAndPublishAsync(1, 400);
         await UploadAndPublishAsync(2, 600);
         Assert.Equal(new OwnerUsage(0, 1000), _peer.State.Owners.GetUsage("alice"));
-        await AssertFailsAsync(ClusterErrorKind.Denied, "1000 of 1000 bytes", _peer.PublishAsync(3, Alice.GetScope()));
+        const string Advice = "1000 of 1000 bytes: remove pins, drop old versions if you own a site ('sites drop')";
+        await AssertFailsAsync(ClusterErrorKind.Denied, Advice, _peer.PublishAsync(3, Alice.GetScope()));
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "a version of the site docs", Alice.UnpinAsync(_peer, 2));
         var (served, publisher) = (_peer.GetVersions()[0].Id.ToString(), _peer.Get<SitePublisher>());
         await AssertFailsAsync(ClusterErrorKind.NotFound, "", _peer.GetRequests().RemoveAsync(Alice.GetScope(), served, default).AsTask());
@@ -270,7 +271,7 @@ public sealed class SiteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_denied_hash_cannot_be_pinned_anew_by_anybody_but_its_pin_stays()
+    public async Task A_denied_hash_gets_no_new_pin_from_any_user_but_its_pin_stays()
     {
         var denials = _peer.Get<DenialAdministration>();
         await _peer.AddSiteAsync();

@@ -130,7 +130,9 @@ public sealed class KeyTests : IDisposable
         var running = new System.Collections.Concurrent.ConcurrentDictionary<string, long>();
         UploadMeter first = new("ann", 100, running), second = new("ann", 100, running);
         first.Add(0, 60);
-        Assert.True(Denials.IsQuotaExceeded(Assert.Throws<RpcException>(() => second.Add(0, 41)).Status));
+        var status = Assert.Throws<RpcException>(() => second.Add(0, 41)).Status;
+        Assert.True(Denials.IsQuotaExceeded(status));
+        Assert.Contains("'sites drop'", status.Detail);
         second.Release();
         first.Add(1, 40);
         first.Release();

@@ -26,7 +26,7 @@ internal sealed class QuotaGuard(PinStore state)
         // Content of an unknown size needs at least a byte.
         var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
         return (isNewContent || growth.Bytes > 0) && user.MaxBytes > 0 && usage.Bytes + needed > user.MaxBytes
-            ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes")
+            ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes", Denials.BytesAdvice)
             : null;
     }
 
@@ -85,8 +85,8 @@ internal sealed class QuotaGuard(PinStore state)
         }
     }
 
-    private static ClusterException CreateError(string text) =>
-        new(ClusterErrorKind.Denied, $"{Denials.QuotaExceeded}{text}: remove pins, or ask an administrator for more");
+    private static ClusterException CreateError(string text, string advice = "remove pins, or ask an administrator for more") =>
+        new(ClusterErrorKind.Denied, $"{Denials.QuotaExceeded}{text}: {advice}");
 
     private bool Exists(PinningRequestId id)
     {
