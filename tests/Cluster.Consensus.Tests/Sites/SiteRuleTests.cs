@@ -1,5 +1,8 @@
+using System.Security.Cryptography;
+using System.Text;
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Sites;
+using Cluster.Fuzzing;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Records;
@@ -14,6 +17,12 @@ public sealed class SiteRuleTests
 
     private static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(1_800_000_000);
     private static readonly Site Docs = new(Guid.NewGuid(), "docs", Now);
+
+    private static readonly byte[][] FuzzCorpus =
+    [
+        .. new[] { "docs", "Docs.Example.ORG.", "bücher.example", "xn--bcher-kva.example", "ipns://example.org/", "/ipns/" + Key }
+            .Append(string.Join('.', Enumerable.Repeat(new string('a', 62), 4))).Select(Encoding.UTF8.GetBytes),
+    ];
 
     [Theory]
     [InlineData("Docs.Example.ORG.", "docs.example.org")]
@@ -57,6 +66,14 @@ public sealed class SiteRuleTests
 
         Assert.InRange(accepted, 20, 4000);
     }
+
+    [Fact]
+    public void Fuzzed_names_and_hosts_are_rejected_or_stored_as_they_are_read_again() =>
+        FuzzRunner.Run(FuzzSettings, FuzzCorpus, iterations: 3_000, seed: 1);
+
+    [Fact, Trait("Category", "Long"), Trait("Category", "Slow")]
+    public void Many_fuzzed_names_and_hosts_are_rejected_or_stored_as_they_are_read_again() =>
+        FuzzRunner.Run(FuzzSettings, FuzzCorpus, iterations: 200_000, seed: Random.Shared.Next());
 
     [Theory]
     [InlineData("")]
@@ -119,6 +136,23 @@ public sealed class SiteRuleTests
     }
 
     [Fact]
+    public void The_stored_bytes_of_records_stay_the_same()
+    {
+        var site = new Site(Guid.AllBitsSet, "docs", Now.AddMilliseconds(5)) { Hosts = ["a.org"], Replication = new(-1, -1) };
+        Pin[] records =
+        [
+            site.ToPin(),
+            new DeniedCid(TestPeer.Cid(1), "ticket 17", "root", Now).ToPin(),
+            new NameReport(site.Id, Enum.GetValues<NameUse>()[0], "text").ToPin(GoTime.FromDateTimeOffset(Now)),
+            new User("alice", UserRole.Pin, Now) { MaxBytes = 1000 }.ToPin(),
+        ];
+
+        var hashes = records.Select(static record => Convert.ToHexString(SHA256.HashData(PinRecord.ToBytes(record)))[..16]);
+
+        Assert.Equal("AEBE1B6778E1AD7C DC616951F5038288 C890C0CF73D81A31 05CC6DAF467D44D8", string.Join(' ', hashes));
+    }
+
+    [Fact]
     public void A_number_is_the_time_unless_a_clock_that_is_ahead_has_given_a_higher_one()
     {
         var time = Now.ToUnixTimeMilliseconds();
@@ -168,4 +202,31 @@ public sealed class SiteRuleTests
 
     private static SiteVersion CreateVersion(long number, bool hadCopies) =>
         new(PinningRequestId.Create(Now.ToUnixTimeMilliseconds() * 1000), Docs.Id, number, TestPeer.Cid(1)) { HadCopies = hadCopies };
+
+    /// <summary>The fuzz target for the name of a site, its hosts and the name that it follows.</summary>
+    private static void FuzzSettings(ReadOnlySpan<byte> input)
+    {
+        var text = Encoding.UTF8.GetString(input);
+        Api.CreateSiteRequest[] requests =
+            [new() { Name = text }, new() { Name = "a", Hosts = { text } }, new() { Name = "a", Follow = text }];
+        foreach (var request in requests)
+        {
+            Site site;
+            try
+            {
+                site = SiteSettingsRule.Create(request, Docs.Id, Now);
+            }
+            catch (ClusterException error)
+            {
+                Assert.Equal(ClusterErrorKind.InvalidArgument, error.Kind);
+                continue;
+            }
+
+            Assert.Matches(@"^[a-z0-9-]{1,63}\z", site.Name);
+            Assert.All(site.Hosts, static host => Assert.Matches(@"^(?=.{3,253}\z)[a-z0-9-]{1,63}(\.[a-z0-9-]{1,63})+\z", host));
+            var again = SiteSettingsRule.Create(new() { Name = site.Name, Hosts = { site.Hosts }, Follow = site.Follow }, Docs.Id, Now);
+            var stored = SiteRecordCodec.ReadSite(PinRecord.Read(PinRecord.ToBytes(again.ToPin())))!;
+            Assert.Equal([site.Name, site.Follow, .. site.Hosts], (string[])[stored.Name, stored.Follow, .. stored.Hosts]);
+        }
+    }
 }

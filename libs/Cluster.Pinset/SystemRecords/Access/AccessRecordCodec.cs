@@ -1,16 +1,14 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Cluster.Model;
 using Ipld;
+using static Cluster.Pinset.SystemRecords.SystemRecordCodec;
 
 namespace Cluster.Pinset.SystemRecords;
 
 /// <summary>Converts users and keys to and from meta-pins. A record that cannot be read grants nothing.</summary>
 public static class AccessRecordCodec
 {
-    private const long MaxMilliseconds = 253_402_300_799_999;
-
     /// <summary>Start of every CID: version 1, raw, an identity hash of 29 bytes. A type and a hash of the name follow.</summary>
     internal static readonly byte[] CidPrefix = [1, 0x55, 0, 29, .. "cluster-user"u8];
 
@@ -40,9 +38,11 @@ public static class AccessRecordCodec
     /// <summary>Returns null if the pin is no valid record of a user.</summary>
     public static User? ReadUser(Pin pin) =>
         IsType(pin, 'u') && pin.Options.Name.Length > 0 && ReadTime(pin, "since") is { } since
-        && Read(pin, "role", (int)UserRole.Pin) is > 0 and { } role && Read(pin, "timeout", int.MaxValue) is { } timeout
-        && Read(pin, "pins") is { } pins && Read(pin, "bytes") is { } bytes
-        && Read(pin, "replication", int.MaxValue) is { } replication && Read(pin, "rate", int.MaxValue) is { } rate
+        && ReadNumber(pin, "role", max: (int)UserRole.Pin) is > 0 and { } role
+        && ReadNumber(pin, "timeout", max: int.MaxValue) is { } timeout
+        && ReadNumber(pin, "pins") is { } pins && ReadNumber(pin, "bytes") is { } bytes
+        && ReadNumber(pin, "replication", max: int.MaxValue) is { } replication
+        && ReadNumber(pin, "rate", max: int.MaxValue) is { } rate
             ? new User(pin.Options.Name, (UserRole)role, since)
             {
                 MaxPins = pins,
@@ -72,26 +72,6 @@ public static class AccessRecordCodec
     private static Cid GetCid(char type, string name) =>
         Cid.FromBytes([.. CidPrefix, (byte)type, .. SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16)]);
 
-    private static long? Read(Pin pin, string key, long max = long.MaxValue) =>
-        long.TryParse(pin.Options.Metadata?.GetValueOrDefault(key), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        && number <= max ? number : null;
-
-    private static DateTimeOffset? ReadTime(Pin pin, string key) =>
-        Read(pin, key, MaxMilliseconds) is { } milliseconds ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds) : null;
-
-    private static Pin Create(char type, string name, DateTimeOffset created, params (string Key, IConvertible Value)[] fields) => new()
-    {
-        Cid = GetCid(type, name),
-        Type = PinType.Meta,
-        Allocations = [],
-        MaxDepth = PinDepth.Recursive,
-        Timestamp = GoTime.FromUnix(created.ToUnixTimeSeconds()),
-        Options = new PinOptions
-        {
-            Replication = ReplicationFactors.AllPeers,
-            Name = name,
-            Metadata = Metadata.From(fields.Append((Key: "since", Value: created.ToUnixTimeMilliseconds()))
-                .Select(field => KeyValuePair.Create(field.Key, field.Value.ToString(CultureInfo.InvariantCulture)))),
-        },
-    };
+    private static Pin Create(char type, string name, DateTimeOffset created, params (string Key, IConvertible Value)[] fields) =>
+        CreateSince(GetCid(type, name), name, created, fields);
 }

@@ -9,7 +9,7 @@ public enum NameUse
     /// <summary>The cluster signs the name, and points it to the served version.</summary>
     Own = 0,
 
-    /// <summary>Somebody else publishes the name, and the site takes its versions from it.</summary>
+    /// <summary>The name is published outside the cluster, and the site takes its versions from it.</summary>
     Followed = 1,
 }
 

@@ -3,6 +3,7 @@ using Cluster.Model;
 using Ipld;
 using Libp2p;
 using Libp2p.Ipns;
+using static Cluster.Pinset.SystemRecords.SystemRecordCodec;
 
 namespace Cluster.Pinset.SystemRecords;
 
@@ -11,17 +12,19 @@ public static class NameEntryCodec
 {
     private const byte SignedType = (byte)'s';
     private const byte ReportType = (byte)'r';
+    private const string PinName = "name of a site";
 
     /// <summary>Start of every CID: version 1, raw, an identity hash of 30 bytes. The type, the use and the site's ID follow.</summary>
     internal static readonly byte[] CidPrefix = [1, 0x55, 0, 30, .. "cluster-name"u8];
 
     public static Pin ToPin(this SignedName signed, GoTime now) => Create(
         signed.RecordCid,
+        PinName,
         now,
-        KeyValuePair.Create("name", signed.Record.Name.ToCidBase36()),
-        KeyValuePair.Create("record", Convert.ToBase64String(signed.Record.Bytes.Span)));
+        ("name", signed.Record.Name.ToCidBase36()),
+        ("record", Convert.ToBase64String(signed.Record.Bytes.Span)));
 
-    public static Pin ToPin(this NameReport report, GoTime now) => Create(report.RecordCid, now, KeyValuePair.Create("text", report.Text));
+    public static Pin ToPin(this NameReport report, GoTime now) => Create(report.RecordCid, PinName, now, ("text", report.Text));
 
     /// <summary>Returns null for any other pin, and for a record whose signature is invalid.</summary>
     public static NameEntry? Read(Pin pin)
@@ -43,22 +46,10 @@ public static class NameEntryCodec
 
     internal static Cid GetReportCid(Guid site, NameUse use) => GetCid(ReportType, site, use);
 
-    internal static string ReadText(Pin pin, string key) => pin.Options.Metadata?.GetValueOrDefault(key) ?? string.Empty;
-
     private static IpnsRecord? ReadRecord(Pin pin) =>
         PeerId.TryParse(ReadText(pin, "name"), out var name, out _) && ReadText(pin, "record") is var text && Base64.IsValid(text)
         && IpnsRecord.TryRead(name, Convert.FromBase64String(text), out var record, out _) ? record : null;
 
     private static Cid GetCid(byte type, Guid site, NameUse use) =>
         Cid.FromBytes([.. CidPrefix, type, (byte)use, .. site.ToByteArray(bigEndian: true)]);
-
-    private static Pin Create(Cid cid, GoTime now, params KeyValuePair<string, string>[] fields) => new()
-    {
-        Cid = cid,
-        Type = PinType.Meta,
-        Allocations = [],
-        MaxDepth = PinDepth.Recursive,
-        Timestamp = now,
-        Options = new PinOptions { Replication = ReplicationFactors.AllPeers, Name = "name of a site", Metadata = Metadata.From(fields) },
-    };
 }

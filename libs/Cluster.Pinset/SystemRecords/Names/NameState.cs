@@ -37,5 +37,5 @@ public sealed class NameState
 
     /// <summary>Saves verifying the signatures of all sites when one of them changes.</summary>
     private SignedName? FindUnchanged(Pin pin) => _entries.GetValueOrDefault(pin.Cid) is SignedName known
-        && Convert.ToBase64String(known.Record.Bytes.Span) == NameEntryCodec.ReadText(pin, "record") ? known : null;
+        && Convert.ToBase64String(known.Record.Bytes.Span) == SystemRecordCodec.ReadText(pin, "record") ? known : null;
 }

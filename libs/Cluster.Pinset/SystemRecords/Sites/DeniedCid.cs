@@ -2,7 +2,7 @@ using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
 
-/// <summary>A CID that no gateway serves and nobody may pin anew. The denial covers every CID with the same multihash.</summary>
+/// <summary>A CID that no gateway serves and that gets no new pins. The denial covers every CID with the same multihash.</summary>
 /// <param name="Cid">The CID as the administrator gave it.</param>
 /// <param name="Reason">A note for administrators.</param>
 /// <param name="Author">The user who denied it; empty if there is none.</param>

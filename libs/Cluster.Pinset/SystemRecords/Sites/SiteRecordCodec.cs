@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Ipld;
+using static Cluster.Pinset.SystemRecords.SystemRecordCodec;
 
 namespace Cluster.Pinset.SystemRecords;
 
@@ -13,12 +13,11 @@ public static class SiteRecordCodec
     private const byte VersionType = (byte)'v';
     private const byte DenialType = (byte)'d';
     private const int KeyLength = 16;
-    private const long MaxMilliseconds = 253_402_300_799_999;
 
     /// <summary>Start of every CID: version 1, raw, an identity hash of 29 bytes. A type and a key of 16 bytes follow.</summary>
     internal static readonly byte[] CidPrefix = [1, 0x55, 0, 29, .. "cluster-site"u8];
 
-    public static Pin ToPin(this Site site) => Create(
+    public static Pin ToPin(this Site site) => CreateSince(
         site.RecordCid,
         site.Name,
         site.Created,
@@ -30,7 +29,7 @@ public static class SiteRecordCodec
         ("ipns", site.HasIpns ? 1 : 0),
         ("follow", site.Follow));
 
-    public static Pin ToPin(this SiteVersion version) => Create(
+    public static Pin ToPin(this SiteVersion version) => CreateSince(
         version.RecordCid,
         "site version",
         version.Created,
@@ -41,7 +40,7 @@ public static class SiteRecordCodec
         ("live", version.HadCopies ? 1 : 0),
         ("restored", version.RestoredNumber));
 
-    public static Pin ToPin(this DeniedCid denial) => Create(
+    public static Pin ToPin(this DeniedCid denial) => CreateSince(
         denial.RecordCid,
         "denied CID",
         denial.Created,
@@ -50,7 +49,7 @@ public static class SiteRecordCodec
         ("author", denial.Author));
 
     public static Site? ReadSite(Pin pin) =>
-        IsType(pin, SiteType) && pin.Options.Name.Length > 0 && ReadTime(pin) is { } since
+        IsType(pin, SiteType) && pin.Options.Name.Length > 0 && ReadTime(pin, "since") is { } since
         && ReadNumber(pin, "keep", 1, int.MaxValue) is { } keep
         && ReadNumber(pin, "min", -1, int.MaxValue) is { } minimum && ReadNumber(pin, "max", -1, int.MaxValue) is { } maximum
             ? new Site(new Guid(pin.Cid.Bytes[^KeyLength..], bigEndian: true), pin.Options.Name, since)
@@ -78,7 +77,7 @@ public static class SiteRecordCodec
 
     public static DeniedCid? ReadDenial(Pin pin) =>
         IsType(pin, DenialType) && Cid.TryParse(ReadText(pin, "cid"), out var cid, out _) && GetDenialCid(cid) == pin.Cid
-        && ReadTime(pin) is { } since
+        && ReadTime(pin, "since") is { } since
             ? new DeniedCid(cid, ReadText(pin, "reason"), ReadText(pin, "author"), since)
             : null;
 
@@ -101,29 +100,4 @@ public static class SiteRecordCodec
     private static bool IsType(Pin pin, byte type) => pin.Type == PinType.Meta && IsType(pin.Cid, type);
 
     private static bool IsType(Cid cid, byte type) => cid.Bytes.StartsWith(CidPrefix) && cid.Bytes[CidPrefix.Length] == type;
-
-    private static string ReadText(Pin pin, string key) => pin.Options.Metadata?.GetValueOrDefault(key) ?? string.Empty;
-
-    private static long? ReadNumber(Pin pin, string key, long min, long max) =>
-        long.TryParse(ReadText(pin, key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-        && number >= min && number <= max ? number : null;
-
-    private static DateTimeOffset? ReadTime(Pin pin) =>
-        ReadNumber(pin, "since", 0, MaxMilliseconds) is { } milliseconds ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds) : null;
-
-    private static Pin Create(Cid cid, string name, DateTimeOffset created, params (string Key, IConvertible Value)[] fields) => new()
-    {
-        Cid = cid,
-        Type = PinType.Meta,
-        Allocations = [],
-        MaxDepth = PinDepth.Recursive,
-        Timestamp = GoTime.FromUnix(created.ToUnixTimeSeconds()),
-        Options = new PinOptions
-        {
-            Replication = ReplicationFactors.AllPeers,
-            Name = name,
-            Metadata = Metadata.From(fields.Append((Key: "since", Value: created.ToUnixTimeMilliseconds()))
-                .Select(field => KeyValuePair.Create(field.Key, field.Value.ToString(CultureInfo.InvariantCulture)))),
-        },
-    };
 }
