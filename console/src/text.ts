@@ -671,7 +671,7 @@ export const text = {
     editTitle: (site: string) => rich`Edit site ${site}`,
     remove: 'Remove',
     removeTitle: (site: string) => rich`Remove site ${site}?`,
-    removeMeaning: 'The site goes offline. The content of all its versions is unpinned, unless somebody else has pinned it too.',
+    removeMeaning: 'The site goes offline. The content of all its versions is unpinned, unless it has other pins.',
     states: {
       live: 'Live',
       kept: 'Kept',

@@ -5,7 +5,7 @@ namespace KuboRpc;
 public sealed partial class KuboClient
 {
     /// <summary>
-    /// Hands a signed IPNS record to the routing of the IPFS daemon. Success does not mean that anybody has received the record, because
+    /// Hands a signed IPNS record to the routing of the IPFS daemon. Success does not mean that any node has received the record, because
     /// Kubo also succeeds without peers.
     /// </summary>
     public async Task PutNameRecordAsync(string name, ReadOnlyMemory<byte> record, CancellationToken cancellationToken)

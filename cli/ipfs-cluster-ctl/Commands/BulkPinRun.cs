@@ -75,7 +75,7 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
         if (context.Json)
             return;
 
-        // Without a wait, the pins are only recorded. Nobody may have the content.
+        // Without a wait, the pins are only recorded. Their content may be unavailable.
         var isUnconfirmed = !isRemoval && !invocation.Boolean("wait");
         var result = isRemoval ? "Unpinned" : isUnconfirmed ? "Accepted" : "Pinned";
         await invocation.Output.WriteAsync($"{result}: {_done} of {total}{rest}\n");

@@ -56,7 +56,7 @@ internal static class SiteCommands
             },
             new("rm", "Remove a site with all its versions")
             {
-                Description = "Content that somebody else has pinned too stays.\n\nExample:\n  ipfs-cluster-ctl sites rm docs",
+                Description = "Content that has other pins stays.\n\nExample:\n  ipfs-cluster-ctl sites rm docs",
                 Arguments = "<name>",
                 Action = CtlContext.Command(RemoveAsync),
             },

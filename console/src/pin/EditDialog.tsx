@@ -8,7 +8,7 @@ import { FormDialog } from '../ui/FormDialog';
 
 const FIELD_GROUPS = [['name'], ['metadata'], ['minCopies', 'maxCopies'], ['expireTime']] as const;
 
-/** Sends only the options that were edited, so that it does not undo what somebody else has changed meanwhile. */
+/** Sends only the options that were edited, so that it does not undo what another user has changed meanwhile. */
 export function EditDialog({ pin }: { pin: Pin }) {
   const [original] = useState(() => fromPin(pin));
   const [draft, setDraft] = useState(original);

@@ -41,7 +41,7 @@ internal sealed class BlockStack<T>(BlockSource source, CancellationToken cancel
         return (cid, state, await fetch!);
     }
 
-    /// <summary>Ends the fetches of blocks that will not be visited. Their errors concern nobody.</summary>
+    /// <summary>Ends the fetches of blocks that will not be visited. Their errors are irrelevant.</summary>
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();

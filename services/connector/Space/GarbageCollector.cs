@@ -7,7 +7,7 @@ namespace Cluster.Connector.Space;
 
 /// <summary>
 /// Collects garbage without waiting for running fetches and without undoing them. Their blocks are not pinned yet, so their roots are
-/// linked into Kubo's MFS for the time of the collection. Otherwise a fetch that takes days would begin anew after each one. Thread-safe.
+/// linked into Kubo's MFS for the time of the collection. Otherwise a fetch that takes days would start over after each one. Thread-safe.
 /// </summary>
 internal sealed class GarbageCollector(KuboClient client, FetchGate fetches, TimeProvider timeProvider, ILogger logger)
 {

@@ -156,7 +156,7 @@ internal sealed class ContentGateway : IDisposable
         host.Kind is HostKind.Domain or HostKind.Name
         && (await _holders.LocateAsync(ContentRequest.ToLookup(host), cancellationToken)).Verdict != ServingVerdict.Unknown;
 
-    /// <summary>Returns the domain if the reader has named it. Anybody may send <c>X-Forwarded-Host</c>, so no other name counts.</summary>
+    /// <summary>Returns the domain if the reader has named it. <c>X-Forwarded-Host</c> can be forged, so no other name counts.</summary>
     private ContentHost? FindDomain(RequestContext context, ContentHost host)
     {
         if (host.Kind != HostKind.Domain)

@@ -6,7 +6,7 @@ using Cluster.Model;
 namespace Cluster.Gateway.Content;
 
 /// <summary>
-/// Builds the path and the query for the IPFS daemon anew. Kubo resolves <c>/ipfs/PINNED/..%2fOTHER</c> to OTHER, and redirects for some
+/// Rebuilds the path and the query for the IPFS daemon. Kubo resolves <c>/ipfs/PINNED/..%2fOTHER</c> to OTHER, and redirects for some
 /// parameters, so nothing that the reader wrote is passed on as it is.
 /// </summary>
 internal static class UpstreamTarget

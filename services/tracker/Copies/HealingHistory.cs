@@ -16,7 +16,7 @@ public sealed class HealingHistory(TimeProvider timeProvider)
     private long _lastNumber;
     private ulong _healedCount;
 
-    /// <summary>Starts to count anew, for a scrub of one copy or, with null, of all.</summary>
+    /// <summary>Resets the counts, for a scrub of one copy or, with null, of all.</summary>
     public void OnScrubStarted(Cid? cid)
     {
         lock (_lock)

@@ -94,7 +94,7 @@ public sealed class MinorityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_drain_takes_content_that_nobody_has_off_the_peer_and_ends()
+    public async Task A_drain_takes_unavailable_content_off_the_peer_and_ends()
     {
         await _cluster.PinAsync([4]);
         Array.ForEach([0, 1, 2, 3, 4], peer => _cluster.Set(peer, CopyState.Waiting));

@@ -35,7 +35,7 @@ public sealed class ContentRuleTests
     [InlineData("/a%2Fb%3f%23%5c", "/a/b%3F%23%5C")]
     [InlineData("/%252e%252e/...", "/%252e%252e/...")]
     [InlineData("/Portugal%252C+España=Ib%20", "/Portugal%252C+Espa%C3%B1a=Ib%20")]
-    public void A_path_is_encoded_anew(string raw, string expected) => Assert.Equal(expected, UpstreamTarget.NormalizePath(raw));
+    public void A_path_is_encoded_again(string raw, string expected) => Assert.Equal(expected, UpstreamTarget.NormalizePath(raw));
 
     [Theory]
     [InlineData("/a/%2e%2E/b")]

@@ -15,7 +15,7 @@ namespace Cluster.Consensus.Replication;
 /// </remarks>
 public sealed class KnownMembers
 {
-    /// <summary>Measured with the monotonic clock, so that a wrong system time forgets nobody.</summary>
+    /// <summary>Measured with the monotonic clock, so that a wrong system time expires no peer.</summary>
     public static readonly TimeSpan SilenceTtl = TimeSpan.FromHours(24);
 
     /// <summary>Prefix of the rows in the database of the pinset. The peer ID follows it, and the value is empty.</summary>

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Peerset;
 public sealed class IpfsPeeringWorker(
     PeerId self, IConsensus consensus, MetricCache metrics, V1.Connector.ConnectorClient connector, TimeProvider timeProvider) : IWorker
 {
-    /// <summary>Kubo keeps a connection to each peered node, and a cluster that trusts everybody can have thousands of followers.</summary>
+    /// <summary>Kubo keeps a connection to each peered node, and a cluster that trusts all peers can have thousands of followers.</summary>
     private const int MaxPeers = 100;
 
     private const int MaxAddresses = 16;

@@ -210,7 +210,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     }
 
     /// <summary>
-    /// Turns an update from or to a sharded file into a pin by CID with the options of the source. The holders are chosen anew, because no
+    /// Turns an update from or to a sharded file into a pin by CID with the options of the source. New holders are chosen, because no
     /// peer has both versions whole.
     /// </summary>
     private Pin CopyAcrossShards(Pin requested, Pin source, Pin? target)

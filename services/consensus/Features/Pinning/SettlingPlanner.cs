@@ -17,7 +17,7 @@ public sealed class SettlingPlanner(PinPlanner planner, LoweringPlanner lowering
         if (ClaimRule.GetWanted(shown, requests) is not { } wanted)
             return StateOperation.Recompute(AllocationChange.Create(shown, shown));
 
-        // A holder that is down stays allocated, which can keep the pin above its maximum. All peers would repeat that write for ever.
+        // A holder that is down stays allocated, which can keep the pin above its maximum. All peers would repeat that write endlessly.
         var placed = await PlaceAsync(wanted, shown, cancellationToken);
         return placed is null || IsStored(ClaimRule.WithPlacement(wanted, placed), shown)
             ? null

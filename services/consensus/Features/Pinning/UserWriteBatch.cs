@@ -73,7 +73,7 @@ public sealed class UserWriteBatch
         return true;
     }
 
-    /// <summary>Rejects a new claim on denied content. An administrator may still change its pin, and everybody may unpin.</summary>
+    /// <summary>Rejects a new claim on denied content. An administrator may still change its pin, and every user may unpin.</summary>
     private void ThrowIfDenied(Cid content, ReadOnlySpan<StateOperation> operations)
     {
         if (_consensus.State.Sites.Current.FindDenial(content) is null)

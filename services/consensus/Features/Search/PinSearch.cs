@@ -69,7 +69,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
         if (_query.Cid.IsDefined)
             return Sort((Find(_query.Cid) ?? (_query.Cid.TryGetOtherVersion(out var other) ? Find(other) : null)) is { } pin ? [pin] : []);
 
-        // Somebody who types the start of a pin's CID wants that pin, and need not wait for a scan of all names.
+        // A user who types the start of a pin's CID wants that pin, and need not wait for a scan of all names.
         if (_query.CidStart is { } start
             && start.Ranges.SelectMany(range => Scan(PinIndex.ByCid, range, null)).Take(MaxSortedPins + 1).ToList()
                 is { Count: > 0 and <= MaxSortedPins } few)

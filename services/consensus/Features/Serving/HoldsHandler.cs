@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Serving;
 
 /// <summary>
 /// Tells whether the local copy of a pin is whole. An IPFS daemon with half a copy reports files as absent and ends a CAR early as if it
-/// were complete, so nobody reads from it before this check. Thread-safe.
+/// were complete, so no peer reads from it before this check. Thread-safe.
 /// </summary>
 internal sealed class HoldsHandler(
     PeerId localPeer, IConsensus consensus, V1.ScrubService.ScrubServiceClient tracker, V1.Connector.ConnectorClient connector)

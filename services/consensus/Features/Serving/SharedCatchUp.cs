@@ -5,7 +5,7 @@ namespace Cluster.Consensus.Serving;
 
 /// <summary>
 /// Fetches the latest changes of the other peers for readers of an unknown CID, so that a link works on every peer as soon as its add has
-/// returned. Anybody can ask for unknown CIDs, so all waiting readers share one round, and rounds are spaced. Thread-safe.
+/// returned. Any reader can ask for unknown CIDs, so all waiting readers share one round, and rounds are spaced. Thread-safe.
 /// </summary>
 internal sealed class SharedCatchUp(IConsensus consensus, TimeProvider timeProvider, ILogger logger)
 {

@@ -9,7 +9,7 @@ namespace Cluster.Consensus.Space;
 /// <summary>
 /// Lets one peer at a time collect garbage, so that the others go on taking adds. A peer first claims the turn and then asks the others
 /// whether they claim it too. Of two peers that do so at once, at least one therefore sees the other and gives up. The turn is only in
-/// memory, so a peer that dies or is cut off holds up nobody. Thread-safe, for one local claimant.
+/// memory, so a peer that dies or is cut off delays no other peer. Thread-safe, for one local claimant.
 /// </summary>
 public sealed class CollectionTurn(IPeerCalls calls, IConsensus consensus, MetricCache metrics)
 {
@@ -36,7 +36,7 @@ public sealed class CollectionTurn(IPeerCalls calls, IConsensus consensus, Metri
         Interlocked.Exchange(ref _isClaimed, 1);
         try
         {
-            // An untrusted peer could claim the turn for ever.
+            // An untrusted peer could claim the turn indefinitely.
             var others = (await consensus.PeersAsync(cancellationToken))
                 .Where(peer => peer != calls.LocalPeer && consensus.IsTrusted(peer) && metrics.IsServing(peer));
             var responses = await calls.CallAllAsync(others, Method, new V1.Empty(), cancellationToken);

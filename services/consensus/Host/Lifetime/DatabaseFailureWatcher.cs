@@ -6,7 +6,7 @@ namespace Cluster.Consensus.Lifetime;
 
 /// <summary>
 /// Ends the process when the pinset's database has stopped taking writes. The supervisor or the container runtime starts it again, which
-/// opens the database anew and checks its files. While the disk still fails, that start fails and the peer is reported as unhealthy.
+/// reopens the database and checks its files. While the disk still fails, that start fails and the peer is reported as unhealthy.
 /// </summary>
 internal sealed partial class DatabaseFailureWatcher(
     PinStore state, ServiceContext context, IHostApplicationLifetime lifetime, ILogger logger) : IWorker

@@ -10,7 +10,7 @@ namespace Cluster.Gateway.PublicApi.Content;
 /// </summary>
 internal sealed class ContentLinks(TimeProvider timeProvider)
 {
-    /// <summary>The limit for each user, so that nobody can push out the links of others.</summary>
+    /// <summary>The limit for each user, so that no user can push out the links of others.</summary>
     public const int MaxLinksPerUser = 500;
 
     public static readonly TimeSpan Ttl = TimeSpan.FromHours(1);

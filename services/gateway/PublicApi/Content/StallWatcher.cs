@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Cluster.Gateway.PublicApi.Content;
 
 /// <summary>
-/// Ends a read that gets no data. An IPFS daemon searches for minutes for a block that nobody has, so while it is silent this class
+/// Ends a read that gets no data. An IPFS daemon searches for minutes for a block that no node has, so while it is silent this class
 /// counts the copies of the pin. A read that makes progress costs no count. Not thread-safe.
 /// </summary>
 internal sealed class StallWatcher(

@@ -54,7 +54,7 @@ public sealed class BoundedHistoryTests
     [InlineData(false)]
     public async Task Catching_up_waits_for_the_removals_of_an_absence(bool isTrimmed)
     {
-        // The interval also bounds the wait for a block that nobody has.
+        // The interval also bounds the wait for a block that no node has.
         var settings = (isTrimmed ? Limited : Unlimited) with { HistoryInterval = TimeSpan.FromSeconds(1) };
         await using var away = await CrdtTestPeer.OnLoopback(10, settings: settings).StartAsync();
         Assert.Equal(PeerContact.Current, await away.Consensus.CatchUpWithPeersAsync(default));

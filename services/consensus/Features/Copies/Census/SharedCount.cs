@@ -1,7 +1,7 @@
 namespace Cluster.Consensus.Census;
 
 /// <summary>
-/// Makes one count of all pins at a time. Callers that arrive while it runs share the next one, so that nobody gets a result that is older
+/// Makes one count of all pins at a time. Callers that arrive while it runs share the next one, so that none gets a result that is older
 /// than the question. Thread-safe.
 /// </summary>
 internal sealed class SharedCount(ICopyCensus census, CensusQuery query)

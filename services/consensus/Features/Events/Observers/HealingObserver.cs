@@ -42,7 +42,7 @@ internal sealed class HealingObserver(
         return Pace.After(Interval);
     }
 
-    /// <summary>Returns the progress of a requested scrub. Its healings are recorded first, whether or not anybody is reading.</summary>
+    /// <summary>Returns the progress of a requested scrub. Its healings are recorded first, whether or not a client is reading.</summary>
     public async Task<V1.ScrubResponse> FollowScrubAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
     {
         var progress = await scrub(peer, request, cancellationToken);

@@ -49,7 +49,7 @@ public sealed class MoveFinisher(
 
     /// <summary>
     /// Plans to take pins off draining peers that never got the content. Those have nothing to lose, and the new holders of content that
-    /// nobody has would never confirm it.
+    /// no node has would never confirm it.
     /// </summary>
     private async Task<IEnumerable<Reallocation>> DropEmptyHoldersAsync(List<Pin> pins, CancellationToken cancellationToken)
     {

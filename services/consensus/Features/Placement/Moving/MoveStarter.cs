@@ -186,7 +186,7 @@ public sealed class MoveStarter(
     /// <summary>Keeps a job from before the start until the peers that could take its moves are known.</summary>
     private bool MayEnd(ClusterJob job) => !IsStarting || job.Since >= _startedAt;
 
-    /// <summary>Keeps a repair job while a peer lags, but not for ever: it replaces faulty holders without delay.</summary>
+    /// <summary>Keeps a repair job while a peer lags, but only for a time: it replaces faulty holders without delay.</summary>
     private bool NeedsRescan(ClusterJob job) => job.Type == ClusterJobType.Repair
         && _scan is { HasGaps: true } && timeProvider.GetUtcNow() - job.Since < options.RepairDelay;
 

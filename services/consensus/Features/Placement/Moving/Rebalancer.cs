@@ -13,7 +13,7 @@ public sealed class Rebalancer(
     private static readonly TimeSpan PassDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AutomaticInterval = TimeSpan.FromHours(1);
 
-    /// <summary>Peers whose copies had to be replaced during this rebalance. Further moves to them would fail in turns for ever.</summary>
+    /// <summary>Peers whose copies had to be replaced during this rebalance. Further moves to them would fail in endless turns.</summary>
     private readonly HashSet<PeerId> _failed = [];
 
     private RebalancePass? _pass;

@@ -65,7 +65,7 @@ public static class ReplicaPlanner
         KeepFormerHolders(staying, wanted, census, lost, view);
 
         // The other former holders are named as leaving, and go with the second write. One that failed to fetch thus stays in the record
-        // while others try, so that the same peers are not chosen in turns for ever. Only a holder that is gone is dropped at once.
+        // while others try, so that the same peers are not chosen in endless turns. Only a holder that is gone is dropped at once.
         var hasReliableCopy = census.Copies.Any(copy => view.CanRelyOn(census, copy));
         var dropped = (pin.Allocations ?? []).Except(staying).Where(peer => hasReliableCopy && IsGone(peer));
         PeerId[] allocations = [.. (pin.Allocations ?? []).Except(dropped).Union(staying)];
@@ -75,8 +75,8 @@ public static class ReplicaPlanner
     }
 
     /// <summary>
-    /// Plans for a peer without a majority, which cannot tell whether the missing holders are dead or only it is cut off. It takes the pin
-    /// off nobody. It adds copies up to the minimum and names those as leaving, so they go again when the holders are back.
+    /// Plans for a peer without a majority, which cannot tell whether the missing holders are dead or only it is cut off. It drops no
+    /// holder. It adds copies up to the minimum and names those as leaving, so they go again when the holders are back.
     /// </summary>
     private static Move? PlanTemporaryCopies(PinCensus census, PlacementView view, Standing standing)
     {
@@ -91,7 +91,7 @@ public static class ReplicaPlanner
         return CreateMove(census, view, [.. allocated, .. receivers], [.. pin.LeavingPeers, .. receivers], MoveReason.Repair);
     }
 
-    /// <summary>Returns the holders that were removed or have been faulty for too long. A maintenance alone replaces nobody.</summary>
+    /// <summary>Returns the holders that were removed or have been faulty for too long. A maintenance alone replaces no holder.</summary>
     private static PeerId[] FindLost(PinCensus census, PeerId[] holders, PlacementView view)
     {
         var hasGoodCopy = HasGoodCopy(census, view);
