@@ -38,6 +38,7 @@ public sealed class RegistrationTests
         var names = peer.Get<WorkerRunner>().GetStatuses().Select(status => status.Name).ToList();
         Assert.Distinct(names);
         Assert.Superset(new HashSet<string> { "move-starter", "crdt-rebroadcast", "crdt-state-merger" }, names.ToHashSet());
+        Assert.Superset(new HashSet<string> { "metric-receiver", "metric-relay", "alert-watcher", "ipfs-swarm" }, names.ToHashSet());
         Assert.Equal(isFollower == "false", names.Contains("census-metrics"));
     }
 }

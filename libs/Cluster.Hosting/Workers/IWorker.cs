@@ -2,7 +2,8 @@ namespace Cluster.Hosting.Workers;
 
 /// <summary>
 /// Background work that is done in steps. The <see cref="WorkerRunner"/> owns the loop, so a worker starts no task of its own, does not
-/// sleep between steps and does not catch its errors. A test can therefore run the steps of many workers in any order.
+/// sleep between steps and does not catch its errors. A test can therefore run the steps of many workers in any order. Only a
+/// <see cref="StreamWorker"/> has a task of its own, which reads its stream.
 /// </summary>
 public interface IWorker
 {

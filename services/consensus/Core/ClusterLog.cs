@@ -88,9 +88,6 @@ internal static partial class ClusterLog
     [LoggerMessage(1030, LogLevel.Error, "state sync: {Error}")]
     internal static partial void StateSyncFailed(ILogger logger, string error);
 
-    [LoggerMessage(1031, LogLevel.Warning, "{Service} is unavailable, retrying: {Error}")]
-    internal static partial void ServiceAway(ILogger logger, string service, string error);
-
     [LoggerMessage(1032, LogLevel.Warning, "could not flush the state: {Error}")]
     internal static partial void TidyFailed(ILogger logger, string error);
 

@@ -81,16 +81,6 @@ internal static class ConsensusRegistration
         mode.AddHostedServices(parts);
         parts.AddFeatures(identity, settings);
         AddWorkers(service);
-        parts.AddHostedService(p => p.GetRequiredService<IpfsSwarmConnector>());
-        parts.AddHostedService(p => new MetricRelayWorker(
-            service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<PeeringManager>().Metrics,
-            p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>())
-        {
-            IsWithheld = p.GetRequiredService<PlacementReader>().IsWithheld,
-        });
-        parts.AddHostedService(p => new MonitorWatcher(
-            service.Context.Channels.For(ServiceName.Monitor), p.GetRequiredService<MetricCache>(), p.GetRequiredService<AlertHandler>(),
-            p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILoggerFactory>()));
         parts.AddHostedService(p => new StartupWorker(
             consensus, p.GetRequiredService<IIpfsConnector>(), p.GetRequiredService<LocalPeer>(), p.GetRequiredService<Readiness>(),
             p.GetRequiredService<TimeProvider>(), logger, service.Context.Options.Supervised));
@@ -123,7 +113,7 @@ internal static class ConsensusRegistration
             parts, network, peering, service.Context.Loggers, (p, token) => p.GetRequiredService<IpfsSwarmConnector>().ConnectAsync(token));
         parts.AddSingleton(p => new IpfsSwarmConnector(
             network.Host.Id, service.Context.Channels.For(ServiceName.Connector), p.GetRequiredService<PeersetService>().DescribeAllAsync,
-            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), network.Workers, p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
+            configuration.IpfsHttp.ConnectSwarmsDelay.ToTimeSpan(), p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
         {
             Repeats = service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) == IpfsNetworks.Private,
         });
@@ -143,6 +133,21 @@ internal static class ConsensusRegistration
         parts.AddWorker<IdleFlushWorker>();
         parts.AddWorker<DatabaseFailureWatcher>();
         parts.AddWorker(p => ActivatorUtilities.CreateInstance<PeersetWatcher>(p, service.Configuration.Cluster.PeerWatchInterval.ToTimeSpan()));
+        if (service.Configuration.IpfsHttp.ConnectSwarmsDelay > Model.GoDuration.Zero)
+        {
+            parts.AddWorker<IpfsSwarmConnector>();
+            parts.AddWorker(static p => p.GetRequiredService<IpfsSwarmConnector>().CreateHealthWatcher());
+        }
+
+        var monitor = service.Context.Channels.For(ServiceName.Monitor);
+        parts.AddSingleton(p => ActivatorUtilities.CreateInstance<MonitorWatcher>(p, monitor));
+        parts.AddWorker(static p => p.GetRequiredService<MonitorWatcher>().CreateMetricWatcher());
+        parts.AddWorker(static p => p.GetRequiredService<MonitorWatcher>().CreateAlertWatcher());
+        parts.AddWorker(p => new MetricRelay(
+            monitor, p.GetRequiredService<PeeringManager>().Metrics, p.GetRequiredService<TimeProvider>(), p.GetRequiredService<ILogger>())
+        {
+            IsWithheld = p.GetRequiredService<PlacementReader>().IsWithheld,
+        }.CreateWorker());
         parts.AddHostedService(p =>
         {
             var readiness = p.GetRequiredService<Readiness>();

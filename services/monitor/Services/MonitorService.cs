@@ -89,6 +89,8 @@ public sealed class MonitorService(PeerMonitor hub, MonitorWorker runner, Cancel
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         try
         {
+            // The first item may be far off, so the headers tell the watcher that its stream is open.
+            await context.WriteResponseHeadersAsync([]);
             await foreach (var item in watch.ReadAllAsync(ended.Token))
             {
                 // Without the token: one that is cancelled within a write breaks the call as CANCELLED.

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Cluster.Consensus.Peering;
+using Cluster.Hosting.Workers;
 using Cluster.Testing.Services;
 using Google.Protobuf;
 using Grpc.Core;
@@ -18,14 +19,12 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
     private readonly RecordingTimeProvider _clock = new();
     private readonly ScriptedConnector _connector = new();
     private GrpcTestServer _server = null!;
-    private IpfsSwarmConnector _swarm = null!;
-
-    private Hosting.Workers.WorkerRunner Workers => new(Failures.IsExpected, _clock, NullLogger.Instance);
+    private WorkerHost _swarm = null!;
 
     public async Task InitializeAsync()
     {
         _server = await GrpcTestServer.StartAsync(_connector);
-        _swarm = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, Workers, _clock, NullLogger.Instance);
+        _swarm = CreateHost(repeats: false);
         await _swarm.StartAsync(CancellationToken.None);
     }
 
@@ -72,7 +71,7 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
     [Fact]
     public async Task In_a_private_network_the_IPFS_daemons_are_connected_again_and_again()
     {
-        using var repeating = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, Workers, _clock, NullLogger.Instance) { Repeats = true };
+        using var repeating = CreateHost(repeats: true);
         await repeating.StartAsync(_limit.Token);
 
         Assert.Equal([Address], await ConnectedAsync());
@@ -93,6 +92,16 @@ public sealed class IpfsSwarmConnectorTests : IAsyncLifetime
 
     private static V1.PeerInfo Member(int number, string address) =>
         new() { Id = ByteString.CopyFrom(TestPeer.Id(number).Bytes), Ipfs = new V1.IpfsId { Id = "x", Addresses = { address } } };
+
+    private WorkerHost CreateHost(bool repeats)
+    {
+        var swarm = new IpfsSwarmConnector(TestPeer.Id(1), _server.Channel.CreateCallInvoker(), Members, Delay, _clock, NullLogger.Instance)
+        {
+            Repeats = repeats,
+        };
+        var runner = new WorkerRunner(Failures.IsExpected, _clock, NullLogger.Instance);
+        return new(runner, [swarm, swarm.CreateHealthWatcher()], Task.CompletedTask);
+    }
 
     private async Task<IEnumerable<string>> ConnectedAsync()
     {

@@ -1,9 +1,9 @@
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Peerset;
 using Cluster.Contracts;
-using Cluster.Hosting.Clients;
+using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
@@ -13,18 +13,17 @@ namespace Cluster.Consensus.Lifetime;
 /// Adds the metrics that are made or published on this machine to the cache, and handles alerts. Metrics of other peers are in the cache already when the monitor
 /// receives them.
 /// </summary>
-public sealed class MonitorWatcher(
-    CallInvoker monitor, MetricCache metrics, AlertHandler alerts, TimeProvider clock, ILoggerFactory loggers) : BackgroundService
+public sealed class MonitorWatcher(CallInvoker monitor, MetricCache metrics, AlertHandler alerts, TimeProvider clock, ILogger logger)
 {
     private static readonly Metadata LocalOnly = new() { { "metrics-origin", "local" } };
 
     private readonly V1.Monitor.MonitorClient _client = new(monitor);
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
-    /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.WhenAll(
-        StreamReconnector.RunAsync(FollowMetricsAsync, error => ClusterLog.ServiceAway(_logger, "monitor", error), clock, stoppingToken),
-        StreamReconnector.RunAsync(FollowAlertsAsync, error => ClusterLog.ServiceAway(_logger, "monitor", error), clock, stoppingToken));
+    /// <summary>Creates the worker that receives metrics.</summary>
+    public IWorker CreateMetricWatcher() => new StreamWorker("metric-watcher", ServiceName.Monitor, FollowMetricsAsync, clock, logger);
+
+    /// <summary>Creates the worker that receives alerts.</summary>
+    public IWorker CreateAlertWatcher() => new StreamWorker("alert-watcher", ServiceName.Monitor, FollowAlertsAsync, clock, logger);
 
     private async Task FollowMetricsAsync(Action alive, CancellationToken cancellationToken)
     {
@@ -45,10 +44,11 @@ public sealed class MonitorWatcher(
     private async Task FollowAlertsAsync(Action alive, CancellationToken cancellationToken)
     {
         using var call = _client.WatchAlerts(new V1.Empty(), cancellationToken: cancellationToken);
+
+        // Alerts are rare, so the headers have to show that the monitor is there.
+        await call.ResponseHeadersAsync;
+        alive();
         while (await call.ResponseStream.MoveNext(cancellationToken))
-        {
-            alive();
             alerts.Handle(call.ResponseStream.Current);
-        }
     }
 }

@@ -1,8 +1,7 @@
-using Cluster.Hosting.Clients;
+using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Libp2p;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
@@ -15,13 +14,12 @@ namespace Cluster.Consensus.Peering;
 /// <param name="self">This peer.</param>
 /// <param name="connector">Channel to the connector service.</param>
 /// <param name="members">Returns the descriptions of all members.</param>
-/// <param name="delay">Delay after the start (<c>connect_swarms_delay</c>); 0 for never.</param>
-/// <param name="workers">Runs the rounds.</param>
+/// <param name="delay">Delay after the start (<c>connect_swarms_delay</c>).</param>
 /// <param name="clock">Clock for reconnecting to the connector.</param>
 /// <param name="logger">Facility cluster.</param>
 public sealed class IpfsSwarmConnector(
     PeerId self, CallInvoker connector, Func<CancellationToken, IAsyncEnumerable<V1.PeerInfo>> members, TimeSpan delay,
-    WorkerRunner workers, TimeProvider clock, ILogger logger) : BackgroundService
+    TimeProvider clock, ILogger logger) : IWorker
 {
     /// <summary>Maximum number of addresses in one round.</summary>
     private const int MaxAddresses = 10_000;
@@ -41,6 +39,15 @@ public sealed class IpfsSwarmConnector(
 
     /// <summary>Whether the rounds repeat. A private network has no bootstrap nodes through which IPFS daemons meet again after an outage.</summary>
     public bool Repeats { get; init; }
+
+    /// <inheritdoc/>
+    public string Name => "ipfs-swarm";
+
+    /// <inheritdoc/>
+    public bool NeedsReadiness => false;
+
+    /// <inheritdoc/>
+    public Pace FirstStep => UntilDue;
 
     private Pace UntilDue => Repeats ? Pace.IdleFor(RepeatInterval) : Pace.Idle;
 
@@ -65,14 +72,25 @@ public sealed class IpfsSwarmConnector(
         }
     }
 
+    /// <summary>Creates the worker that makes a round due when the IPFS daemon appears or is replaced.</summary>
+    public IWorker CreateHealthWatcher() => new StreamWorker("ipfs-health-watcher", ServiceName.Connector, WatchHealthAsync, clock, logger);
+
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public Task WaitAsync(CancellationToken cancellationToken) => _due.WhenSet.WaitAsync(cancellationToken);
+
+    /// <summary>A round has two steps: the first begins the delay, and the second connects.</summary>
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        if (delay <= TimeSpan.Zero)
-            return;
-        await Task.WhenAll(
-            StreamReconnector.RunAsync(WatchHealthAsync, error => ClusterLog.ServiceAway(logger, "connector", error), clock, stoppingToken),
-            workers.RunAsync(new DelegateWorker("ipfs-swarm", StepAsync) { FirstStep = UntilDue, Due = _due }, stoppingToken));
+        if (!_hasWaited)
+        {
+            _due.Reset();
+            _hasWaited = true;
+            return Pace.After(_hasConnected && delay > MaxReturnDelay ? MaxReturnDelay : delay);
+        }
+
+        await ConnectAsync(cancellationToken);
+        (_hasWaited, _hasConnected) = (false, true);
+        return UntilDue;
     }
 
     private async Task WatchHealthAsync(Action alive, CancellationToken cancellationToken)
@@ -88,20 +106,5 @@ public sealed class IpfsSwarmConnector(
                 _due.Set();
             connected = daemon;
         }
-    }
-
-    /// <summary>A round has two steps: the first begins the delay, and the second connects.</summary>
-    private async Task<Pace> StepAsync(CancellationToken cancellationToken)
-    {
-        if (!_hasWaited)
-        {
-            _due.Reset();
-            _hasWaited = true;
-            return Pace.After(_hasConnected && delay > MaxReturnDelay ? MaxReturnDelay : delay);
-        }
-
-        await ConnectAsync(cancellationToken);
-        (_hasWaited, _hasConnected) = (false, true);
-        return UntilDue;
     }
 }

@@ -41,6 +41,7 @@ public sealed class MetricGossip : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private PubsubSubscription? _subscription;
     private Task _running = Task.CompletedTask;
+    private bool _isGathering;
 
     /// <param name="network">The network.</param>
     /// <param name="latest">Receives the metrics of other peers.</param>
@@ -74,7 +75,10 @@ public sealed class MetricGossip : IAsyncDisposable
     {
         _network.Gossip.PeerJoined += OnPeerSubscribed;
         _subscription = _network.Gossip.Subscribe(PubsubTopics.Metrics);
-        _running = Task.WhenAll(ReceiveAsync(_subscription), SendToNewPeersAsync());
+        var greeter = new DelegateWorker("metric-greeter", SendToNewPeersAsync) { FirstStep = Pace.Idle, Due = _newcomers };
+        _running = Task.WhenAll(
+            _network.Workers.RunAsync(new Receiver(this, _subscription), _stopping.Token),
+            _network.Workers.RunAsync(greeter, _stopping.Token));
     }
 
     /// <summary>Sends metrics of this peer to the others. Those that are invalid or have expired are refused, with a warning.</summary>
@@ -188,48 +192,34 @@ public sealed class MetricGossip : IAsyncDisposable
         return true;
     }
 
-    private async Task SendToNewPeersAsync()
+    /// <summary>An answer has two steps: the first waits for further new peers, and the second sends.</summary>
+    private Task<Pace> SendToNewPeersAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            while (true)
-            {
-                await _newcomers.WhenSet.WaitAsync(_stopping.Token);
-                await Task.Delay(NewPeerDelay, _time, _stopping.Token);
-                _newcomers.Reset();
-                Repeat();
-                await Task.Delay(NewPeerInterval, _time, _stopping.Token);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The peer stops.
-        }
+        _isGathering = !_isGathering;
+        if (_isGathering)
+            return Task.FromResult(Pace.After(NewPeerDelay));
+        _newcomers.Reset();
+        Repeat();
+        return Task.FromResult(Pace.Idle.NotBefore(NewPeerInterval));
     }
 
-    private async Task ReceiveAsync(PubsubSubscription subscription)
+    private void ReceiveBatch(PubsubSubscription subscription)
     {
         var batch = new List<Metric>();
-        while (await subscription.Messages.WaitToReadAsync(CancellationToken.None))
+        while (batch.Count < MaxBatchSize && subscription.Messages.TryRead(out var message))
         {
-            while (batch.Count < MaxBatchSize && subscription.Messages.TryRead(out var message))
-            {
-                if (Decode(message) is not { } metric)
-                    continue;
-                PeeringLog.MetricReceived(_logger, metric.Peer, metric.Name, metric.Value);
-                batch.Add(metric);
-            }
+            if (Decode(message) is not { } metric)
+                continue;
+            PeeringLog.MetricReceived(_logger, metric.Peer, metric.Name, metric.Value);
+            batch.Add(metric);
+        }
 
-            if (batch.Count > 0)
-            {
-                lock (_lock)
-                {
-                    _latest.Update(batch, []);
-                    Notify([.. batch]);
-                }
-            }
-
-            batch.Clear();
+        if (batch.Count == 0)
+            return;
+        lock (_lock)
+        {
+            _latest.Update(batch, []);
+            Notify(batch);
         }
     }
 
@@ -272,6 +262,23 @@ public sealed class MetricGossip : IAsyncDisposable
     {
         foreach (var reader in _readers)
             reader.TryWrite(metrics);
+    }
+
+    /// <summary>Takes one batch of messages from the topic in each step.</summary>
+    private sealed class Receiver(MetricGossip gossip, PubsubSubscription subscription) : IWorker
+    {
+        public string Name => "metric-receiver";
+
+        /// <summary>A message that makes a step fail is gone, and the metrics behind it must not expire meanwhile.</summary>
+        public TimeSpan RetryDelay => TimeSpan.Zero;
+
+        public Task<Pace> StepAsync(CancellationToken cancellationToken)
+        {
+            gossip.ReceiveBatch(subscription);
+            return Task.FromResult(subscription.Messages.Completion.IsCompleted ? Pace.Done : Pace.Idle);
+        }
+
+        public Task WaitAsync(CancellationToken cancellationToken) => subscription.Messages.WaitToReadAsync(cancellationToken).AsTask();
     }
 }
 

@@ -1,8 +1,8 @@
 using Cluster.Contracts;
-using Cluster.Hosting.Clients;
+using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
@@ -12,7 +12,7 @@ namespace Cluster.Consensus.Peering;
 /// Publishes the metrics that the monitor service makes, and sends it those of other peers for its alerts and lists. A restarted monitor receives the valid ones
 /// again.
 /// </summary>
-public sealed class MetricRelayWorker(CallInvoker monitor, MetricGossip gossip, TimeProvider clock, ILoggerFactory loggers) : BackgroundService
+public sealed class MetricRelay(CallInvoker monitor, MetricGossip gossip, TimeProvider clock, ILogger logger)
 {
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(5);
 
@@ -23,14 +23,12 @@ public sealed class MetricRelayWorker(CallInvoker monitor, MetricGossip gossip, 
     private static readonly TimeSpan MaxRelayDelay = TimeSpan.FromSeconds(4);
 
     private readonly V1.Monitor.MonitorClient _client = new(monitor);
-    private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
     /// <summary>Returns whether the metric of a name is kept from the other peers.</summary>
     public required Func<string, bool> IsWithheld { get; init; }
 
-    /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        StreamReconnector.RunAsync(FollowAsync, error => ClusterLog.ServiceAway(_logger, "monitor", error), clock, stoppingToken);
+    /// <summary>Creates the worker that relays in both directions.</summary>
+    public IWorker CreateWorker() => new StreamWorker("metric-relay", ServiceName.Monitor, FollowAsync, clock, logger);
 
     /// <summary>Runs both directions while the monitor is available; both restart with it, because it loses its metrics.</summary>
     private async Task FollowAsync(Action alive, CancellationToken cancellationToken)
