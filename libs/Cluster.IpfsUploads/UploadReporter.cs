@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;
@@ -58,7 +59,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         var request = result is { } stored
             ? new KeepUploadRequest { Stored = new UploadReport { Blocks = (uint)Math.Min(stored.Blocks, uint.MaxValue), Bytes = (ulong)stored.Bytes } }
             : new KeepUploadRequest { Failed = new Empty() };
-        using var timeout = new CancellationTokenSource(EndTimeout, time);
+        using var timeout = new Deadline(EndTimeout, time, CancellationToken.None);
         try
         {
             await _call!.RequestStream.WriteAsync(request, timeout.Token).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Cluster.Hosting.Discovery;
+using Cluster.Hosting.Workers;
 
 namespace Cluster.Hosting.Clients;
 
@@ -77,8 +78,7 @@ internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAge
 
     private static async Task<DnsEndPoint> FindAsync(ConsulAgent consul, string service, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(ConnectTimeout);
+        using var limit = new Deadline(ConnectTimeout, TimeProvider.System, cancellationToken);
         try
         {
             return await consul.FindAsync(service, limit.Token);

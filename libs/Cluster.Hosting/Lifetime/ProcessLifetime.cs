@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Cluster.Hosting.Logging;
+using Cluster.Hosting.Workers;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -67,8 +68,7 @@ internal sealed class ProcessLifetime(
     {
         try
         {
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(application.ApplicationStopping);
-            ended.CancelAfter(IStopPreparation.Timeout);
+            using var ended = new Deadline(IStopPreparation.Timeout, TimeProvider.System, application.ApplicationStopping);
             await work.PrepareAsync(ended.Token);
         }
         finally

@@ -3,6 +3,7 @@ using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
+using Cluster.Hosting.Workers;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
@@ -97,8 +98,7 @@ public sealed class ConnectorService(
     /// <inheritdoc/>
     public override Task<ResolveResponse> Resolve(ResolveRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-        limit.CancelAfter(ResolveTimeout);
+        using var limit = new Deadline(ResolveTimeout, TimeProvider.System, cancelled);
         try
         {
             var resolved = await client.ResolveAsync(request.Path, limit.Token);

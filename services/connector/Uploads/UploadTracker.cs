@@ -1,3 +1,4 @@
+using Cluster.Hosting.Workers;
 using Ipld;
 using KuboRpc;
 
@@ -109,19 +110,18 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
 
     private async Task<bool> WaitUntilNoneIsOpenAsync(TimeSpan limit, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(limit, time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var timeout = new Deadline(limit, time, cancellationToken);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
             Task changed;
             lock (_lock)
             {
-                if (_open == 0 || timeout.IsCancellationRequested)
+                if (_open == 0 || timeout.HasExpired)
                     return _open == 0;
                 changed = _changed.Task;
             }
-            await changed.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

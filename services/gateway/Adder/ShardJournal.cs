@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Cluster.Hosting.Workers;
 using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
@@ -31,7 +32,7 @@ internal sealed class ShardJournal(ServiceClients peer, ILogger logger)
     /// <summary>Unpins the parts that this add brought, also after its client has left. Consensus keeps those that a root needs.</summary>
     public async Task RollBackAsync()
     {
-        using var deadline = new CancellationTokenSource(ServiceClients.CallDeadline, peer.Time);
+        using var deadline = new Deadline(ServiceClients.CallDeadline, peer.Time, CancellationToken.None);
         foreach (var chunk in _parts.Where(static part => part.IsNew).Chunk(MaxConcurrentCalls))
             await Task.WhenAll(chunk.Select(part => UnpinAsync(part.Cid, deadline.Token)));
     }

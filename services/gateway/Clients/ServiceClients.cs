@@ -3,6 +3,7 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;
+using Cluster.Hosting.Workers;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Grpc.Core;
@@ -156,8 +157,7 @@ public sealed class ServiceClients
     {
         ArgumentNullException.ThrowIfNull(call);
         call.Caller = CurrentCaller.Value;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(CallDeadline);
+        using var timeout = new Deadline(CallDeadline, _timeProvider, cancellationToken);
         long started = _timeProvider.GetTimestamp();
         TimeSpan delay = InitialRetryDelay;
         while (true)

@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Cluster.Hosting.Telemetry;
+using Cluster.Hosting.Workers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -183,7 +184,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     {
         ArgumentNullException.ThrowIfNull(context);
         using ITimer? limit = StartWriteTimeout(context);
-        using CancellationTokenSource? reading = options.ReadTimeout == TimeSpan.Zero ? null : new CancellationTokenSource(options.ReadTimeout, time);
+        using Deadline? reading = options.ReadTimeout == TimeSpan.Zero ? null : new(options.ReadTimeout, time, CancellationToken.None);
         context.ReadDeadline = reading?.Token ?? CancellationToken.None;
         using Activity? span = Tracing.IsEnabled ? StartSpan(context) : null;
         bool logs = logger.IsEnabled(LogLevel.Debug);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Cluster.Hosting.Workers;
 using Microsoft.AspNetCore.Connections;
 
 namespace Cluster.Gateway.Http;
@@ -21,7 +22,7 @@ internal sealed class PlainHttpRefusal(TimeProvider time)
     public ConnectionDelegate Watch(ConnectionDelegate next) => async connection =>
     {
         PipeReader input = connection.Transport.Input;
-        using (var limit = new CancellationTokenSource(HandshakeTimeout, time))
+        using (var limit = new Deadline(HandshakeTimeout, time, CancellationToken.None))
         {
             try
             {
@@ -35,7 +36,7 @@ internal sealed class PlainHttpRefusal(TimeProvider time)
                     return;
                 }
             }
-            catch (OperationCanceledException) when (limit.IsCancellationRequested)
+            catch (OperationCanceledException) when (limit.HasExpired)
             {
                 // The client sent nothing: close the connection, as after a handshake timeout.
                 return;
@@ -52,12 +53,12 @@ internal sealed class PlainHttpRefusal(TimeProvider time)
         await transport.Output.FlushAsync(cancellationToken).ConfigureAwait(false);
         if (!hasBody) return;
         // Closing a connection with unread data resets it, and the client may lose the response.
-        using var drain = new CancellationTokenSource(DrainTimeout, time);
+        using var drain = new Deadline(DrainTimeout, time, CancellationToken.None);
         try
         {
             await transport.Input.CopyToAsync(Stream.Null, drain.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (drain.IsCancellationRequested)
+        catch (OperationCanceledException) when (drain.HasExpired)
         {
             // The client had enough time to read the response.
         }

@@ -1,5 +1,6 @@
 using System.Net;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Workers;
 using Cluster.Model.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
@@ -32,8 +33,7 @@ internal sealed class IpfsHeaderExtractor(IpfsRpcClient daemon, IpfsProxySection
     public async ValueTask<bool> PrepareAsync(RequestContext exchange)
     {
         exchange.ResponseHeaders.Server = ServerName;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted);
-        limit.CancelAfter(RequestTimeout);
+        using var limit = new Deadline(RequestTimeout, timeProvider, exchange.Aborted);
         Task cors = CopyCorsHeadersAsync(exchange, limit.Token);
         Remembered? known = await GetRememberedAsync(limit.Token).ConfigureAwait(false);
         await cors.ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
@@ -160,7 +161,7 @@ public sealed class PinStatusVerifier(PinTracker tracker, ConnectorConnection li
 
     private async Task<string?> CompareSmallAsync()
     {
-        using var limit = new CancellationTokenSource(CheckTimeout * 2, time);
+        using var limit = new Deadline(CheckTimeout * 2, time, CancellationToken.None);
         try
         {
             if (await comparison.RunAsync(recover: false, waiting: false, MaxIpfsPinsToReconcileInline, limit.Token) is null)
@@ -183,7 +184,7 @@ public sealed class PinStatusVerifier(PinTracker tracker, ConnectorConnection li
 
     private async Task<PinCheckResult> AskAsync(TrackedPin pin)
     {
-        using var limit = new CancellationTokenSource(CheckTimeout * 2, time);
+        using var limit = new Deadline(CheckTimeout * 2, time, CancellationToken.None);
         var asOf = time.GetUtcNow();
         var began = time.GetTimestamp();
         var asking = link.CallAsync(pin.Cid, pin.MaxDepth, limit.Token);

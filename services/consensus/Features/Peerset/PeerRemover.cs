@@ -3,6 +3,7 @@ using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Libp2p;
 
 namespace Cluster.Consensus.Peerset;
@@ -33,7 +34,7 @@ public sealed class PeerRemover(
             return;
 
         // A caller that goes away now does not keep the repinning from starting.
-        using var timeout = new CancellationTokenSource(RepinningTimeout, timeProvider);
+        using var timeout = new Deadline(RepinningTimeout, timeProvider, CancellationToken.None);
         try
         {
             if (peer == self && !settings.DisableRepinning && !settings.FollowerMode)
@@ -41,7 +42,7 @@ public sealed class PeerRemover(
             else
                 await Task.WhenAll(jobs.RunAsync(new JobKey(JobKind.Removal, peer), timeout.Token), guard.ForgetAsync(peer, timeout.Token));
         }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeout.HasExpired)
         {
             PlacementLog.RepinningUnconfirmed(logger, peer, $"not completed within {RepinningTimeout.TotalSeconds} s");
         }

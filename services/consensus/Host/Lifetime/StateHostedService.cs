@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting;
+using Cluster.Hosting.Workers;
 using Cluster.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -56,7 +57,7 @@ internal sealed class StateHostedService : IHostedService, IDisposable
         }
         finally
         {
-            using var timeout = new CancellationTokenSource(ServiceHost.ShutdownTimeout);
+            using var timeout = new Deadline(ServiceHost.ShutdownTimeout, TimeProvider.System, CancellationToken.None);
             try
             {
                 await _consensus.ShutdownAsync(timeout.Token);

@@ -91,7 +91,7 @@ internal sealed class StatusStreamClient(PeerId peer, PeerRpcClient calls, TimeP
 
     private async Task<StatusStream> OpenAsync()
     {
-        using var late = new CancellationTokenSource(calls.Limits.IdleTimeout, clock);
+        using var late = new Deadline(calls.Limits.IdleTimeout, clock, CancellationToken.None);
         return new StatusStream(await calls.Host.NewStreamAsync(peer, Protocol, late.Token), calls.Limits.IdleTimeout, clock);
     }
 

@@ -153,7 +153,6 @@ internal sealed class AncestorProtocol : IDisposable
     /// <summary>One request and its response.</summary>
     private sealed class Reader(AncestorProtocol streams, PeerConnection connection, IReadOnlyCollection<BlockId> blocks) : IAncestorReader
     {
-        private readonly CancellationTokenSource _silence = new(Timeout.InfiniteTimeSpan, streams._host.Options.Time);
         private PeerStream? _stream;
 
         public PeerId Peer => connection.RemotePeer;
@@ -163,12 +162,11 @@ internal sealed class AncestorProtocol : IDisposable
         public async ValueTask<ReadOnlyMemory<byte>?> NextAsync(CancellationToken cancellationToken)
         {
             // Time counts only while something is waited for.
-            _silence.CancelAfter(ReadTimeout);
-            using var stop = cancellationToken.UnsafeRegister(static state => ((CancellationTokenSource)state!).Cancel(), _silence);
+            using var silence = new Deadline(ReadTimeout, streams._host.Options.Time, cancellationToken);
             try
             {
-                _stream ??= await RequestAsync();
-                return await _stream.Input.ReadFrameBytesAsync(MaxBlockBytes, _silence.Token) is { } block ? block : (ReadOnlyMemory<byte>?)null;
+                _stream ??= await RequestAsync(silence.Token);
+                return await _stream.Input.ReadFrameBytesAsync(MaxBlockBytes, silence.Token) is { } block ? block : (ReadOnlyMemory<byte>?)null;
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -181,26 +179,21 @@ internal sealed class AncestorProtocol : IDisposable
                 MarkFailed();
                 throw;
             }
-            finally
-            {
-                _silence.CancelAfter(Timeout.InfiniteTimeSpan);
-            }
         }
 
         public ValueTask DisposeAsync()
         {
             _stream?.Reset();
-            _silence.Dispose();
             return default;
         }
 
-        private async Task<PeerStream> RequestAsync()
+        private async Task<PeerStream> RequestAsync(CancellationToken cancellationToken)
         {
-            var stream = await connection.NewStreamAsync(Protocol, _silence.Token);
+            var stream = await connection.NewStreamAsync(Protocol, cancellationToken);
             try
             {
                 stream.Output.WriteFrame(HeadsBroadcast.Encode(blocks));
-                await stream.Output.FlushAsync(_silence.Token);
+                await stream.Output.FlushAsync(cancellationToken);
                 await stream.CloseWriteAsync();
                 return stream;
             }
