@@ -89,7 +89,7 @@ public sealed class UploadTrackerTests
         using var open = await uploads.BeginAsync(default);
         var collecting = uploads.BeginCollectionAsync(default);
         time.Advance(UploadTracker.DrainInterval);
-        Assert.True(SpinWait.SpinUntil(() => time.TimersIn(UploadTracker.DrainTimeout) > 0, TimeSpan.FromSeconds(60)));
+        await Eventually.HoldsAsync(() => time.TimersIn(UploadTracker.DrainTimeout) > 0);
         var next = uploads.BeginAsync(default);
         Assert.False(next.IsCompleted);
 

@@ -29,7 +29,7 @@ public sealed class GroupCommitTests : IAsyncLifetime
         var writer = new GatedGroupCommitWriter { Gate = new ManualResetEventSlim() };
         using var commits = new GroupCommit(writer);
         var first = commits.CommitAsync([StateOperation.Remove(TestPeer.Cid(0))]);
-        Assert.True(SpinWait.SpinUntil(() => writer.Writes == 1, TimeSpan.FromSeconds(60)));
+        await Eventually.HoldsAsync(() => writer.Writes == 1);
         var others = await Task.WhenAll(Enumerable.Range(1, 500).Select(i => Task.Run(() => Task.FromResult(commits.CommitAsync([StateOperation.Remove(TestPeer.Cid(i))])))));
         writer.Gate.Set();
         await Task.WhenAll([first, .. others]).WaitAsync(TimeSpan.FromSeconds(60));
@@ -43,7 +43,7 @@ public sealed class GroupCommitTests : IAsyncLifetime
         var writer = new GatedGroupCommitWriter { Gate = new ManualResetEventSlim() };
         var commits = new GroupCommit(writer, new CommitBatchingOptions(3, (_, items) => batches.Add(items)), new CommitQueueOptions(3 + 2, "full", "closed"));
         var accepted = new List<Task<ulong>> { commits.CommitAsync([StateOperation.Remove(TestPeer.Cid(0))]) };
-        Assert.True(SpinWait.SpinUntil(() => writer.Writes == 1, TimeSpan.FromSeconds(60)));
+        await Eventually.HoldsAsync(() => writer.Writes == 1);
         for (var i = 1; i <= 5; i++)
             accepted.Add(commits.CommitAsync([StateOperation.Remove(TestPeer.Cid(i))]));
         Assert.Equal("full", (await Assert.ThrowsAsync<ClusterException>(() => commits.CommitAsync([StateOperation.Remove(TestPeer.Cid(6))]))).Message);

@@ -64,13 +64,12 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>A service that was killed a round ago may still wait to be started again: the supervisor backs off.</summary>
     private async Task<IReadOnlyDictionary<string, int>> AllServicesAsync()
     {
-        for (var end = DateTime.UtcNow + patience; ;)
-        {
-            var services = peer.Services();
-            if (services.Count == 5) return services;
-            Assert.True(DateTime.UtcNow < end, $"only {string.Join(", ", services.Keys)} run; the peer said:\n{peer.Log}");
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
-        }
+        var services = peer.Services();
+        await Eventually.HoldsAsync(
+            patience,
+            () => Task.FromResult((services = peer.Services()).Count == 5 ? null : $"only {string.Join(", ", services.Keys)} run"),
+            () => peer.Log);
+        return services;
     }
 
     [Fact]

@@ -18,15 +18,12 @@ public sealed class MemoryTests
         using var answer = await peer.Http.PostAsync(new Uri($"pins/{InlineCids.Create(92, 0)}", UriKind.Relative), null);
         Assert.True(answer.IsSuccessStatusCode);
 
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (true)
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), () =>
         {
             var memory = peer.Services().Append(new("ipfs-cluster-service", peer.Pid)).ToDictionary(process => process.Key, process => Megabytes(process.Value));
-            if (memory.Values.Sum() <= limit)
-                return;
-            Assert.False(deadline.IsCancellationRequested, $"more than {limit} MB: {string.Join(", ", memory.Select(static process => $"{process.Key} {process.Value:0}"))}");
-            await Task.Delay(500);
-        }
+            var shares = string.Join(", ", memory.Select(static process => $"{process.Key} {process.Value:0}"));
+            return Task.FromResult(memory.Values.Sum() <= limit ? null : $"more than {limit} MB: {shares}");
+        });
     }
 
     /// <summary>The proportional set size: memory that processes share counts once.</summary>

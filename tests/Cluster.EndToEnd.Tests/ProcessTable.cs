@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 
@@ -32,19 +31,8 @@ internal static partial class ProcessTable
     public static bool Runs(int pid) => Stat(pid) is { State: not 'Z' };
 
     /// <summary>Waits until none of the processes runs any more.</summary>
-    public static async Task WaitForEndAsync(IEnumerable<int> pids, TimeSpan limit)
-    {
-        var begin = Stopwatch.GetTimestamp();
-        foreach (var pid in pids)
-        {
-            // Not our children: the kernel offers no signal to wait for short of pidfd, so the state is polled.
-            while (Runs(pid))
-            {
-                Assert.True(Stopwatch.GetElapsedTime(begin) < limit, $"Process {pid} outlives the peer by {limit}.");
-                await Task.Delay(10);
-            }
-        }
-    }
+    public static Task WaitForEndAsync(IEnumerable<int> pids, TimeSpan limit) => Eventually.HoldsAsync(
+        limit, () => Task.FromResult(pids.Where(Runs).Select(pid => $"process {pid} outlives the peer").FirstOrDefault()));
 
     /// <summary>Proportional set size in bytes: memory shared with others counts by its share.</summary>
     public static long ProportionalMemory(int pid)

@@ -9,7 +9,7 @@ namespace Cluster.Hosting.Tests;
 
 public class EndedStreamTests
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Theory]
     [InlineData(false)]

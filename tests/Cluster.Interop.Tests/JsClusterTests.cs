@@ -88,23 +88,19 @@ public sealed class JsClusterTests
         await js.AskAsync("dial", new { address = ours.Address.ToString() });
         foreach (var topic in new[] { Topic, MetricTopic })
         {
-            while (!ours.Peering.Network.Gossip.MeshOf(topic).Contains(js.Id)
-                || !(await js.AskAsync("subscribers", new { topic })).EnumerateArray().Any(p => p.GetString() == ours.Peering.Network.Host.Id.ToString()))
-            {
-                await Task.Delay(20, limit);
-            }
+            await Eventually.HoldsAsync(async () => ours.Peering.Network.Gossip.MeshOf(topic).Contains(js.Id)
+                && (await js.AskAsync("subscribers", new { topic })).EnumerateArray()
+                    .Any(p => p.GetString() == ours.Peering.Network.Host.Id.ToString()));
         }
     }
 
     /// <summary>Returns the head that was announced to the JavaScript peer, ignoring its own one.</summary>
     private async Task<string> HeadAsync(JsPeer js, string? known = null)
     {
-        while (true)
-        {
-            if ((await js.AskAsync("heads")).EnumerateArray().Select(h => h.GetString()!).LastOrDefault(h => h != known) is { } head)
-                return head;
-            await Task.Delay(20, limit);
-        }
+        string? head = null;
+        await Eventually.HoldsAsync(async () =>
+            (head = (await js.AskAsync("heads")).EnumerateArray().Select(h => h.GetString()!).LastOrDefault(h => h != known)) is not null);
+        return head!;
     }
 
     private static byte[] Ping(PeerId peer)

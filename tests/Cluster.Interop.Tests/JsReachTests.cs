@@ -35,7 +35,7 @@ public sealed class JsReachTests
         await using var hidden = await StartAsync();
         await using var seeker = await StartAsync();
         await hidden.DialAsync(js.Address, _limit);
-        while (!hidden.AnnouncedAddresses().Any(a => a.Has(AddressProtocol.P2pCircuit))) await Task.Delay(50, _limit);
+        await Eventually.HoldsAsync(() => hidden.AnnouncedAddresses().Any(a => a.Has(AddressProtocol.P2pCircuit)));
 
         var connection = await seeker.DialAsync(js.Address.Encapsulate(Multiaddr.Parse("/p2p-circuit")).WithPeer(hidden.Id), _limit);
 
@@ -55,8 +55,8 @@ public sealed class JsReachTests
         Assert.Equal($"OK {js.Address.WithoutPeer()}", (await js.AskAsync("autonat", new { peer = ours.Id })).GetString());
 
         await using var hidden = await JsPeer.StartAsync(network.CommandOn("m3"), NpmInstaller.Helia, TestHosts.Secret, "reach.mjs", "45.0.0.3", relay);
-        while (!(await hidden.AskAsync("addresses")).EnumerateArray().Any(a => a.GetString()!.Contains("/p2p-circuit", StringComparison.Ordinal)))
-            await Task.Delay(50, _limit);
+        await Eventually.HoldsAsync(async () => (await hidden.AskAsync("addresses")).EnumerateArray()
+            .Any(a => a.GetString()!.Contains("/p2p-circuit", StringComparison.Ordinal)));
         await js.AskAsync("dial", new { address = $"{relay}/p2p-circuit/p2p/{hidden.Id}" });
         await js.AskAsync("ping", new { peer = hidden.Id.ToString() });
     }

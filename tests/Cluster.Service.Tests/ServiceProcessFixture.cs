@@ -117,11 +117,8 @@ internal sealed partial class ServiceProcessFixture : IAsyncDisposable
     public static void Signal(int pid, int signal) => Assert.Equal(0, Kill(pid, signal));
 
     /// <summary>Waits until all services run. A child is there for a moment before it becomes one.</summary>
-    public async Task ServicesAsync()
-    {
-        for (var started = Stopwatch.GetTimestamp(); !Hosting.ServiceName.All.All(service => Services().ContainsKey(service.Executable)); await Task.Delay(20))
-            Assert.True(Stopwatch.GetElapsedTime(started) < patience, $"{string.Join(", ", Services().Keys)} run");
-    }
+    public Task ServicesAsync() =>
+        Eventually.HoldsAsync(() => Hosting.ServiceName.All.All(service => Services().ContainsKey(service.Executable)));
 
     /// <summary>The services that run as children: command line to process id.</summary>
     public Dictionary<string, int> Services()
@@ -148,19 +145,7 @@ internal sealed partial class ServiceProcessFixture : IAsyncDisposable
     }
 
     /// <summary>Waits until none of the processes is there.</summary>
-    public static async Task GoneAsync(IEnumerable<int> pids)
-    {
-        var started = Stopwatch.GetTimestamp();
-        foreach (var pid in pids)
-        {
-            // They are not children of this process, so their end can only be polled.
-            while (IsThere(pid))
-            {
-                Assert.True(Stopwatch.GetElapsedTime(started) < patience, $"process {pid} is still there");
-                await Task.Delay(20);
-            }
-        }
-    }
+    public static Task GoneAsync(IEnumerable<int> pids) => Eventually.HoldsAsync(() => !pids.Any(IsThere), "a process is still there");
 
     private static bool IsThere(int pid)
     {

@@ -128,7 +128,7 @@ public sealed class TransportTests
         await using var client = Client(daemon);
         using var cancel = new CancellationTokenSource();
         var call = client.RepoStatAsync(cancel.Token);
-        Assert.True(SpinWait.SpinUntil(() => daemon.Received.Count == 1, TimeSpan.FromSeconds(60)));
+        await Eventually.HoldsAsync(() => daemon.Received.Count == 1);
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
         Assert.Equal(0, client.Gate.Failures);

@@ -3,11 +3,12 @@ using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.PeerRpc;
 using Cluster.Consensus.Status;
 using Libp2p;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.PeerRpc;
 
-/// <summary>A peer's core behind a libp2p host on loopback that serves the peer RPC; the others are reached through it.</summary>
+/// <summary>A <see cref="TestPeer"/> behind a libp2p host on loopback, which serves the peer RPC and calls the others.</summary>
 internal sealed class RpcTestPeer : IAsyncDisposable
 {
     private readonly PeerRpcServer _endpoint;
@@ -17,13 +18,15 @@ internal sealed class RpcTestPeer : IAsyncDisposable
         Host = host;
         Remote = new RemotePeers(host, clock ?? TimeProvider.System, calls ?? Patient);
         var settings = new ClusterOptions { PeerName = name, AllocateBy = ["freespace"] };
-        Core = new TestPeer(settings, id: host.Id, remote: Remote, wrap: inner => new FakePeersetConsensus(inner, host.Id));
-        Consensus = (FakePeersetConsensus)Core.Consensus;
-        Tracker = tracker ?? Core.Tracker;
-        Status = Core.Create<GlobalStatus>(Tracker);
-        Listing = Core.Create<GlobalStatusListing>(Tracker);
-        Parts = Core.Create<PeerRpcDependencies>(Tracker);
+        Core = new TestPeer(settings, id: host.Id, remote: Remote, wrap: inner => new FakePeersetConsensus(inner, host.Id), replace: Add);
         _endpoint = new PeerRpcServer(host, Parts, served);
+
+        void Add(IServiceCollection services)
+        {
+            services.AddSingleton<PeerRpcDependencies>();
+            if (tracker is not null)
+                services.AddSingleton(tracker);
+        }
     }
 
     /// <summary>Limits of calls that none reaches for mere slowness.</summary>
@@ -35,15 +38,15 @@ internal sealed class RpcTestPeer : IAsyncDisposable
 
     public TestPeer Core { get; }
 
-    public FakePeersetConsensus Consensus { get; }
+    public FakePeersetConsensus Consensus => (FakePeersetConsensus)Core.Consensus;
 
-    public PeerRpcDependencies Parts { get; }
+    public PeerRpcDependencies Parts => Core.Get<PeerRpcDependencies>();
 
-    public IPinTracker Tracker { get; }
+    public IPinTracker Tracker => Core.Get<IPinTracker>();
 
-    public GlobalStatus Status { get; }
+    public GlobalStatus Status => Core.Status;
 
-    public GlobalStatusListing Listing { get; }
+    public GlobalStatusListing Listing => Core.Listing;
 
     public PeerId Id => Host.Id;
 

@@ -17,12 +17,14 @@ public sealed class RelayMetricsTests
         await using var relay = await PeeringTestPeer.StartAsync(PeeringTestPeer.SettingsFor() with { Transports = [new PublicTransport()] });
         using var ofRelay = new Libp2pMetrics(relay.Network.Host, relay.Network.Relay);
         Assert.Contains("libp2p_relaysvc_status 0\n", collector.Print(), StringComparison.Ordinal);
-        await using var hidden = HiddenHost();
+        await using var hidden = HiddenHost(TimeSpan.FromMinutes(1));
         using var ofHidden = new Libp2pMetrics(hidden, null);
 
         await hidden.DialAsync(relay.Address, _limit);
         await ShowsAsync("libp2p_autorelay_relay_addresses_count 1");
-        await using (var seeker = HiddenHost())
+
+        // The seeker's dial ends only at its timeout, within which two handshakes must complete.
+        await using (var seeker = HiddenHost(TimeSpan.FromSeconds(10)))
         {
             // The relay connects them. Neither has a public address for a direct connection.
             var error = await Assert.ThrowsAsync<DialException>(() => seeker.DialAsync(Multiaddr.Parse($"{relay.Address}/p2p-circuit/p2p/{hidden.Id}"), _limit));
@@ -49,8 +51,8 @@ public sealed class RelayMetricsTests
             collector.Print);
     }
 
-    private static Libp2pHost HiddenHost() => new(new Libp2p.HostOptions
+    private static Libp2pHost HiddenHost(TimeSpan dialTimeout) => new(new Libp2p.HostOptions
     {
-        Key = PrivateKey.GenerateEd25519(), Secret = NetworkSecret.FromBytes(PeeringTestPeer.Secret), Relay = true, DialTimeout = TimeSpan.FromSeconds(2),
+        Key = PrivateKey.GenerateEd25519(), Secret = NetworkSecret.FromBytes(PeeringTestPeer.Secret), Relay = true, DialTimeout = dialTimeout,
     });
 }

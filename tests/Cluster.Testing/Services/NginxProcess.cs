@@ -46,15 +46,11 @@ public sealed class NginxProcess : IAsyncDisposable
     public static async Task<NginxProcess> StartAsync(int upstream)
     {
         var nginx = new NginxProcess(upstream);
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        // nginx writes this file after it has opened its ports.
-        while (!File.Exists(Path.Combine(nginx._folder, "pid")))
-        {
-            if (nginx._process.HasExited)
-                throw new InvalidOperationException(await File.ReadAllTextAsync(Path.Combine(nginx._folder, "error.log"), timeout.Token));
-            await Task.Delay(20, timeout.Token);
-        }
 
+        // nginx writes this file after it has opened its ports.
+        await Eventually.HoldsAsync(() => nginx._process.HasExited || File.Exists(Path.Combine(nginx._folder, "pid")));
+        if (nginx._process.HasExited)
+            throw new InvalidOperationException(await File.ReadAllTextAsync(Path.Combine(nginx._folder, "error.log")));
         return nginx;
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -149,8 +148,7 @@ public sealed partial class RecordedExchangeTests
         if (call.TryGetProperty("Origins", out _))
         {
             // Connects run in parallel to the pin; wait until they arrive.
-            for (var waited = Stopwatch.StartNew(); daemon.Received.Count < exchanges.Count && waited.Elapsed < TimeSpan.FromSeconds(60);)
-                await Task.Delay(20);
+            await Eventually.HoldsAsync(() => daemon.Received.Count >= exchanges.Count);
         }
         var received = daemon.Received.ToList();
         var expected = exchanges.Select(exchange => exchange.Meaning).Order(StringComparer.Ordinal);

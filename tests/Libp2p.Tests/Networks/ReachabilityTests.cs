@@ -97,9 +97,8 @@ public sealed class ReachabilityTests
         Assert.Contains("counter packets 0 bytes 0", await SentAsync(), StringComparison.Ordinal);
 
         // The same on all interfaces is counted.
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await using var open = await network.StartHostAsync("a", everything);
-        while ((await SentAsync()).Contains("counter packets 0 bytes 0", StringComparison.Ordinal)) await Task.Delay(50, limit.Token);
+        await Eventually.HoldsAsync(async () => !(await SentAsync()).Contains("counter packets 0 bytes 0", StringComparison.Ordinal));
 
         Task<string> SentAsync() => network.ChangeAsync("ip netns exec ${p}a nft list chain inet t out");
     }
