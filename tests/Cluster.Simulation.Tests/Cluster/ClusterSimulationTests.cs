@@ -83,6 +83,9 @@ public sealed class ClusterSimulationTests
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+
+            // The program compiles some 20,000 methods twice, and write protection of the code makes that slower.
+            Environment = { ["DOTNET_EnableWriteXorExecute"] = "0" },
         };
         using var process = Process.Start(start)!;
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(39));

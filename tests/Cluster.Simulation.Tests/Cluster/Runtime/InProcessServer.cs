@@ -11,11 +11,12 @@ internal delegate Task CallHandler(ChannelReader<byte[]> requests, Func<byte[], 
 internal sealed class InProcessServer
 {
     private static readonly Dictionary<Type, string[]> MethodNames = [];
+    private static readonly Dictionary<Type, MethodInfo?> BindMethods = [];
 
     private readonly Dictionary<string, Lazy<Dictionary<string, CallHandler>>> _services = [];
 
     /// <summary>Returns whether a class implements a gRPC service.</summary>
-    public static bool IsService(Type type) => MethodNames.ContainsKey(type) || type.IsDefined(typeof(BindServiceMethodAttribute));
+    public static bool IsService(Type type) => FindBindMethod(type) is not null;
 
     public void Add(object service) => Add(service.GetType(), () => service);
 
@@ -34,9 +35,17 @@ internal sealed class InProcessServer
 
     private static Dictionary<string, CallHandler> Bind(Type type, object? service)
     {
-        var (attribute, binder) = (type.GetCustomAttribute<BindServiceMethodAttribute>()!, new Binder());
-        attribute.BindType.GetMethod(attribute.BindMethodName, [typeof(ServiceBinderBase), type])!.Invoke(null, [binder, service]);
+        var binder = new Binder();
+        FindBindMethod(type)!.Invoke(null, [binder, service]);
         return binder.Handlers;
+    }
+
+    private static MethodInfo? FindBindMethod(Type type)
+    {
+        if (BindMethods.TryGetValue(type, out var method))
+            return method;
+        var attribute = type.GetCustomAttribute<BindServiceMethodAttribute>();
+        return BindMethods[type] = attribute?.BindType.GetMethod(attribute.BindMethodName, [typeof(ServiceBinderBase), type]);
     }
 
     private sealed class Binder : ServiceBinderBase
