@@ -52,6 +52,9 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>The number of copies that a wanted content needs: the most that one of its parties has asked for.</summary>
     public int MinCopies => Standing.Max(wish => wish.MinCopies);
 
+    /// <summary>Whether some wish, which may have ended, has asked for a copy on every peer.</summary>
+    public bool WasOnAllPeers => _wishes.Exists(wish => wish.MaxCopies == Wish.AllPeers);
+
     /// <summary>Whether the peers may still list the content when they have settled.</summary>
     public bool MayBePinned => !_isUnpinned && _wishes.Exists(MayLast);
 

@@ -102,7 +102,7 @@ internal sealed class Oracle(SimCluster cluster)
     /// <summary>
     /// Checks that the bytes are there after <c>health copies</c> has passed. It counts rot as a copy until a scrub finds it.
     /// </summary>
-    public void CheckHealthy(Question question)
+    public void CheckHealthy(Question question, int reportingPeers)
     {
         foreach (var content in GetCovered(question))
         {
@@ -114,6 +114,10 @@ internal sealed class Oracle(SimCluster cluster)
 
             // A pin on all peers needs no copy on a peer that is down.
             var needed = facts.Ledger.MinCopies == Wish.AllPeers ? 1 : facts.Ledger.MinCopies;
+
+            // It stays on all peers after that wish has ended, for as long as too few are left for the factor of the other wishes.
+            if (facts.Ledger.WasOnAllPeers)
+                needed = Math.Min(needed, reportingPeers);
             if (copies < needed)
                 cluster.Fail($"check 3: health copies has passed, but {content} has {copies} of {needed} copies", content);
         }

@@ -22,7 +22,7 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
         if (count.Pins.Any(pins => (PinHealth)pins.Key is PinHealth.Degraded or PinHealth.Unavailable && pins.Value > 0))
             return;
         cluster.Note("health checks passed", $"health copies passes on {peer.Machine}");
-        _oracle.CheckHealthy(question);
+        _oracle.CheckHealthy(question, count.Peers.Count(holder => holder.Presence == PeerPresence.Present));
     });
 
     /// <summary>Runs <c>peers ok-to-stop</c>, and destroys the machine if the answer is yes.</summary>
