@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Cluster.Connector.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class ConnectorProcessTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -6,14 +6,13 @@ namespace Cluster.EndToEnd.Tests;
 
 /// <summary>Runs v1.1.6's JavaScript clients unchanged: each recorded call must return the recorded result.</summary>
 [Trait("Category", "Golden")]
-[Trait("Category", "Slow")]
+[Trait("Category", "Long")]
 public sealed class JavaScriptClientTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
     private static readonly string Folder = Path.Combine(PublishedPrograms.Repository, "tests", "js-clients");
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task The_nftstorage_client_works_unchanged()
     {
         var recording = GoldenFiles.GetPath("kubo", "js-clients", "nftstorage-ipfs-cluster.json");

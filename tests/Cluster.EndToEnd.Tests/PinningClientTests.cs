@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace Cluster.EndToEnd.Tests;
 
 /// <summary>The official client and the official compliance program of the Pinning Service API, unchanged, against a whole peer.</summary>
-[Trait("Category", "Slow")]
+[Trait("Category", "Long")]
 public sealed class PinningClientTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Checks = 9;

@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Cluster.Monitor.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class MonitorProcessTests
 {
     [Fact]

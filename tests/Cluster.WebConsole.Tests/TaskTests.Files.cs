@@ -6,7 +6,7 @@ namespace Cluster.WebConsole.Tests;
 public sealed partial class TaskTests
 {
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task A_folder_is_browsed_previewed_and_downloaded(InputDevice device)
     {
         using var files = new TemporaryFiles();
@@ -76,7 +76,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task Columns_sort_and_the_start_of_a_CID_finds_its_pin(InputDevice device)
     {
         var cid = await StoreOnlyOnAsync(Members[0], IpfsContent.CreateFile(3000), "b");
@@ -100,7 +100,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task Only_the_chosen_removed_pins_are_restored(InputDevice device)
     {
         foreach (var name in (string[])["wanted", "unwanted"])

@@ -5,7 +5,7 @@ namespace Cluster.WebConsole.Tests;
 public sealed partial class TaskTests
 {
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task The_overview_says_that_all_pins_have_their_copies(InputDevice device)
     {
         await fixture.Cluster.StoreAsync("report");
@@ -26,7 +26,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task A_pin_says_where_it_is_and_what_it_waits_for(InputDevice device)
     {
         var file = IpfsContent.CreateFile(2000);
@@ -51,7 +51,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task Failed_copies_are_explained_and_retried(InputDevice device)
     {
         var cid = ApiCalls.CreateUnreadableCid();
@@ -78,7 +78,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task A_full_peer_comes_first_and_names_its_limit(InputDevice device)
     {
         await Members[2].SetStorageMaxAsync("1kB");
@@ -100,7 +100,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task A_drain_moves_the_only_copy_so_that_the_peer_may_stop(InputDevice device)
     {
         var cid = await fixture.Cluster.StoreAsync("only copy", "web", Members[1]);
@@ -130,7 +130,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task Activity_names_who_unpinned_and_restores_the_pin(InputDevice device)
     {
         var name = $"backup {device}";

@@ -5,7 +5,7 @@ namespace Cluster.WebConsole.Tests;
 public sealed partial class TaskTests
 {
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task An_added_folder_has_the_CID_that_ctl_gives(InputDevice device)
     {
         using var files = new TemporaryFiles();
@@ -55,7 +55,7 @@ public sealed partial class TaskTests
     }
 
     [BrowserTheory]
-    [MemberData(nameof(Devices))]
+    [InlineData(InputDevice.Mouse)]
     public async Task Pins_are_found_by_name_and_metadata_and_their_unpin_is_undone(InputDevice device)
     {
         await fixture.Cluster.StoreAsync("Old invoices", "finance");

@@ -195,4 +195,5 @@ public sealed class KuboLikeDaemonTests(IpfsDaemonFixture fixture) : RealDaemonT
     }
 }
 
+[Trait("Category", "Long")]
 public sealed class PlainDaemonTests(PlainIpfsDaemonFixture fixture) : RealDaemonTests(fixture), IClassFixture<PlainIpfsDaemonFixture>;

@@ -1,6 +1,7 @@
 namespace Libp2p.Tests.Networks;
 
 /// <summary>Hosts on machines as people have them: behind routers, with changing addresses.</summary>
+[Trait("Category", "Slow")]
 public sealed class ReachabilityTests
 {
     // Two private networks, a and b, behind routers that forward port 9096; and a machine p in the public network.

@@ -24,6 +24,7 @@ public enum RepairFlaw
 /// Invariant 8: a drained peer can be destroyed without degrading any pin.
 /// Invariant 9: no move of a rebalance lowers the number of regions, and equal peers get shares within 10%.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class RepairSimulationTests
 {
     private const int UsualSeeds = 25;
