@@ -216,7 +216,12 @@ internal sealed class ClusterScenario
         for (var leaps = 0; leaps <= 2; leaps++)
         {
             if (leaps > 0)
+            {
+                // A drain whose operator was interrupted can leave too few peers for a pin to get its lower factor.
+                await _operators.CancelOrdersAsync();
                 Leap(LeapPastExpiries);
+            }
+
             for (var end = _scheduler.Now + MaxSettling; _scheduler.Now < end; await _scheduler.DelayAsync(Tick))
             {
                 if (_cluster.Claims.FindUnsettled() is null && _cluster.Sites.FindUnsettled() is null)
