@@ -56,4 +56,7 @@ internal static partial class ConnectorLog
 
     [LoggerMessage(EventId = 3016, Level = LogLevel.Warning, Message = "could not check the pin {Cid} of an upload: {Reason}, retrying")]
     public static partial void UploadNotSwept(ILogger logger, Cid cid, string reason);
+
+    [LoggerMessage(3017, LogLevel.Warning, "could not read an entry of {File}: {Reason}. The pin of that upload stays in the IPFS daemon")]
+    public static partial void JournalSlotNotRead(ILogger logger, string file, string reason);
 }

@@ -30,9 +30,10 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton(parts => new IpfsHealthWatcher(
             parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>(), logger));
         service.Services.AddSingleton<FetchGate>();
+        service.Services.AddSingleton(_ => new UploadJournal(Path.Combine(service.Context.Folder, "uploads"), logger));
         service.Services.AddSingleton(parts => new PinKeeper(
             parts.GetRequiredService<KuboClient>(),
-            new UploadJournal(Path.Combine(service.Context.Folder, "uploads"), logger),
+            parts.GetRequiredService<UploadJournal>(),
             new PinsetClient(channels.For(ServiceName.Consensus), parts.GetRequiredService<TimeProvider>()),
             parts.GetRequiredService<TimeProvider>(),
             logger)

@@ -36,11 +36,11 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     {
         var blocks = await CreateFileAsync();
         await _connector.Client.StoreUploadAsync(CreateUpload(blocks));
-        Assert.Single(Directory.GetFiles(_connector.JournalFolder));
+        Assert.Single(UploadJournalTests.ReadStored(_connector.JournalFolder));
         var size = await TrackAsync(blocks[^1].Cid);
 
         Assert.Equal(["pin/ls", "pin/ls", "dag/import"], _requests.Commands);
-        Assert.Empty(Directory.GetFiles(_connector.JournalFolder));
+        Assert.Empty(UploadJournalTests.ReadStored(_connector.JournalFolder));
         Assert.True(await _kubo.IsPinnedAsync(blocks[^1].Cid));
         Assert.Equal(await _kubo.GetStatedSizeAsync(blocks[^1].Cid, missingOnly: false), size);
     }

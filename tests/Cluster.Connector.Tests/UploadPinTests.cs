@@ -56,7 +56,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Assert.Equal(3, await CountBlocksAsync());
         await PassAsync(minutes: 1);
         Assert.Equal(0, await CountBlocksAsync());
-        Assert.Empty(Directory.GetFiles(_folder));
+        Assert.Empty(UploadJournalTests.ReadStored(_folder));
     }
 
     [KuboFact]
@@ -80,7 +80,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Commit(isLocal);
         await PassAsync(minutes: 90);
         Assert.True(await _kubo.IsPinnedAsync(Root));
-        Assert.Empty(Directory.GetFiles(_folder));
+        Assert.Empty(UploadJournalTests.ReadStored(_folder));
     }
 
     [KuboFact]
@@ -123,7 +123,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         (await Http.PostAsync(new Uri(ipfs.Daemon.ApiUri, $"pin/add?arg={Root}{query}"), null)).EnsureSuccessStatusCode();
         await PassAsync(minutes: 90);
         Assert.Equal(3, await CountBlocksAsync());
-        Assert.Empty(Directory.GetFiles(_folder));
+        Assert.Empty(UploadJournalTests.ReadStored(_folder));
     }
 
     [KuboTheory]

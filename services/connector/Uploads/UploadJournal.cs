@@ -3,7 +3,7 @@ using Ipld;
 namespace Cluster.Connector.Uploads;
 
 /// <summary>The pins of uploads that the tracker has not taken over. An entry is written before its pin is made. Thread-safe.</summary>
-public sealed class UploadJournal
+public sealed class UploadJournal : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly UploadPinFolder _folder;
@@ -49,7 +49,7 @@ public sealed class UploadJournal
         {
             if (!TryIndex(entry))
                 return false;
-            _folder.Write(entry);
+            _folder.Add(entry);
             return true;
         }
     }
@@ -65,7 +65,7 @@ public sealed class UploadJournal
                 if (Get(entry.Pin, entry.Root) is not { } current || current.UploadId != entry.UploadId)
                     continue;
                 changed.Add(_byRoot[entry.Root][entry.Pin] = change(current));
-                _folder.Write(changed[^1]);
+                _folder.Replace(changed[^1]);
             }
         }
 
@@ -98,6 +98,13 @@ public sealed class UploadJournal
             Remove(entry.Pin, entry.Root);
             return true;
         }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        lock (_lock)
+            _folder.Dispose();
     }
 
     private bool TryIndex(UploadPin entry)

@@ -1,45 +1,78 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using System.Text.Json.Serialization;
-using Cluster.Contracts.V1;
-using Ipld;
 
 namespace Cluster.Connector.Uploads;
 
 /// <summary>
-/// The files of the journal, one for each entry. They are not synced, and errors are only logged: a lost entry leaves a pin behind, and
-/// costs no content. Not thread-safe.
+/// The files of the journal. They are not synced, and errors are only logged: a lost entry leaves a pin behind, and costs no content.
+/// Not thread-safe.
 /// </summary>
-internal sealed partial class UploadPinFolder(string path, ILogger logger)
+/// <remarks>
+/// The tracker takes the pin of a root over within moments, so a new entry of a root gets a slot in the <see cref="UploadPinTable"/>. An
+/// anchor, a changed entry, and one for which the table has no room get a file each. Earlier releases read and write only these files.
+/// </remarks>
+internal sealed class UploadPinFolder(string path, ILogger logger) : IDisposable
 {
-    private const int FormatVersion = 1;
+    /// <summary>Name of the table's file.</summary>
+    internal const string TableName = "table";
 
-    /// <summary>Reads all entries, except damaged ones.</summary>
-    public IEnumerable<UploadPin> ReadAll() =>
-        Directory.Exists(path) ? Directory.GetFiles(path, "*.json").Select(Read).OfType<UploadPin>() : [];
+    private readonly UploadPinTable _table = new(Path.Combine(path, TableName), logger);
 
-    /// <summary>Creates or replaces the file of an entry.</summary>
-    public void Write(UploadPin entry) => Change(entry, file =>
+    /// <summary>Reads all entries, except damaged ones. Call it once, before any change.</summary>
+    public List<UploadPin> ReadAll()
     {
-        var root = entry.Root.IsDefined ? entry.Root.ToString() : "";
-        var stored = new StoredPin(
-            FormatVersion, entry.Pin.ToString(), root, entry.Since, entry.UploadId, entry.Pinning, entry.Name, entry.IsAbandoned);
-        var draft = Path.Combine(Directory.CreateDirectory(path).FullName, "draft");
-        File.WriteAllBytes(draft, JsonSerializer.SerializeToUtf8Bytes(stored, StoredJson.Default.StoredPin));
-        File.Move(draft, file, overwrite: true);
+        if (!Directory.Exists(path))
+            return [];
+        var inTable = _table.ReadAll();
+        List<UploadPin> inFiles = [.. Directory.GetFiles(path, "*.json").Select(Read).OfType<UploadPin>()];
+
+        // A crash in the middle of a change leaves an entry in both places, and the file is the newer one.
+        var keys = inFiles.Select(static entry => (entry.Pin, entry.Root)).ToHashSet();
+        var isOutdated = inTable.ToLookup(entry => keys.Contains((entry.Pin, entry.Root)));
+        foreach (var entry in isOutdated[true])
+            Change(entry, () => _table.TryRemove(entry));
+        return [.. inFiles, .. isOutdated[false]];
+    }
+
+    /// <summary>Writes a new entry.</summary>
+    public void Add(UploadPin entry) => Change(entry, () =>
+    {
+        if (entry.IsAnchor || !_table.TryAdd(entry))
+            WriteFile(entry);
     });
 
-    /// <summary>Deletes the file of an entry.</summary>
-    public void Delete(UploadPin entry) => Change(entry, File.Delete);
+    /// <summary>Writes an entry that has changed.</summary>
+    public void Replace(UploadPin entry) => Change(entry, () =>
+    {
+        WriteFile(entry);
+        _table.TryRemove(entry);
+    });
+
+    /// <summary>Deletes an entry.</summary>
+    public void Delete(UploadPin entry) => Change(entry, () =>
+    {
+        if (!_table.TryRemove(entry))
+            File.Delete(GetFile(entry));
+    });
+
+    /// <inheritdoc/>
+    public void Dispose() => _table.Dispose();
 
     private string GetFile(UploadPin entry) =>
         Path.Combine(path, Convert.ToHexStringLower(SHA256.HashData([.. entry.Pin.Bytes, .. entry.Root.Bytes])) + ".json");
 
-    private void Change(UploadPin entry, Action<string> change)
+    private void WriteFile(UploadPin entry)
+    {
+        var draft = Path.Combine(Directory.CreateDirectory(path).FullName, "draft");
+        File.WriteAllBytes(draft, UploadPinCodec.Encode(entry));
+        File.Move(draft, GetFile(entry), overwrite: true);
+    }
+
+    private void Change(UploadPin entry, Action change)
     {
         try
         {
-            change(GetFile(entry));
+            change();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -51,16 +84,7 @@ internal sealed partial class UploadPinFolder(string path, ILogger logger)
     {
         try
         {
-            var stored = JsonSerializer.Deserialize(File.ReadAllBytes(file), StoredJson.Default.StoredPin);
-            if (stored is not { Version: FormatVersion })
-                throw new FormatException($"its format is not version {FormatVersion}");
-            var entry = new UploadPin(Cid.Parse(stored.Pin), stored.Root.Length > 0 ? Cid.Parse(stored.Root) : default, stored.Since)
-            {
-                UploadId = stored.UploadId,
-                Pinning = stored.Pinning,
-                Name = stored.Name,
-                IsAbandoned = stored.IsAbandoned,
-            };
+            var entry = UploadPinCodec.Decode(File.ReadAllBytes(file));
             return GetFile(entry) == file ? entry : throw new FormatException("its CIDs do not match its name");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or JsonException or FormatException)
@@ -69,11 +93,4 @@ internal sealed partial class UploadPinFolder(string path, ILogger logger)
             return null;
         }
     }
-
-    private sealed record StoredPin(
-        int Version, string Pin, string Root, DateTimeOffset Since, string UploadId, UploadPinning Pinning, string Name, bool IsAbandoned);
-
-    [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
-    [JsonSerializable(typeof(StoredPin))]
-    private sealed partial class StoredJson : JsonSerializerContext;
 }
