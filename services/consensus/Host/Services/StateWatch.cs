@@ -23,7 +23,7 @@ internal sealed class StateWatch(
 
     private readonly RawMessage _message = new(PinRecordStreamer.MessageBytes + 4096);
     private readonly List<StateChange> _changes = [];
-    private readonly WatchPacer _pacer = new();
+    private readonly SeriesPacer _pacer = new();
     private ReadOnlyMemory<byte> _epoch = request.Epoch.Memory;
     private ulong _after = request.After;
     private Task _peerCaughtUp = Task.CompletedTask;
@@ -96,7 +96,7 @@ internal sealed class StateWatch(
         var isBehind = _changes.Count >= ChangesPerMessage / 2 || _message.Length >= PinRecordStreamer.MessageBytes / 2;
         await SendAsync(isComplete: true, cancellationToken);
         if (!isBehind && _pacer.ShouldPause(_changes.Count, timeProvider.GetUtcNow()))
-            await Task.Delay(WatchPacer.Pause, timeProvider, cancellationToken);
+            await Task.Delay(SeriesPacer.Pause, timeProvider, cancellationToken);
     }
 
     private async Task SendSnapshotAsync(V1.StateResetReason reason, bool isAtStart, CancellationToken cancellationToken)

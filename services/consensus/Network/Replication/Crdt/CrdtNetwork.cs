@@ -16,6 +16,7 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
     private readonly PubsubSubscription _broadcasts;
     private readonly BitswapExchange _exchange;
     private readonly HeadsProtocol _heads;
+    private readonly HeadsAnnouncer _announcer;
     private readonly IDisposable _observing;
     private readonly Task _reading;
 
@@ -27,6 +28,7 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
         HeadsTopic = PubsubTopics.Heads(clusterName);
         network.Gossip.SetValidator(HeadsTopic, (_, author) => replica.IsTrusted(author) ? Validation.Accept : Validation.Reject);
         _broadcasts = network.Gossip.Subscribe(HeadsTopic);
+        _announcer = new HeadsAnnouncer(message => network.Gossip.Publish(HeadsTopic, message), network.Host.Options.Time);
         _exchange = new BitswapExchange(network.Host, new RecentBlockCache(replica.Blocks), logger: loggers.CreateLogger("bitswap"));
         Ancestors = new AncestorProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
         _heads = new HeadsProtocol(network.Host, replica, loggers.CreateLogger("crdt"));
@@ -59,7 +61,7 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
     public Task<IReadOnlyList<byte[]>?> RequestHeadsAsync(CancellationToken cancellationToken) => _heads.RequestAllAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public void Announce(ReadOnlyMemory<byte> message) => _network.Gossip.Publish(HeadsTopic, message);
+    public void Announce(ReadOnlyMemory<byte> message) => _announcer.Announce(message);
 
     /// <inheritdoc/>
     public async Task<ReadOnlyMemory<byte>> FetchAsync(Cid block, PeerId? announcedBy, CancellationToken cancellationToken) =>
@@ -83,6 +85,7 @@ public sealed class CrdtNetwork : ICrdtNetwork, IHostObserver, IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        _announcer.Dispose();
         _broadcasts.Dispose();
         _observing.Dispose();
         Capabilities.Dispose();
