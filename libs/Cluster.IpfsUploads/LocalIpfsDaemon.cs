@@ -1,5 +1,6 @@
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
+using Cluster.Hosting.Batching;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 using KuboRpc;
@@ -22,6 +23,9 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
     private static readonly TimeSpan SilenceRetryInterval = TimeSpan.FromMinutes(5);
 
     private sealed record Verdict(string? Obstacle, TimeSpan Valid, long Time);
+
+    private readonly BatchingClient<ConnectorCall, ConnectorCallBatch, ConnectorCallResult, ConnectorCallResultBatch> _calls =
+        new(connector.Calls, BatchAdapters.Connector);
 
     private Verdict? _verdict;
 
@@ -90,22 +94,26 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => client.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _calls.DisposeAsync().ConfigureAwait(false);
+        await client.DisposeAsync().ConfigureAwait(false);
+    }
 
     /// <summary>Sends a small upload to the connector. Returns false if it must be streamed after all.</summary>
     private async Task<bool> TryStoreAsync(PutBlocksRequest upload, CancellationToken cancellationToken)
     {
+        using var deadline = new Deadline(UploadReporter.Deadline, time, cancellationToken);
         try
         {
-            var deadline = time.GetUtcNow().UtcDateTime + UploadReporter.Deadline;
-            await connector.StoreUploadAsync(upload, deadline: deadline, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await _calls.CallAsync(new ConnectorCall { StoreUpload = upload }, deadline.Token).ConfigureAwait(false);
             return true;
         }
-        catch (RpcException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new OperationCanceledException(cancellationToken);
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "the connector did not store the upload in time"));
         }
-        catch (RpcException error) when (error.StatusCode is StatusCode.Unimplemented or StatusCode.Aborted or StatusCode.Unavailable)
+        catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.Aborted or StatusCode.Unavailable)
         {
             // The connector is an older one, holds as many uploads as it may, or is restarting. A streamed upload copes with all three.
             UploadLog.Streaming(logger, error.Status.Detail);

@@ -3,8 +3,10 @@ using System.Security.Cryptography;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Batching;
 using Cluster.IpfsUploads;
 using Cluster.Testing.LocalIpfs;
+using Cluster.Testing.Services;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -84,13 +86,14 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         Assert.All(good, static other => Assert.True(SmallUpload.Parse(CreateUpload(other)).CanShareImport));
 
         using var leaving = new CancellationTokenSource();
-        var bad = _connector.Client.StoreUploadAsync(CreateUpload(blocks), cancellationToken: leaving.Token).ResponseAsync;
-        await Task.WhenAll(good.Select(other => _connector.Client.StoreUploadAsync(CreateUpload(other)).ResponseAsync));
+        var bad = _connector.Client.StoreUploadAsync(CreateUpload(blocks), leaving.Token);
+        await Task.WhenAll(good.Select(other => _connector.Client.StoreUploadAsync(CreateUpload(other))));
 
         // Kubo searches the network for a missing block until the request ends.
         if (fault == "missing block")
             await leaving.CancelAsync();
-        await Assert.ThrowsAsync<RpcException>(() => bad);
+        var error = await Record.ExceptionAsync(() => bad);
+        Assert.True(fault == "missing block" ? error is OperationCanceledException : error is RpcException, error?.ToString());
         Assert.False(await _kubo.IsPinnedAsync(blocks[^1].Cid));
         Assert.Null(_kubo.TakeImportedPin(blocks[^1].Cid));
         foreach (var other in good)
@@ -115,7 +118,7 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         var blocks = await CreateFileAsync();
         var before = await _kubo.ListPinsAsync("recursive").CountAsync();
         var uploads = Enumerable.Range(0, 8).Select(_ => CreateUpload(blocks)).ToArray();
-        await Task.WhenAll(uploads.Select(upload => _connector.Client.StoreUploadAsync(upload).ResponseAsync));
+        await Task.WhenAll(uploads.Select(upload => _connector.Client.StoreUploadAsync(upload)));
         foreach (var upload in uploads[1..])
             await _connector.Client.AbortUploadAsync(new AbortUploadRequest { UploadId = upload.End.UploadId });
         Assert.Equal(before + 1, await _kubo.ListPinsAsync("recursive").CountAsync());
@@ -125,16 +128,17 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     }
 
     [KuboTheory]
-    [InlineData(SmallUploadLimits.MaxBytes, null, "StoreUpload")]
+    [InlineData(SmallUploadLimits.MaxBytes, null, "Calls")]
     [InlineData(SmallUploadLimits.MaxBytes + 1, null, "KeepUpload")]
-    [InlineData(4096, StatusCode.Unimplemented, "StoreUpload KeepUpload")]
-    [InlineData(4096, StatusCode.Aborted, "StoreUpload KeepUpload")]
-    [InlineData(4096, StatusCode.Unavailable, "StoreUpload KeepUpload")]
+    [InlineData(4096, StatusCode.InvalidArgument, "Calls KeepUpload")]
+    [InlineData(4096, StatusCode.Aborted, "Calls KeepUpload")]
+    [InlineData(4096, StatusCode.Unavailable, "Calls KeepUpload")]
     public async Task An_upload_is_one_message_unless_it_is_large_or_turned_down(int bytes, StatusCode? refusal, string calls)
     {
         var data = RandomNumberGenerator.GetBytes(bytes);
         KuboBlock[] blocks = [new(CidPrefix.V1.Sum(Multicodec.Raw, data), data)];
-        var connector = new RecordingConnector(_connector.Client, refusal);
+        await using var rejecting = await GrpcTestServer.StartAsync(new RejectingConnector(refusal.GetValueOrDefault()));
+        var connector = new RecordingConnector(_connector.Client, refusal is null ? null : new ConnectorClient(rejecting.Channel));
         var direct = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(ipfs.Daemon.ApiMultiaddress) });
         await using var sender = new LocalIpfsDaemon(direct, connector, TimeProvider.System, NullLogger.Instance);
 
@@ -210,15 +214,15 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         }
     }
 
-    /// <summary>Records the calls of an upload and passes them on. It rejects those with a whole upload if it is given a status.</summary>
-    private sealed class RecordingConnector(ConnectorClient next, StatusCode? refusal) : ConnectorClient
+    /// <summary>Records the calls of an upload and passes them on. Those with a whole upload go to a second client, if any.</summary>
+    private sealed class RecordingConnector(ConnectorClient next, ConnectorClient? rejecting) : ConnectorClient
     {
         public List<string> Methods { get; } = [];
 
-        public override AsyncUnaryCall<Empty> StoreUploadAsync(PutBlocksRequest request, CallOptions options)
+        public override AsyncDuplexStreamingCall<ConnectorCallBatch, ConnectorCallResultBatch> Calls(CallOptions options)
         {
-            Methods.Add("StoreUpload");
-            return refusal is { } code ? throw new RpcException(new Status(code, "not now")) : next.StoreUploadAsync(request, options);
+            Methods.Add("Calls");
+            return (rejecting ?? next).Calls(options);
         }
 
         public override AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse> KeepUpload(CallOptions options)
@@ -226,6 +230,15 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
             Methods.Add("KeepUpload");
             return next.KeepUpload(options);
         }
+    }
+
+    private sealed class RejectingConnector(StatusCode code) : Contracts.V1.Connector.ConnectorBase
+    {
+        public override Task Calls(
+            IAsyncStreamReader<ConnectorCallBatch> requestStream, IServerStreamWriter<ConnectorCallResultBatch> responseStream,
+            ServerCallContext context) => BatchServer.ServeAsync(
+            BatchAdapters.Connector, requestStream, responseStream, (_, _, _) => throw new RpcException(new Status(code, "not now")),
+            maxPendingCalls: 1, CancellationToken.None, context.CancellationToken);
     }
 
     private sealed class CollectingSink : IBlockSink, IImportOutput

@@ -144,37 +144,6 @@ public sealed class ConnectorService(
     });
 
     /// <inheritdoc/>
-    public override Task<Empty> StoreUpload(PutBlocksRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
-    {
-        var small = SmallUpload.Parse(request);
-        using var place = _imports.Reserve();
-        using var upload = await uploads.BeginAsync(cancelled);
-        using var session = pins.BeginUpload();
-        observer.BlockStreamOpened();
-        try
-        {
-            var import = small.CreateImport(await ClaimAsync(session, small.Claim, cancelled));
-            await (small.CanShareImport ? _imports.ImportAsync(import, cancelled) : _imports.ImportAloneAsync(import, cancelled));
-            observer.BlocksWritten(small.BlockCount, small.Bytes);
-        }
-        catch (Exception error)
-        {
-            observer.BlockStreamFailed();
-            await pins.FailAsync(session, stopping);
-
-            // The error does not mark the peer as full, as that of a larger upload does not: adds work again as soon as the disk has room.
-            if (error is KuboException)
-                throw GrpcErrors.Rpc(error);
-            throw;
-        }
-        finally
-        {
-            observer.BlockStreamEnded();
-        }
-        return EmptyResponse;
-    });
-
-    /// <inheritdoc/>
     public override Task KeepUpload(
         IAsyncStreamReader<KeepUploadRequest> requestStream, IServerStreamWriter<KeepUploadResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
@@ -336,7 +305,44 @@ public sealed class ConnectorService(
     {
         using var handler = new ConnectorCallHandler(client, pins, health);
         await BatchServer.ServeAsync(
-            BatchAdapters.Connector, requests, responses, handler.HandleAsync, ConnectorCallHandler.MaxPendingCalls, stopping, cancellationToken, logger);
+            BatchAdapters.Connector, requests, responses, HandleAsync, ConnectorCallHandler.MaxPendingCalls, stopping, cancellationToken,
+            logger);
+
+        ValueTask<ConnectorCallResult> HandleAsync(ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken token) =>
+            call.StoreUpload is { } upload ? StoreUploadAsync(upload, token) : handler.HandleAsync(call, sendInterim, token);
+    }
+
+    private async ValueTask<ConnectorCallResult> StoreUploadAsync(PutBlocksRequest request, CancellationToken cancellationToken)
+    {
+        var small = SmallUpload.Parse(request);
+        using var place = _imports.Reserve();
+        using var upload = await uploads.BeginAsync(cancellationToken);
+        using var session = pins.BeginUpload();
+        observer.BlockStreamOpened();
+        try
+        {
+            var import = small.CreateImport(await ClaimAsync(session, small.Claim, cancellationToken));
+            if (small.CanShareImport)
+                await _imports.ImportAsync(import, cancellationToken);
+            else
+                await _imports.ImportAloneAsync(import, cancellationToken);
+            observer.BlocksWritten(small.BlockCount, small.Bytes);
+            return new ConnectorCallResult { Done = EmptyResponse };
+        }
+        catch (Exception error)
+        {
+            observer.BlockStreamFailed();
+            await pins.FailAsync(session, stopping);
+
+            // The error does not mark the peer as full, as that of a larger upload does not: adds work again as soon as the disk has room.
+            if (error is KuboException)
+                throw GrpcErrors.Rpc(error);
+            throw;
+        }
+        finally
+        {
+            observer.BlockStreamEnded();
+        }
     }
 
     private static async IAsyncEnumerable<KuboBlock> ReadBlocksAsync(

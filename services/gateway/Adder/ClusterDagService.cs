@@ -56,7 +56,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
         var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;
-        BlockAllocateResponse response = await peer.UnaryAsync("BlockAllocate", o => peer.Cluster.BlockAllocateAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false);
+        BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
         if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes);
         List<ByteString> allocations = [.. response.Peers];
         // With local=true the contacted peer replaces the last allocated one, unless the user chose the peers.

@@ -86,8 +86,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         BlockAllocateResponse candidates;
         try
         {
-            candidates = await peer.UnaryAsync(
-                "BlockAllocate", o => peer.Cluster.BlockAllocateAsync(request, o), ServiceClients.CallDeadline, cancellationToken);
+            candidates = await peer.AllocateBlocksAsync(request, cancellationToken);
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted)
         {

@@ -167,10 +167,13 @@ public sealed class AddTests
         Assert.Equal([FakePeer.PeerBytes, second], Assert.Single(peer.Cluster.Pins.Values).Allocations);
     }
 
-    [Fact]
-    public async Task The_length_of_an_upload_is_passed_to_the_allocation()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_length_of_an_upload_is_passed_to_the_allocation(bool allocatesInBatches)
     {
         await using FakePeer peer = await FakePeer.StartAsync();
+        peer.Cluster.AllocatesInBatches = allocatesInBatches;
         Assert.Empty(peer.Request("POST", "/add", File, Multipart).Trailers);
         Assert.Equal(File.Length, peer.Cluster.AllocatedBytes);
     }

@@ -208,11 +208,11 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
         }
     }
 
-    public override Task<BlockAllocateResponse> BlockAllocate(BlockAllocateRequest request, ServerCallContext context)
-    {
-        AllocatedBytes += request.Size;
-        return Task.FromResult(new BlockAllocateResponse { Peers = { request.Excluded.Count > 0 ? Substitutes : BlockPeers }, ReplicationFactorMin = MinCopies });
-    }
+    public override Task<BlockAllocateResponse> BlockAllocate(BlockAllocateRequest request, ServerCallContext context) =>
+        Task.FromResult(Allocate(request));
+
+    /// <summary>Whether a batched call may allocate blocks, which older services reject.</summary>
+    public bool AllocatesInBatches { get; set; } = true;
 
     public long AllocatedBytes { get; private set; }
 
@@ -227,6 +227,12 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
 
     /// <summary>Destinations for the blocks of an add.</summary>
     public IReadOnlyList<ByteString> BlockPeers { get; set; } = [FakePeer.PeerBytes];
+
+    private BlockAllocateResponse Allocate(BlockAllocateRequest request)
+    {
+        AllocatedBytes += request.Size;
+        return new() { Peers = { request.Excluded.Count > 0 ? Substitutes : BlockPeers }, ReplicationFactorMin = MinCopies };
+    }
 
     private CallResult Answer(Call call)
     {
@@ -244,6 +250,10 @@ internal sealed class FakeCluster : Cluster.Contracts.V1.Cluster.ClusterBase
                 return Pins.TryRemove(call.Unpin.Cid, out Pin? removed) ? new CallResult { Pin = removed } : notPinned;
             case Call.CallOneofCase.Allocation:
                 return Pins.TryGetValue(call.Allocation.Cid, out Pin? found) ? new CallResult { Pin = found } : notPinned;
+            case Call.CallOneofCase.BlockAllocate:
+                return AllocatesInBatches
+                    ? new CallResult { BlockAllocate = Allocate(call.BlockAllocate) }
+                    : new CallResult { Error = new ItemError { Code = (int)StatusCode.InvalidArgument, Message = "the call is empty" } };
             default:
                 return new CallResult { Status = Status(call.Status?.Cid ?? call.Recover.Cid) };
         }
@@ -294,6 +304,14 @@ internal sealed class FakeConnector : Connector.ConnectorBase
             await responseStream.WriteAsync(new PutBlocksResponse { Written = (uint)requestStream.Current.Blocks.Count, Pinned = requestStream.Current.End is not null });
         }
     }
+
+    /// <summary>Rejects small uploads as an older connector does, so that they are streamed.</summary>
+    public override Task Calls(
+        IAsyncStreamReader<ConnectorCallBatch> requestStream, IServerStreamWriter<ConnectorCallResultBatch> responseStream,
+        ServerCallContext context) => BatchServer.ServeAsync(
+        BatchAdapters.Connector, requestStream, responseStream,
+        static (_, _, _) => throw new RpcException(new Status(StatusCode.InvalidArgument, "the call is empty")),
+        1024, CancellationToken.None, context.CancellationToken);
 
     public override Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context) => Task.FromResult(new Empty());
 

@@ -14,7 +14,8 @@ namespace Cluster.Consensus.Services;
 /// <summary>
 /// Handles batches of calls. The writes of a batch are one commit, and commits of all streams that are waiting share an fsync.
 /// </summary>
-internal sealed class ClusterCallHandler(PinOperations operations, GlobalStatus statuses, V1.Caller? streamCaller, ILogger logger)
+internal sealed class ClusterCallHandler(
+    PinOperations operations, GlobalStatus statuses, BlockAllocator blocks, V1.Caller? streamCaller, ILogger logger)
 {
     /// <summary>
     /// Number of calls of a stream without a result from which on no further batch is read. Results count until they are sent, so that
@@ -67,6 +68,10 @@ internal sealed class ClusterCallHandler(PinOperations operations, GlobalStatus 
                         break;
                     case V1.Call.CallOneofCase.Recover:
                         (others ??= []).Add(SendResultAsync(results, call.Id, RecoverAsync(scope, call, cancellationToken)));
+                        break;
+                    case V1.Call.CallOneofCase.BlockAllocate:
+                        using (Tracing.Continue("cluster/BlockAllocate", call.TraceParent))
+                            results.Add(new V1.CallResult { Id = call.Id, BlockAllocate = blocks.Allocate(scope, call.BlockAllocate) });
                         break;
                     default:
                         throw new ClusterException(ClusterErrorKind.InvalidArgument, "the call is empty");

@@ -37,6 +37,7 @@ public class ClusterService(
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
     private readonly PinEditor _editor = new(operations);
+    private readonly BlockAllocator _blocks = new(operations, planner, membership);
 
     /// <summary>See the contract.</summary>
     public override Task<V1.PeerInfo> Id(V1.IdRequest request, ServerCallContext context) =>
@@ -141,7 +142,8 @@ public class ClusterService(
     public override Task Calls(
         IAsyncStreamReader<V1.CallBatch> requestStream, IServerStreamWriter<V1.CallResultBatch> responseStream, ServerCallContext context) =>
         BatchServer.ServeBatchesAsync(
-            BatchAdapters.Cluster, requestStream, responseStream, new ClusterCallHandler(operations, statuses, context.GetCaller(), _logger).HandleAsync,
+            BatchAdapters.Cluster, requestStream, responseStream,
+            new ClusterCallHandler(operations, statuses, _blocks, context.GetCaller(), _logger).HandleAsync,
             ClusterCallHandler.MaxPendingCalls, lifetime.ApplicationStopping, context.CancellationToken);
 
     /// <summary>See the contract.</summary>
@@ -238,20 +240,8 @@ public class ClusterService(
     }
 
     /// <summary>See the contract.</summary>
-    public override Task<V1.BlockAllocateResponse> BlockAllocate(V1.BlockAllocateRequest request, ServerCallContext context)
-    {
-        var pin = Model.Pin.WithOptions(request.Cid.ToOptionalCid(), request.Options.ToModel());
-        long? remainingBytes = null;
-        if (context.GetScope().Owner is { } owner)
-            (pin, remainingBytes) = operations.Owned.PlanUpload(owner, pin);
-        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(pin) };
-        if (remainingBytes is { } bytes)
-            response.RemainingBytes = bytes;
-        var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
-        foreach (var peer in planner.PlanBlocks(pin, membership.ReachablePeers, excluded, Math.Min(request.Size, remainingBytes ?? long.MaxValue)))
-            response.Peers.Add(peer.ToByteString());
-        return Task.FromResult(response);
-    }
+    public override Task<V1.BlockAllocateResponse> BlockAllocate(V1.BlockAllocateRequest request, ServerCallContext context) =>
+        Task.FromResult(_blocks.Allocate(context.GetScope(), request));
 
     private async Task StatusOfAsync(
         PinScope scope, V1.StatusAllRequest request, IServerStreamWriter<RawMessage> responseStream, CancellationToken cancellationToken)
