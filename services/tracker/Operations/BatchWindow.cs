@@ -6,7 +6,8 @@ namespace Cluster.Tracker.Operations;
 /// </summary>
 internal sealed class BatchWindow
 {
-    internal const int MaxRunningPins = 100;
+    /// <summary>Enough for two batches in the IPFS daemon, while the connector looks up the pins of a third.</summary>
+    internal const int MaxRunningPins = 200;
 
     private int _places;
 
