@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Cluster.Contracts.Api.V1;
 using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.Testing.LocalIpfs;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
@@ -28,6 +29,9 @@ public sealed class KeyedClusterFixture : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
+        // All tests of the collection are skipped without Kubo.
+        if (!KuboCommand.IsInstalled)
+            return;
         Cluster = await LocalCluster.StartAsync(2);
         await Peer.StopDaemonAsync();
         await EnableTlsAsync();
