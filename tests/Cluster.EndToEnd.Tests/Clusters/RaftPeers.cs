@@ -19,24 +19,25 @@ internal sealed class RaftPeers : IReadOnlyList<PeerProcess>, IAsyncDisposable
     public PeerProcess this[int index] => _peers[index];
 
     /// <summary>Initialises the folders of peers that know only the secret.</summary>
-    public static async Task<RaftPeers> InitialiseAsync(int count)
+    public static async Task<RaftPeers> InitialiseAsync(int count, IpfsDaemonOptions? ipfs = null)
     {
-        var peers = new RaftPeers(await IpfsDaemon.StartAsync());
+        var peers = new RaftPeers(await IpfsDaemon.StartAsync(ipfs));
         for (var i = 0; i < count; i++)
             peers._peers.Add(await PeerProcess.InitialiseAsync(peers._ipfs.ApiMultiaddress, Configure));
         return peers;
     }
 
     /// <summary>Starts peers that are all in each other's <c>init_peerset</c>.</summary>
-    public static async Task<RaftPeers> StartAsync(int count)
+    public static async Task<RaftPeers> StartAsync(int count, Action<JsonObject>? configure = null, IpfsDaemonOptions? ipfs = null)
     {
-        var peers = await InitialiseAsync(count);
+        var peers = await InitialiseAsync(count, ipfs);
         foreach (var peer in peers)
         {
             await peer.ConfigureAsync(json =>
             {
                 json["cluster"]!["peer_addresses"] = new JsonArray([.. peers.Where(other => other != peer).Select(other => (JsonNode)Address(other))]);
                 json["consensus"]!["raft"]!["init_peerset"] = new JsonArray([.. peers.Select(static member => (JsonNode)member.Id)]);
+                configure?.Invoke(json);
             });
         }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using Cluster.EndToEnd.Tests.Clusters;
 
 namespace Cluster.EndToEnd.Tests.Content;
@@ -71,6 +72,38 @@ public sealed class ShardedFileTests : IDisposable
         var small = IpfsContent.CreateFile(60_000);
         var once = await AddAsync(first, small, "--chunker size-10 --rmin 1");
         Assert.Equal(once, await AddAsync(first, small, "--chunker size-10 --rmin 1"));
+    }
+
+    [KuboFact]
+    public async Task An_update_through_the_proxy_keeps_the_shards_that_an_unsharded_successor_may_need()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var member = cluster.Members[0];
+        var file = IpfsContent.CreateFile(Megabyte);
+        var sharded = await AddAsync(member, file, "--shard-size 600kB --rmin 1 --rmax 1 --name film");
+        var whole = await member.Ipfs.AddFileAsync([.. file, 1], "pin=false");
+
+        var (status, text) = await UpdateAsync(sharded, whole);
+
+        Assert.Equal(HttpStatusCode.InternalServerError, status);
+        Assert.Contains($"{whole} is being pinned and may need the shards of {sharded}", text);
+        Assert.Matches(@"\| film \| PIN \| Repl. Factor: 1--1", await RunAsync(member, $"pin ls {whole}"));
+        await member.Ipfs.CallAsync("repo/gc");
+        await RunAsync(member, $"get -o {_folder}/read {sharded}");
+        Assert.Equal(file, await File.ReadAllBytesAsync(Path.Combine(_folder, "read")));
+        Assert.Equal(HttpStatusCode.OK, (await UpdateAsync(sharded, $"{whole}&unpin=false")).Status);
+
+        // A sharded successor has its own claim on the shards, so the old version goes.
+        var next = await AddAsync(member, [.. file, 2], "--shard-size 600kB --rmin 1 --rmax 1");
+        Assert.Equal(HttpStatusCode.OK, (await UpdateAsync(sharded, next)).Status);
+        Assert.DoesNotContain(sharded, await RunAsync(member, "pin ls --filter meta-pin"));
+
+        async Task<(HttpStatusCode Status, string Text)> UpdateAsync(string from, string to)
+        {
+            var url = new Uri(member.Peer.Proxy, $"api/v0/pin/update?arg={from}&arg={to}");
+            using var response = await member.Peer.Http.PostAsync(url, null);
+            return (response.StatusCode, await response.Content.ReadAsStringAsync());
+        }
     }
 
     private static async Task<long[]> CollectAndMeasureAsync(LocalCluster cluster) =>

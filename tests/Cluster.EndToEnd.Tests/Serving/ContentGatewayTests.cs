@@ -31,6 +31,27 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
     }
 
     [KuboFact]
+    public async Task The_metrics_count_requests_by_status_and_the_bytes_and_relays_of_a_download()
+    {
+        var cid = await serving.AddAsync(("file", IpfsContent.CreateFile(1_000_000)));
+        string[] names = ["requests_total{status=\"206\"}", "requests_total{status=\"416\"}", "relays_total", "sent_bytes_total"];
+        await serving.WaitUntilServedAsync(cid);
+        var before = await ReadMetricsAsync(serving.Relay, names);
+        var relaysOfHolder = await ReadMetricsAsync(serving.Holders[0], "relays_total");
+
+        Assert.StartsWith("206 ", await serving.ReadAsync($"/ipfs/{cid}", "Range: bytes=0-59999"));
+        Assert.StartsWith("416 ", await serving.ReadAsync($"/ipfs/{cid}", "Range: bytes=1000000-"));
+
+        // A request is counted after its response has been sent, so the bytes can include the small root block that was read above.
+        await Eventually.HoldsAsync(Timeout, async () =>
+        {
+            long[] growth = [.. (await ReadMetricsAsync(serving.Relay, names)).Zip(before, static (now, then) => now - then)];
+            return growth is [1, 1, 2, >= 60_000 and < 61_000] ? null : string.Join(' ', growth);
+        });
+        Assert.Equal(relaysOfHolder, await ReadMetricsAsync(serving.Holders[0], "relays_total"));
+    }
+
+    [KuboFact]
     public async Task Curl_continues_a_partial_download()
     {
         var file = IpfsContent.CreateFile();
@@ -56,6 +77,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         await second.Ipfs.StopAsync();
         await serving.WaitUntilServedAsync(cid, serving.Relay);
         using var response = await serving.GetAsync(serving.Relay, $"/ipfs/{cid}");
+        var failovers = (await ReadMetricsAsync(serving.Relay, "failovers_total"))[0];
         await second.Ipfs.RestartAsync();
         await first.Peer.KillDaemonAsync();
         try
@@ -65,6 +87,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
             var received = await response.Content.ReadAsByteArrayAsync();
 
             Assert.True(file.AsSpan().SequenceEqual(received), serving.Cluster.Logs());
+            await Eventually.HoldsAsync(async () => (await ReadMetricsAsync(serving.Relay, "failovers_total"))[0] > failovers);
         }
         finally
         {
@@ -201,6 +224,14 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
             await serving.WaitUntilServedAsync(cid);
             await serving.WaitUntilRecoveredAsync();
         }
+    }
+
+    /// <summary>Returns counters of a peer's content gateway. One that has counted nothing yet is not listed, and is 0.</summary>
+    private static async Task<long[]> ReadMetricsAsync(ClusterMember member, params string[] names)
+    {
+        var lines = (await member.Peer.Http.GetStringAsync(new Uri($"http://127.0.0.1:{member.Peer.RestPort + 4}/metrics"))).Split('\n');
+        var values = lines.Select(static line => line.Split(' ')).ToLookup(static words => words[0], static words => words[^1]);
+        return [.. names.Select(name => long.Parse(values[$"ipfscluster_content_{name}"].SingleOrDefault("0")))];
     }
 
     private Task<string> AddTextsAsync(params (string Name, string Text)[] files) =>

@@ -27,7 +27,21 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
     /// <summary>Whether a Kubo that starts now has no <c>Gateway.NoFetch</c>.</summary>
     public bool KuboFetches { get; set; }
 
-    public static string GetUrl(ClusterMember member) => $"http://127.0.0.1:{member.Peer.RestPort + ContentPortOffset}";
+    public static string GetUrl(ClusterMember member) => GetUrl(member.Peer);
+
+    public static string GetUrl(PeerProcess peer) => $"http://127.0.0.1:{peer.RestPort + ContentPortOffset}";
+
+    /// <summary>Turns on the content gateway in the configuration of a peer.</summary>
+    public static void AddGateway(JsonObject json)
+    {
+        var rest = int.Parse(json["api"]!["restapi"]!["http_listen_multiaddress"]!.GetValue<string>().Split('/')[^1]);
+        json["api"]!["content"] = new JsonObject
+        {
+            ["listen_multiaddress"] = $"/ip4/127.0.0.1/tcp/{rest + ContentPortOffset}",
+            ["domain"] = "example.net",
+            ["serve"] = "blocks",
+        };
+    }
 
     public async Task InitializeAsync()
     {
@@ -126,13 +140,8 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
     private static void Configure(JsonObject json)
     {
         LocalCluster.DisableRepinning(json);
-        var rest = int.Parse(json["api"]!["restapi"]!["http_listen_multiaddress"]!.GetValue<string>().Split('/')[^1]);
-        json["api"]!["content"] = new JsonObject
-        {
-            ["listen_multiaddress"] = $"/ip4/127.0.0.1/tcp/{rest + ContentPortOffset}",
-            ["domain"] = "example.net",
-            ["serve"] = "blocks",
-        };
+        AddGateway(json);
+        json["observations"]!["metrics"]!["enable_stats"] = true;
     }
 
     private void ConfigureKubo(JsonNode json)

@@ -1,0 +1,80 @@
+using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.EndToEnd.Tests.Serving;
+
+/// <summary>A site on three peers in Raft mode, where its records go through the leader.</summary>
+[Trait("Category", "Slow")]
+public sealed class RaftSiteTests : IDisposable
+{
+    private readonly PortReservation _ports = PortReservation.Take();
+    private readonly string _folder = Directory.CreateTempSubdirectory("site-").FullName;
+
+    public void Dispose()
+    {
+        _ports.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [KuboFact]
+    public async Task A_site_is_published_rolled_back_and_pruned_across_the_loss_of_the_leader()
+    {
+        await using var peers = await RaftPeers.StartAsync(3, ServingFixture.AddGateway, new() { ConfigureKubo = ConfigureKubo });
+        var leader = await peers.LeaderAsync(peers[0]);
+        PeerProcess[] others = [.. peers.Where(peer => peer != leader)];
+        await RunAsync(others[0], "sites", "add", "--host", "docs.example.org", "--keep", "2", "docs");
+        await PublishAsync(others[1], "first");
+        await ShowsAsync("200 first", peers);
+        var second = await PublishAsync(leader, "second");
+        await ShowsAsync("200 second", peers);
+
+        await leader.KillDaemonAsync();
+        await RunAsync(others[0], "sites", "rollback", "docs");
+        Assert.Equal("200 first", await ReadAsync(others[0]));
+        await ShowsAsync("200 first", others);
+        var third = await PublishAsync(others[1], "third");
+
+        await peers.StartAsync(leader);
+        await ShowsAsync("200 third", peers);
+        await peers.ShowsAsync(async () => await RunAsync(leader, "pin", "ls") is var pins && pins.Contains(second) ? pins : null);
+        await RunAsync(others[0], "deny", "add", third);
+        await ShowsAsync("410 ", peers);
+
+        async Task ShowsAsync(string expected, IEnumerable<PeerProcess> readers)
+        {
+            foreach (var peer in readers)
+                await peers.ShowsAsync(async () => await ReadAsync(peer) is var page && page.StartsWith(expected) ? null : page);
+        }
+    }
+
+    private static async Task<string> ReadAsync(PeerProcess peer)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, ServingFixture.GetUrl(peer)) { Headers = { Host = "docs.example.org" } };
+        using var response = await peer.Http.SendAsync(request);
+        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+    }
+
+    private static async Task<string> RunAsync(PeerProcess peer, params string[] arguments)
+    {
+        var (code, output) = await PublishedPrograms.RunAsync(
+            PublishedPrograms.Ctl, ["--host", $"/ip4/127.0.0.1/tcp/{peer.RestPort}", .. arguments]);
+        Assert.True(code == 0, $"{string.Join(' ', arguments)}: {output}\n{peer.Log}");
+        return output;
+    }
+
+    /// <summary>Publishes a front page, which the contacted peer must serve as soon as the command returns. Returns the CID.</summary>
+    private async Task<string> PublishAsync(PeerProcess peer, string page)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "index.html"), page);
+        var output = await RunAsync(peer, "sites", "publish", "docs", _folder);
+        Assert.Equal($"200 {page}", await ReadAsync(peer));
+        return output.Split(" is live: ")[1].Split('\n')[0];
+    }
+
+    private void ConfigureKubo(JsonNode json)
+    {
+        json["Addresses"]!["Gateway"] = $"/ip4/127.0.0.1/tcp/{_ports.First}";
+        json["Gateway"]!["NoFetch"] = true;
+    }
+}
