@@ -25,6 +25,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         var cid = await AddAndReadAsync("cluster0", "ipfs0", copies: 3);
         await UntilAsync("cluster2             : PINNED", "cluster2", "status", cid);
         Assert.NotEqual(await ReadTokenAsync("cluster0"), await ReadTokenAsync("cluster1"));
+        await ReadLinkAsync("cluster0", "cluster1", "cluster2");
     }
 
     [ContainerFact]
@@ -41,6 +42,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         // Only a pin with a replication factor needs the metrics of the monitor.
         await UntilAsync(Containers.Cid, "gateway", "pin", "add", "--replication", "1", Containers.Cid);
         await UntilAsync(": PINNED", "gateway", "status", await AddAndReadAsync("gateway", "ipfs", copies: 1));
+        await ReadLinkAsync("gateway");
         Assert.Equal(token, await ReadTokenAsync("tracker"));
         var log = await ComposeAsync("logs");
         Assert.Contains("starting Cluster.Micro", log);
@@ -111,6 +113,22 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         Assert.Equal(_project, await forwarded.Content.ReadAsStringAsync());
         Assert.Contains(cid, await http.GetStringAsync(await UrlAsync(peer, 9097, "pins/" + cid)));
         return cid;
+    }
+
+    /// <summary>Adds a file through the first peer, and opens its link at the published port and at the address of every peer.</summary>
+    private async Task ReadLinkAsync(params string[] peers)
+    {
+        var api = await UrlAsync(peers[0], 9094, "");
+        var link = await SharedFile.AddAsync(["env"], ["--host", $"/ip4/{api.Host}/tcp/{api.Port}"]);
+        Assert.StartsWith("http://127.0.0.1:9098/ipfs/", link);
+
+        await SharedFile.ReadAsync(["env"], link, (await UrlAsync(peers[0], 9098, "")).Authority);
+        foreach (var peer in peers)
+        {
+            var address = await containers.PodmanAsync(
+                "inspect", "--format", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", Container(peer));
+            await SharedFile.ReadAsync(["env"], link, $"{address.Trim()}:9098");
+        }
     }
 
     private async Task<Uri> UrlAsync(string service, int port, string path) =>

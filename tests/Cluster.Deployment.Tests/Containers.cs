@@ -25,17 +25,20 @@ public sealed class Containers : IAsyncLifetime
     /// <summary>Variables for podman: runs with either version of control groups, and with limits that need no right to raise them.</summary>
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The text of podman's <c>containers.conf</c>. It ends in the section <c>engine</c>.</summary>
+    internal const string Settings = """
+        [containers]
+        default_ulimits = ["nofile=1024:1024", "nproc=1000:1000"]
+        [engine]
+        runtime = "runc"
+        cgroup_manager = "cgroupfs"
+        events_logger = "file"
+        """;
+
     public async Task InitializeAsync()
     {
         var settings = Path.Combine(folder, "containers.conf");
-        await File.WriteAllTextAsync(settings, $"""
-            [containers]
-            default_ulimits = ["nofile=1024:1024", "nproc=1000:1000"]
-            [engine]
-            runtime = "runc"
-            cgroup_manager = "cgroupfs"
-            events_logger = "file"
-            """);
+        await File.WriteAllTextAsync(settings, Settings);
         Variables["CONTAINERS_CONF"] = settings;
         await Task.WhenAll(
             Command.RunAsync("deploy/container/build", [Command.Programs, ClusterImage], Variables),

@@ -16,18 +16,15 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await Command.RunAsync("deploy/package", [Command.Programs, packages], new Dictionary<string, string> { ["DPKG_DEB_COMPRESSOR_TYPE"] = "none" });
-        await containers.PodmanAsync(
-            "run", "-d", "--name", machine, "--privileged", "--systemd=always", "--tmpfs", "/tmp:notmpcopyup", "--tmpfs", "/run:notmpcopyup", "--tmpfs", "/run/lock:notmpcopyup",
-            "--tmpfs", $"{RepositoryPaths.Root}:notmpcopyup", "-v", $"{packages}:/packages:ro",
-            "-v", $"{RepositoryPaths.Root}/deploy/ansible:/ansible:ro", "--rootfs", "/:O", "/lib/systemd/systemd", "--unit=basic.target");
+        await SystemdMachine.StartAsync(
+            containers, machine, "-v", $"{packages}:/packages:ro", "-v", $"{RepositoryPaths.Root}/deploy/ansible:/ansible:ro");
         await containers.PodmanAsync("run", "-d", "--name", Ipfs, "--network", "container:" + machine, containers.IpfsImage);
-        await containers.UntilAsync("running", "exec", machine, "systemctl", "is-system-running");
     }
 
     public async Task DisposeAsync()
     {
         await containers.PodmanAsync("rm", "--force", "--volumes", "-t", "2", Ipfs);
-        await containers.PodmanAsync("rm", "--force", "--volumes", "-t", "2", machine);
+        await SystemdMachine.RemoveAsync(containers, machine);
         Directory.Delete(packages, recursive: true);
     }
 

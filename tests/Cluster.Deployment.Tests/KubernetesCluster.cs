@@ -1,10 +1,11 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
+using System.Text;
+using Cluster.EndToEnd.Tests.Guides;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Deployment.Tests;
 
-/// <summary>A Kubernetes cluster of one node, with <c>deploy/kubernetes</c> applied as its first lines say. See the script <c>kubernetes</c> beside this file.</summary>
+/// <summary>A Kubernetes cluster of one node, with <c>deploy/kubernetes</c> applied by the commands of the guide. See the script <c>kubernetes</c> beside this file.</summary>
 public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
@@ -12,10 +13,14 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
     /// <summary>The pods, as kubectl names them.</summary>
     public static IReadOnlyList<string> Pods { get; } = ["pod/ipfs-cluster-0", "pod/ipfs-cluster-1", "pod/ipfs-cluster-2"];
 
-    private const string Credentials = "admin:password";
-
     /// <summary>The options with which <c>ipfs-cluster-ctl</c> is let in.</summary>
-    public static IReadOnlyList<string> Login { get; } = ["--force-http", "--basic-auth", Credentials];
+    public IReadOnlyList<string> Login { get; private set; } = [];
+
+    /// <summary>The commands of the guide whose output was not that of the page.</summary>
+    public IReadOnlyList<string> GuideDifferences { get; private set; } = [];
+
+    /// <summary>The command line that runs a program in the network of the node.</summary>
+    public string[] OnNode => [enter];
 
     private Process? process;
     private string enter = "";
@@ -35,12 +40,11 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
         var line = await process.StandardOutput.ReadLineAsync().WaitAsync(Limit);
         enter = line ?? throw new InvalidOperationException("Kubernetes does not start:\n" + await process.StandardError.ReadToEndAsync());
 
-        await KubectlAsync("create", "namespace", "ipfs-cluster");
-        // The strictest of the levels that a server can enforce.
-        await KubectlAsync("label", "namespace", "ipfs-cluster", "pod-security.kubernetes.io/enforce=restricted");
-        await KubectlAsync("create", "secret", "generic", "ipfs-cluster", "--from-literal=secret=" + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)),
-            "--from-literal=credentials=" + Credentials);
-        await KubectlAsync("apply", "--validate=strict", "-k", "deploy/kubernetes");
+        var variables = Path.Combine(Path.GetDirectoryName(enter)!, "variables");
+        GuideDifferences = await GuideReader.FollowAsync(
+            GuidePart.Kubernetes, (_, command) => RunAsync("bash", "-c", "exec 2>&1; " + Guide.KeepVariables(variables, command)));
+        var credentials = await KubectlAsync("get", "secret", "ipfs-cluster", "-o", "jsonpath={.data.credentials}");
+        Login = ["--force-http", "--basic-auth", Encoding.UTF8.GetString(Convert.FromBase64String(credentials))];
         await UntilReadyAsync();
     }
 

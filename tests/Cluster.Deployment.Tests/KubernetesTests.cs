@@ -8,6 +8,24 @@ namespace Cluster.Deployment.Tests;
 public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixture<KubernetesCluster>
 {
     [ContainerFact]
+    public void The_commands_of_the_guide_print_what_it_shows() =>
+        Assert.True(kubernetes.GuideDifferences.Count == 0, string.Join('\n', kubernetes.GuideDifferences));
+
+    [ContainerFact]
+    public async Task The_link_of_an_added_file_works_through_the_service_and_through_every_peer()
+    {
+        await kubernetes.UntilReadyAsync();
+        var service = await ServiceAsync();
+
+        var link = await SharedFile.AddAsync(kubernetes.OnNode, [.. kubernetes.Login, "--host", service]);
+
+        Assert.StartsWith("http://ipfs-cluster:9098/ipfs/", link);
+        var pods = await kubernetes.KubectlAsync(["get", .. KubernetesCluster.Pods, "-o", "jsonpath={.items[*].status.podIP}"]);
+        foreach (var address in pods.Split(' ').Append(service.Split('/')[2]))
+            await SharedFile.ReadAsync(kubernetes.OnNode, link, $"{address}:9098");
+    }
+
+    [ContainerFact]
     public async Task The_server_keeps_the_manifests_as_they_are_written()
     {
         Assert.Empty(await kubernetes.KubectlAsync("diff", "-k", "deploy/kubernetes"));
@@ -61,7 +79,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         foreach (var pod in KubernetesCluster.Pods)
             await UntilAsync(pod, static metrics => metrics.Split("| freespace: ", StringSplitOptions.None).Length == 4, "health", "metrics", "freespace");
         var (code, added, error) = await kubernetes.RunAsync(
-            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), [.. KubernetesCluster.Login, "--host", await ServiceAsync(), "add", "--wait", "--rmin", "3", "--rmax", "3",
+            Path.Combine(Command.Programs, "ipfs-cluster-ctl"), [.. kubernetes.Login, "--host", await ServiceAsync(), "add", "--wait", "--rmin", "3", "--rmax", "3",
             Path.Combine(RepositoryPaths.Root, "README.md")]);
         Assert.True(code == 0, added + error);
         var cid = added.Split(' ')[1];
@@ -76,7 +94,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         // By the name of the service, from a pod.
         await UntilAsync(static status => status.Split(": PINNED", StringSplitOptions.None).Length == 4, "--host", "/dns4/ipfs-cluster/tcp/9094", "status", cid);
 
-        async Task<string> IdAsync() => (await kubernetes.KubectlAsync(["exec", "ipfs-cluster-1", "-c", "cluster", "--", "ipfs-cluster-ctl", .. KubernetesCluster.Login, "id"])).Split(' ')[0];
+        async Task<string> IdAsync() => (await kubernetes.KubectlAsync(["exec", "ipfs-cluster-1", "-c", "cluster", "--", "ipfs-cluster-ctl", .. kubernetes.Login, "id"])).Split(' ')[0];
     }
 
     [ContainerFact]
@@ -89,7 +107,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         var requests = 0;
         for (; !update.IsCompleted; requests++)
         {
-            var (code, output, error) = await kubernetes.RunAsync(Path.Combine(Command.Programs, "ipfs-cluster-ctl"), [.. KubernetesCluster.Login, "--host", service, "id"]);
+            var (code, output, error) = await kubernetes.RunAsync(Path.Combine(Command.Programs, "ipfs-cluster-ctl"), [.. kubernetes.Login, "--host", service, "id"]);
             Assert.True(code == 0, $"request {requests} failed:\n{output}{error}");
         }
 
@@ -148,7 +166,7 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         while (true)
         {
-            var output = await kubernetes.KubectlAsync(["exec", pod, "-c", "cluster", "--", "ipfs-cluster-ctl", .. KubernetesCluster.Login, .. arguments]);
+            var output = await kubernetes.KubectlAsync(["exec", pod, "-c", "cluster", "--", "ipfs-cluster-ctl", .. kubernetes.Login, .. arguments]);
             if (expected(output))
                 return;
             Assert.False(limit.IsCancellationRequested, output);

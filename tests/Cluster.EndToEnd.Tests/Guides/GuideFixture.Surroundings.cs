@@ -3,17 +3,10 @@ using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Guides;
 
-/// <summary>What some guides expect their reader to have already: packages, systemd, a web server or an IPFS daemon.</summary>
+/// <summary>What some guides expect their reader to have already: packages, a web server or an IPFS daemon.</summary>
 internal sealed partial class GuideFixture
 {
     private const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-
-    // Does what systemd does with the installed unit, apart from the sandbox and the supervision.
-    private const string Unit = $$"""
-        setting() { sed -n "s/^$1=-\?//p" /lib/systemd/system/ipfs-cluster.service; }
-        set -a; PATH={{SystemPath}}; eval "$(setting Environment)"; . "$(setting EnvironmentFile)"; HOME=$IPFS_CLUSTER_PATH; cd /
-        eval "exec setpriv --reuid=$(setting User) --regid=$(setting Group) --init-groups $(setting ExecStart)"
-        """;
 
     private const string WebServer = """
         const file = request => process.argv[1] + '/' + path.basename(request.url);
@@ -40,8 +33,6 @@ internal sealed partial class GuideFixture
             await RunAsync(name, $"install $(command -v {KuboCommand.Executable}) /usr/local/bin/ipfs && PATH={SystemPath}");
         }
     }
-
-    private Task StartUnitAsync(string name) => StartAsync(name, _systems[name].Enter(Unit));
 
     private Task ServeHomeAsync(string name) =>
         AddServer(name).StartAsync($"node -e \"{WebServer}\" {_machines[name].Home}", "listening");

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.EndToEnd.Tests.Setup;
@@ -16,13 +15,8 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
         Names.ToDictionary(static name => name, name => new MachineFixture(network, name, PublishedPrograms.Out));
 
     private readonly HashSet<string> _running = [];
-    private readonly StringBuilder _transcript = new();
 
-    /// <summary>The commands so far with their output, in the notation of the pages.</summary>
-    public string Transcript => _transcript.ToString();
-
-    /// <summary>The commands whose output or exit code is not that of the page.</summary>
-    public List<string> Differences { get; } = [];
+    public GuideTranscript Transcript { get; } = new();
 
     public static async Task<GuideFixture> CreateAsync()
     {
@@ -37,13 +31,12 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
     {
         Guide.Command command => TypeAsync(command),
         Guide.Settings settings => ConfigureAsync(settings),
-        Guide.SavedFile file => RunAsync(file.Machine, $"cat >>{file.Path} <<'END'\n{file.Text}END"),
+        Guide.SavedFile file => RunAsync(file.Machine, file.Script),
         Guide.Instruction { Verb: "system" } system => CreateSystemAsync(system.Arguments),
         Guide.Instruction { Verb: "packages" } packages => ProvidePackagesAsync(packages.Arguments.Split(' ')),
-        Guide.Instruction { Verb: "unit" } unit => StartUnitAsync(unit.Arguments),
         Guide.Instruction { Verb: "serve" } serve => ServeHomeAsync(serve.Arguments),
         Guide.Instruction { Verb: "kubo" } kubo when kubo.Arguments.Split(' ') is [var name, var member] => StartKuboAsync(name, member),
-        Guide.Instruction { Verb: "slow" or "fails" } => Task.CompletedTask,
+        Guide.Instruction { Verb: "fails" } => Task.CompletedTask,
         Guide.Instruction { Verb: "cluster" } cluster => StartClusterAsync(cluster.Arguments.Split(' ')),
         Guide.Instruction { Verb: "start" } start => StartAsync(start.Arguments, Daemon),
         Guide.Instruction { Verb: "stop" } stop => StopAsync(stop.Arguments),
@@ -63,17 +56,12 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
         await network.DisposeAsync();
     }
 
-    [GeneratedRegex(@"(?<beginning>[\w-]+)\.\.\.")]
-    private static partial Regex Abbreviation();
-
     [GeneratedRegex(@"ipfs-cluster-service daemon|ipfs-cluster-follow \S+ run")]
     private static partial Regex PeerStart();
 
-    /// <summary>Wraps a command so that variables last from one command to the next, as in the reader's shell.</summary>
     private string InShell(string name, string command)
     {
-        var script =
-            $"set +e -a; stty cols 140; [ ! -e ~/.variables ] || . ~/.variables\n{command}\ncode=$?; export -p >~/.variables; exit $code";
+        var script = Guide.KeepVariables("~/.variables", $"stty cols 140; {command}");
         return _systems.TryGetValue(name, out var system) ? system.Enter(script) : script;
     }
 
@@ -82,7 +70,7 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
     private async Task TypeAsync(Guide.Command command)
     {
         var machine = _machines[command.Machine];
-        var text = Abbreviation().Replace(command.Text, match => Complete(match.Groups["beginning"].Value));
+        var text = Transcript.Complete(command);
         var (exitCode, output) = (0, "");
         if (PeerStart().IsMatch(text))
         {
@@ -94,18 +82,7 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
             (exitCode, output) = await machine.TypeAsync(InShell(command.Machine, text));
         }
 
-        output = Screen.Render(output).Replace(machine.Home, "/home/you");
-        _transcript.Append($"{command.Machine}$ {command.Text}\n{output}");
-        if (exitCode != 0 != command.Fails || !Screen.Matches(command.Output, output))
-            Differences.Add($"$ {command.Text}\nThe page shows:\n{command.Output}It exited with {exitCode} and printed:\n{output}");
-    }
-
-    /// <summary>Returns the last word of the earlier output that has this beginning, which the reader would copy.</summary>
-    private string Complete(string beginning)
-    {
-        var word = Regex.Match(Transcript, Regex.Escape(beginning) + @"[\w-]+", RegexOptions.RightToLeft);
-        Assert.True(word.Success, $"no earlier output has a word that begins with {beginning}");
-        return word.Value;
+        Transcript.Add(command, exitCode, output.Replace(machine.Home, "/home/you"));
     }
 
     private async Task StartClusterAsync(string[] names)

@@ -36,7 +36,7 @@ internal static partial class Screen
         .Where(static line => line.Length > 0)
         .ToList();
 
-    [GeneratedRegex(@"\e\[[0-9;?]*[A-Za-z]")]
+    [GeneratedRegex(@"\e(\[[0-9;?]*[A-Za-z]|[=>])")]
     private static partial Regex Escape();
 
     [GeneratedRegex(@"\s+")]

@@ -1,0 +1,53 @@
+using Cluster.EndToEnd.Tests.Guides;
+using Cluster.Testing.LocalIpfs;
+
+namespace Cluster.Deployment.Tests;
+
+/// <summary>Types the commands for systemd and Ansible on three machines that reach only each other.</summary>
+[Trait("Category", "Long")]
+[Collection(nameof(Containers))]
+public sealed class SystemdGuideTests(Containers containers) : IAsyncLifetime
+{
+    private static readonly string[] Machines = ["one", "two", "three"];
+
+    private readonly string _network = $"test{Guid.NewGuid():N}"[..16];
+    private readonly string _packages = Directory.CreateTempSubdirectory("packages-").FullName;
+
+    public Task InitializeAsync() => containers.PodmanAsync("network", "create", "--internal", "--disable-dns", _network);
+
+    public async Task DisposeAsync()
+    {
+        foreach (var machine in Machines)
+            await SystemdMachine.RemoveAsync(containers, $"{_network}-{machine}");
+        await containers.PodmanAsync("network", "rm", _network);
+        Directory.Delete(_packages, recursive: true);
+    }
+
+    [ContainerFact]
+    public async Task The_commands_of_the_guide_print_what_it_shows()
+    {
+        await Command.RunAsync("env", ["DPKG_DEB_COMPRESSOR_TYPE=none", "deploy/package", Command.Programs, _packages]);
+        File.Copy(KuboCommand.Executable, Path.Combine(_packages, "ipfs"));
+        foreach (var machine in Machines)
+        {
+            await SystemdMachine.StartAsync(
+                containers,
+                $"{_network}-{machine}",
+                $"--hostname={machine}",
+                $"--network={_network}",
+                $"--volume={_packages}/ipfs:/usr/local/bin/ipfs:ro",
+                $"--volume={_packages}:/clone/out/packages:ro",
+                $"--volume={RepositoryPaths.Root}/deploy:/clone/deploy:ro");
+        }
+
+        await GuideReader.CheckAsync(GuidePart.Systemd, TypeAsync);
+    }
+
+    private Task<(int ExitCode, string Output, string Error)> TypeAsync(string machine, string command) => Command.TryRunAsync(
+        "podman",
+        [
+            "exec", "--workdir=/clone", "--env=HOME=/root", "--env=LANG=C.UTF-8", "--env=SHELL=/bin/bash", $"{_network}-{machine}",
+            "script", "-qec", Guide.KeepVariables("/run/variables", $"stty cols 140; {command}"), "/dev/null",
+        ],
+        containers.Variables);
+}

@@ -1,0 +1,22 @@
+namespace Cluster.Deployment.Tests;
+
+/// <summary>A container that runs systemd. It sees the files of this machine through an overlay, but not the repository.</summary>
+internal static class SystemdMachine
+{
+    /// <summary>Starts the container with further options of <c>podman run</c>, and waits until it has booted.</summary>
+    public static async Task StartAsync(Containers containers, string name, params string[] options)
+    {
+        string[] empty = ["/tmp", "/run", "/run/lock", RepositoryPaths.Root];
+        await containers.PodmanAsync(
+        [
+            "run", "-d", "--name", name, "--privileged", "--systemd=always",
+            .. empty.Select(static folder => $"--tmpfs={folder}:notmpcopyup"), .. options,
+            "--rootfs", "/:O", "/lib/systemd/systemd", "--unit=basic.target",
+        ]);
+        await containers.UntilAsync("running", "exec", name, "systemctl", "is-system-running");
+    }
+
+    /// <summary>Kills and removes the container. podman fails if systemd ends its shutdown just as the time for that runs out.</summary>
+    public static Task RemoveAsync(Containers containers, string name) =>
+        containers.PodmanAsync("rm", "--force", "--ignore", "--volumes", "-t", "0", name);
+}
