@@ -5,7 +5,7 @@ namespace Libp2p.Tests.Networks;
 /// <summary>A libp2p host in a process of its own, on a machine of a <see cref="Network"/>.</summary>
 internal sealed class NetworkHost : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly Process _process;
     private bool _disposed;

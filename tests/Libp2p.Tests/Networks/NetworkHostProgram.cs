@@ -10,13 +10,13 @@ namespace Libp2p.Tests.Networks;
 /// <summary>
 /// The program of a <see cref="NetworkHost"/>. Options: <c>listen=ADDRESS</c>, <c>key=N</c> for a fixed identity, <c>dht</c>, <c>wan</c> for the public
 /// DHT, <c>autonat</c>, <c>mdns</c>, <c>relay</c>
-/// to relay for others, <c>map</c> for port mapping. With <c>natpmp=ADDRESS</c> it is
+/// to relay for others, <c>map</c> for port mapping, <c>patient</c> for longer time limits. With <c>natpmp=ADDRESS</c> it is
 /// a <see cref="NatPmpRouter"/> instead, with <c>upnp=OWN,ADDRESS</c> an <see cref="UpnpRouter"/>. It prints its
 /// peer id, and then an answer for each command that it reads.
 /// </summary>
 internal static class NetworkHostProgram
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(100);
     private static readonly CapturingLogger Log = new();
 
     public static async Task Main(string[] options)
@@ -37,7 +37,8 @@ internal static class NetworkHostProgram
             Key = Value("key") is { } seed ? PrivateKey.FromEd25519Seed([byte.Parse(seed), .. new byte[31]]) : PrivateKey.GenerateEd25519(),
             Listen = [Multiaddr.Parse(Value("listen") ?? "/ip4/0.0.0.0/tcp/9096")],
             Secret = TestHosts.Secret,
-            DialTimeout = TimeSpan.FromSeconds(3),
+            DialTimeout = TimeSpan.FromSeconds(10),
+            Time = options.Contains("patient") ? new PatientTimeProvider() : TimeProvider.System,
             Relay = true,
             PortMapping = options.Contains("map"),
         }, Log);

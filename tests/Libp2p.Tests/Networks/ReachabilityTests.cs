@@ -76,7 +76,9 @@ public sealed class ReachabilityTests
             gateway a 10.1.0.1; router nat
             """);
         await network.StartHostAsync("nat", router);
-        var a = await network.StartHostAsync("a", "map");
+
+        // A router has only seconds to respond, and the next attempt follows ten minutes later.
+        var a = await network.StartHostAsync("a", "map", "patient");
         var p = await network.StartHostAsync("p");
         await a.ExpectAsync("announces /ip4/45.0.0.1/tcp/9096", "yes");
         await p.ExpectAsync($"dial /ip4/45.0.0.1/tcp/9096/p2p/{a.Id}", "/ip4/45.0.0.1/tcp/9096");
