@@ -24,6 +24,7 @@ internal sealed class SimCluster : IDisposable
         (Folder, _trace, Random) = (folder, trace, new Random(seed));
         Scheduler = new Scheduler(Random);
         HasOnlyPartitions = seed % 300 is > 100 and <= 115;
+        HasOnlyRot = seed % 300 is > 60 and <= 75;
         HasSite = seed % 300 is > 200 and <= 260;
         Settings = settings ?? ClusterSettings.Choose(Random);
         if (HasOnlyPartitions)
@@ -54,6 +55,12 @@ internal sealed class SimCluster : IDisposable
     /// hides the moves that have none.
     /// </summary>
     public bool HasOnlyPartitions { get; }
+
+    /// <summary>
+    /// Whether the run has only adds, rotten blocks and machines that are retired, as one in twenty does. In the other runs, the machine
+    /// to be retired seldom has the last good copy of a content.
+    /// </summary>
+    public bool HasOnlyRot { get; }
 
     public string Folder { get; }
 

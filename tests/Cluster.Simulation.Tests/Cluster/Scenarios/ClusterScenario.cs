@@ -94,6 +94,8 @@ internal sealed class ClusterScenario
         var faults = _random.Sample(kinds, _random.Next(1, 5));
         if (_cluster.HasOnlyPartitions)
             (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
+        if (_cluster.HasOnlyRot)
+            (calls, commands, faults) = ([_users.AddAsync], [_operators.StopIfSafeAsync, _operators.DrainAsync], [_faults.RotAsync]);
 
         await ActAsync([_users.AddAsync], 2, TimeSpan.FromSeconds(12));
         var userCalls = ActAsync(calls, _random.Pick([3, 6, 12]), FaultsEnd);

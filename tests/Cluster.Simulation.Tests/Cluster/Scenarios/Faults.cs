@@ -63,7 +63,7 @@ internal sealed class Faults(SimCluster cluster)
         {
             // At times a bad batch of disks hits all copies but one.
             var others = cluster.Machines.FindAll(other => other != machine && other.Repo.Has(content.Leaf));
-            var victims = others.Count > 0 && _random.OneIn(3) ? others : [machine];
+            var victims = others.Count > 0 && (cluster.HasOnlyRot || _random.OneIn(3)) ? others : [machine];
             victims.ForEach(victim => victim.Repo.Rot(content.Leaf));
             _oracle.OnDisturbed(victims);
             _oracle.OnBlocksChanged();

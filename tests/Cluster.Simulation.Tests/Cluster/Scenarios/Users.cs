@@ -195,7 +195,8 @@ internal sealed partial class Users(SimCluster cluster)
     private int GetMinCopies(PinOptions options) => Wish.ToCopies(
         options.ReplicationFactorMin == 0 ? cluster.Settings.Cluster.DefaultReplication.Minimum : options.ReplicationFactorMin);
 
-    private string PickParty() => _random.OneIn(3) ? _random.Pick(Owners) : Wish.Administrator;
+    // The upload of a user is hashed at once to measure it, and the checks excuse a block that rots after that.
+    private string PickParty() => !cluster.HasOnlyRot && _random.OneIn(3) ? _random.Pick(Owners) : Wish.Administrator;
 
     private Content PickContent(bool isUnused, bool isWanted = true) =>
         _random.PickOrNull(cluster.Contents.Where(content => _oracle.GetLedger(content) is var ledger
