@@ -15,10 +15,11 @@ internal sealed class ListIndexWriter(PinStore store, WriteBatch batch, byte[] e
     private readonly byte _generation = store.Totals.Generation;
     private readonly KeyBuilder _key = new();
     private readonly KeyBuilder _row = new();
-    private readonly Dictionary<Cid, Pin?> _pins = [];
+    private readonly Dictionary<Cid, (bool WasData, Pin? After)> _pins = [];
     private readonly Dictionary<(ListScope Scope, byte Bits, long Period), long> _counts = [];
 
-    public void OnPinChanged(Cid content, Pin? pin) => _pins[content] = pin;
+    public void OnPinChanged(Cid content, bool wasData, Pin? pin) =>
+        _pins[content] = (_pins.TryGetValue(content, out var earlier) ? earlier.WasData : wasData, pin);
 
     /// <summary>Writes the difference that a transaction makes.</summary>
     /// <param name="requests">The changed requests.</param>
@@ -26,13 +27,16 @@ internal sealed class ListIndexWriter(PinStore store, WriteBatch batch, byte[] e
     public void Apply(Dictionary<PinningRequestId, RequestChange> requests, Dictionary<Cid, RequestTally> tallies)
     {
         using var stored = store.CreateSnapshot();
-        var hasRequests = store.Requests.Totals.Requests > 0;
+        var totals = store.Requests.Totals;
         var isData = new Dictionary<Cid, (bool Before, bool After)>();
         foreach (var content in _pins.Keys.Union(tallies.Keys))
         {
-            var before = stored.Find(content);
-            var after = _pins.GetValueOrDefault(content, before);
-            var tally = hasRequests ? stored.Requests.GetTally(content.Bytes) : RequestTally.Empty;
+            // Most pins are new. Such a content has no stored pin that is listed, and no stored request unless some lack their pin.
+            var isWritten = _pins.TryGetValue(content, out var written);
+            var isNew = isWritten && !written.WasData;
+            var before = isNew ? null : stored.Find(content);
+            var after = isWritten ? written.After : before;
+            var tally = (isNew ? totals.Unpinned : totals.Requests) > 0 ? stored.Requests.GetTally(content.Bytes) : RequestTally.Empty;
             Change(before, tally, -1);
             Change(after, tallies.GetValueOrDefault(content, tally), 1);
             var (was, @is) = isData[content] = (before?.Type == PinType.Data, after?.Type == PinType.Data);

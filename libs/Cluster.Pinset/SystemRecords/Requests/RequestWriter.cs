@@ -123,7 +123,7 @@ public sealed class RequestWriter : ISystemRecordWriter
 
     void ISystemRecordWriter.OnPinChanged(Cid content, bool wasData, Pin? pin)
     {
-        _lists?.OnPinChanged(content, pin);
+        _lists?.OnPinChanged(content, wasData, pin);
         var isData = pin is not null && ClaimRule.CanBeRequested(pin.Type);
         var count = GetTally(content, wasData).Count;
         var isComputed = count > 0 || pin?.Basis is not null

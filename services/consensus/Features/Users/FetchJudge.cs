@@ -14,12 +14,17 @@ internal sealed class FetchJudge(StateSnapshot snapshot, User user)
     /// <param name="now">The current time.</param>
     public List<PinningRequest> FindFailures(IEnumerable<PinningRequest> requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now)
     {
+        // Within the quota only a late request can fail, so the others need not be read again.
+        var usage = snapshot.Owned.GetUsage(user.Name).Bytes;
+        if (!FetchState.IsOverQuota(user, usage))
+            requests = requests.Where(request => FetchState.IsLate(request, user, now));
+
         // The user may have removed a request, or uploaded its content, while the holders reported.
         PinningRequest[] present = [.. requests.Select(Reread).OfType<PinningRequest>()];
         var contents = present.GroupBy(request => request.Cid).Select(same => (Requests: same, Bytes: GetFetchedBytes(same))).ToList();
 
         // A replaced version keeps further pins out, but must not end the fetch that would free it.
-        var used = snapshot.Owned.GetUsage(user.Name).Bytes - GetReplacedBytes(present)
+        var used = usage - GetReplacedBytes(present)
             - contents.Sum(content => Math.Max(0, snapshot.Owned.GetCharge(user.Name, content.Requests.Key).Bytes - content.Bytes));
 
         // The largest content comes first, because the others may fit without it.

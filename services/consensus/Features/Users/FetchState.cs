@@ -27,6 +27,11 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
         return new(hasCopy, isCertain, trusted.Length > 0 ? sizes.Max() : sizes.Min());
     }
 
+    public static bool IsOverQuota(User user, long usedBytes) => user.MaxBytes > 0 && usedBytes > user.MaxBytes;
+
+    public static bool IsLate(PinningRequest request, User user, DateTimeOffset now) =>
+        user.FetchTimeout > TimeSpan.Zero && now - request.Id.Created.ToDateTimeOffset() > user.FetchTimeout;
+
     /// <summary>Returns the reason to give up a request of <see cref="SizeQueue.Fetching"/>, or null.</summary>
     /// <param name="request">The request.</param>
     /// <param name="size">The bytes that are known of its content.</param>
@@ -38,10 +43,9 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
         // An upload is on its peers before their trackers know it. Only what it links beyond its own blocks is fetched.
         if (HasCopy || (request.Size > 0 && Bytes <= request.Size))
             return null;
-        if (user.MaxBytes > 0 && usedBytes > user.MaxBytes && (IsCertain || Bytes > 0))
+        if (IsOverQuota(user, usedBytes) && (IsCertain || Bytes > 0))
             return $"{Denials.QuotaExceeded}the content does not fit into the {user.MaxBytes} bytes of {user.Name}";
-        var isLate = user.FetchTimeout > TimeSpan.Zero && now - request.Id.Created.ToDateTimeOffset() > user.FetchTimeout;
-        return isLate && IsCertain && size == 0
+        return IsLate(request, user, now) && IsCertain && size == 0
             ? $"no part of the content was found within {GoDuration.FromTimeSpan(user.FetchTimeout)}"
             : null;
     }
