@@ -94,6 +94,7 @@ public sealed class Cursor : IDisposable
     public bool MoveNext()
     {
         var iterator = Native;
+        PerfCounters.Disable();
         if (!_started)
             RocksDb.rocksdb_iter_seek_to_first(iterator);
         else if (_valid)

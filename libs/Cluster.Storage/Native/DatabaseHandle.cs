@@ -49,6 +49,7 @@ internal sealed class DatabaseHandle : SafeHandle
     {
         var retained = false;
         DangerousAddRef(ref retained);
+        PerfCounters.Disable();
     }
 
     protected override bool ReleaseHandle()

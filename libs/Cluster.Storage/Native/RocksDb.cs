@@ -18,6 +18,9 @@ internal static unsafe partial class RocksDb
     internal static partial nint rocksdb_open_for_read_only(nint options, string name, byte errorIfWalFileExists, out nint error);
 
     [LibraryImport(Lib)]
+    internal static partial void rocksdb_set_perf_level(int level);
+
+    [LibraryImport(Lib)]
     internal static partial void rocksdb_close(nint db);
 
     [LibraryImport(Lib)]
