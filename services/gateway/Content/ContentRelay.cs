@@ -16,7 +16,7 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, st
     /// <summary>The time without data after which a holder counts as failed.</summary>
     public static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(10);
 
-    private const int BufferBytes = 64 * 1024;
+    private const int BufferBytes = 128 * 1024;
 
     /// <summary>Checks a response and sends it. If it cannot be completed, the connection is reset, so that the reader can tell.</summary>
     /// <exception cref="ContentException">The response must not be sent.</exception>
@@ -39,10 +39,31 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, st
             context.Abort();
     }
 
-    private static async ValueTask WriteAsync(RequestContext context, ReadOnlyMemory<byte> data)
+    private static void Write(RequestContext context, ReadOnlySpan<byte> data)
     {
         context.Count(data.Length);
-        await context.Output.WriteAsync(data, context.Aborted);
+        context.Output.Write(data);
+    }
+
+    /// <summary>Moves the next bytes of a body into the response, without flushing them. Returns false at the end of the body.</summary>
+    private static async ValueTask<bool> MoveAsync(
+        Stream body, RequestContext context, LinkReplacer? replacer, CancellationToken cancellationToken)
+    {
+        // The buffer is returned before the flush, so that a download that waits for a slow reader does not hold one.
+        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            var length = await body.ReadAsync(buffer, cancellationToken);
+            if (replacer is null)
+                Write(context, buffer.AsSpan(0, length));
+            else
+                Write(context, (length > 0 ? replacer.Replace(buffer.AsSpan(0, length)) : replacer.Complete()).Span);
+            return length > 0;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 
     private async Task<bool> SendBodyAsync(
@@ -84,22 +105,21 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, st
     {
         using var silence = new Deadline(SilenceTimeout, timeProvider, context.Aborted);
         var replacer = replacements.Length > 0 ? new LinkReplacer(replacements) : null;
-        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         var wasPaused = false;
         try
         {
             await using var body = await response.Content.ReadAsStreamAsync(silence.Token);
-            while (await body.ReadAsync(buffer, silence.Token) is > 0 and var length)
+            while (await MoveAsync(body, context, replacer, silence.Token))
             {
                 silence.Suspend();
                 var started = timeProvider.GetTimestamp();
-                await WriteAsync(context, replacer?.Replace(buffer.AsSpan(0, length)) ?? buffer.AsMemory(0, length));
+                await context.Output.FlushAsync(context.Aborted);
                 wasPaused |= timeProvider.GetElapsedTime(started) >= SilenceTimeout;
                 silence.Restart(SilenceTimeout);
             }
 
             if (replacer is not null)
-                await WriteAsync(context, replacer.Complete());
+                await context.Output.FlushAsync(context.Aborted);
             return (null, wasPaused);
         }
         catch (Exception error) when (error is IOException or HttpRequestException or OperationCanceledException)
@@ -110,7 +130,6 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, st
         finally
         {
             response.Dispose();
-            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 }

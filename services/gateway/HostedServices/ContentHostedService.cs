@@ -33,7 +33,7 @@ internal sealed class ContentHostedService(ServiceContext context, ServiceClient
             var options = await ApiServerOptionsFactory.FromAsync(section, new ContentErrors(), cancellationToken);
             var logger = context.Logger("contentlog");
             var log = section.LogPath.Length > 0 ? new AccessLog(section.LogPath, logger, timeProvider) : new(logger, timeProvider);
-            options = options with { Handler = request => gateway.Value.HandleAsync(request) };
+            options = options with { Handler = request => gateway.Value.HandleAsync(request), RunsInline = true };
             _server = new ApiServer(options, new Router([]), log, context.Loggers, timeProvider);
             await _server.StartAsync(cancellationToken);
         }

@@ -78,7 +78,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         diagnostics = new DiagnosticListener("Cluster.Gateway.Http");
         diagnostics.Subscribe(new BadRequestObserver(), name => name == BadRequestObserver.EventName);
         http2 = options.Extension is null ? null : new Http2Switch(time);
-        services = KestrelServerFactory.Build(Configure, http2 is null ? [streams] : [streams, http2.Transport], diagnostics, loggers);
+        services = KestrelServerFactory.Build(Configure, options.RunsInline, http2 is null ? [streams] : [streams, http2.Transport], diagnostics, loggers);
         server = services.GetRequiredService<IServer>();
     }
 

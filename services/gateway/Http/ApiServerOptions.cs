@@ -50,6 +50,12 @@ public sealed record ApiServerOptions
     /// <summary>Handles every request in place of the routes, credentials, CORS rules and redirects; null for an API with routes.</summary>
     public RequestHandler? Handler { get; init; }
 
+    /// <summary>
+    /// Whether a handler runs on the thread that has read its request, and sends on its own thread. That saves two changes of threads, but
+    /// the connection receives nothing while the handler computes, so it does not suit uploads.
+    /// </summary>
+    public bool RunsInline { get; init; }
+
     /// <summary>Finds the route of a web page for a path that the API does not have; null if no pages are served.</summary>
     public Func<RequestContext, Route?>? FindPage { get; init; }
 

@@ -23,7 +23,8 @@ internal sealed class KestrelServerFactory : IWebHostBuilder
     {
     }
 
-    public static ServiceProvider Build(Action<KestrelServerOptions> configure, StreamTransport[] transports, DiagnosticListener diagnostics, ILoggerFactory loggers)
+    public static ServiceProvider Build(
+        Action<KestrelServerOptions> configure, bool runsInline, StreamTransport[] transports, DiagnosticListener diagnostics, ILoggerFactory loggers)
     {
         var builder = new KestrelServerFactory();
         builder.services.AddSingleton(loggers);
@@ -36,6 +37,7 @@ internal sealed class KestrelServerFactory : IWebHostBuilder
         builder.UseKestrelCore().UseKestrelHttpsConfiguration();
         // The default lets each connection hold 1 MiB before any budget is asked.
         builder.services.Configure<SocketTransportOptions>(static sockets => sockets.MaxReadBufferSize = 64 * 1024);
+        builder.services.Configure<SocketTransportOptions>(sockets => sockets.UnsafePreferInlineScheduling = runsInline);
         // Added to the socket transport; the server asks each transport which endpoints it supports.
         foreach (StreamTransport transport in transports) builder.services.AddSingleton<IConnectionListenerFactory>(transport);
         builder.services.AddSingleton<IMemoryPoolFactory<byte>>(ConnectionMemoryPool.Shared);
