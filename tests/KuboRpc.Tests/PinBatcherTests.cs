@@ -17,11 +17,10 @@ public sealed class PinBatcherTests
     }
 
     [Fact]
-    public async Task Pins_that_arrive_during_two_batches_form_the_next_without_the_cancelled_ones()
+    public async Task Pins_that_arrive_during_a_batch_form_the_next_without_the_cancelled_ones()
     {
         var first = _batcher.TryPinAsync(CreateCid(1), default);
         var running = await _batches.Reader.ReadAsync();
-        await StartSecondBatchAsync();
         var others = Task.WhenAll(new byte[] { 2, 3, 2 }.Select(n => _batcher.TryPinAsync(CreateCid(n), default)));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _batcher.TryPinAsync(CreateCid(4), new CancellationToken(true)));
         running.Result.SetResult([10]);
@@ -33,29 +32,10 @@ public sealed class PinBatcherTests
     }
 
     [Fact]
-    public async Task Pins_beyond_a_full_batch_wait_for_the_one_after_it()
-    {
-        _ = _batcher.TryPinAsync(CreateCid(0), default);
-        var running = await _batches.Reader.ReadAsync();
-        await StartSecondBatchAsync();
-        var pins = Enumerable.Range(1, PinBatcher.MaxBatchSize + 1).Select(n => _batcher.TryPinAsync(CreateCid((byte)n), default)).ToList();
-        foreach (var size in new[] { PinBatcher.MaxBatchSize, 1 })
-        {
-            running.Result.SetResult(new long[running.Cids.Length]);
-            running = await _batches.Reader.ReadAsync();
-            Assert.Equal(size, running.Cids.Length);
-        }
-
-        running.Result.SetResult([0]);
-        Assert.All(await Task.WhenAll(pins), static size => Assert.Equal(0, size));
-    }
-
-    [Fact]
     public async Task After_a_failed_batch_its_members_and_the_next_pins_go_singly()
     {
         var first = _batcher.TryPinAsync(CreateCid(1), default);
         var running = await _batches.Reader.ReadAsync();
-        await StartSecondBatchAsync();
         var second = _batcher.TryPinAsync(CreateCid(2), default);
         running.Result.SetResult(null);
         Assert.Equal((null, null), (await first, await second));
@@ -79,7 +59,6 @@ public sealed class PinBatcherTests
     {
         var pin = _batcher.TryPinAsync(CreateCid(1), default);
         var running = await _batches.Reader.ReadAsync();
-        await StartSecondBatchAsync();
         var waiting = _batcher.WaitForBatchAsync(CreateCid(1), default);
         Assert.Equal((false, true), (waiting.IsCompleted, _batcher.WaitForBatchAsync(CreateCid(2), default).IsCompleted));
         running.Result.SetResult([1]);
@@ -87,13 +66,6 @@ public sealed class PinBatcherTests
     }
 
     private static Cid CreateCid(byte number) => CidPrefix.V1.Sum(Multicodec.Raw, [number]);
-
-    /// <summary>Starts a batch that never ends.</summary>
-    private async Task StartSecondBatchAsync()
-    {
-        _ = _batcher.TryPinAsync(CreateCid(255), default);
-        Assert.Equal([CreateCid(255)], (await _batches.Reader.ReadAsync()).Cids);
-    }
 
     private void AssertSingles()
     {

@@ -6,8 +6,7 @@ namespace Cluster.Tracker.Operations;
 /// </summary>
 internal sealed class BatchWindow
 {
-    /// <summary>Enough for two batches in the IPFS daemon, while the connector looks up the pins of a third.</summary>
-    internal const int MaxRunningPins = 200;
+    internal const int MaxRunningPins = 100;
 
     private int _places;
 
