@@ -66,9 +66,9 @@ internal sealed class ClaimOracle(SimCluster cluster)
         if (Find(machine, content) is not { } pin)
             return ledger.IsWanted ? $"check 5: {machine} does not list {content}, which is still wanted" : null;
         if (!ledger.MayBePinned)
-            return $"check 7: {machine} still lists {content}, which nobody wants";
+            return $"check 7: {machine} still lists {content}, which no party wants";
         if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies)
-            return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which nobody wants";
+            return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which no party wants";
         var free = ledger.Standing.FirstOrDefault(wish => wish.Payer is { } payer
             && machine.Replica!.State.Owners.GetCharge(payer, content.Root.Cid).Bytes == 0);
         return free is not null && cluster.Oracle.CountCopies(content) > 0

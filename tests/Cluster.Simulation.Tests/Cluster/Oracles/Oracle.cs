@@ -135,7 +135,7 @@ internal sealed class Oracle(SimCluster cluster)
             // The real connector removes the pin of an upload whose record never arrives.
             var holder = cluster.Machines.Find(machine => machine.Repo.Pins.Contains(content) && !machine.Repo.Uploads.Contains(content));
             if (ledger.IsUnwanted && holder is not null && ledger.Successors.TrueForAll(successor => CountCopies(successor) > 0))
-                return (content, $"{holder} still pins {content}, which nobody wants");
+                return (content, $"{holder} still pins {content}, which no party wants");
         }
 
         return null;

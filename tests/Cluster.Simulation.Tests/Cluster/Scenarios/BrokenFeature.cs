@@ -18,7 +18,7 @@ public enum BrokenFeature
 {
     None,
 
-    /// <summary>A drain and <c>ok-to-stop</c> rely on copies that nobody has hashed.</summary>
+    /// <summary>A drain and <c>ok-to-stop</c> rely on copies that no peer has hashed.</summary>
     StopsWithoutHashing,
 
     /// <summary>Each peer expires pins by its own clock.</summary>

@@ -54,7 +54,7 @@ internal sealed partial class Users(SimCluster cluster)
             _oracle.SetSettledHolders(content, holders.Where(machine => machine.Repo.Keeps(content)));
     });
 
-    /// <summary>Pins a CID that the cluster, another node or nobody has.</summary>
+    /// <summary>Pins a CID that the cluster or another node has, or that no node has.</summary>
     public Task PinAsync() => CallAsync("pins by CID", PickContent(isUnused: _random.OneIn(4)), async call =>
     {
         var (party, options) = (PickParty(), PickOptions());
@@ -132,7 +132,7 @@ internal sealed partial class Users(SimCluster cluster)
     /// <summary>Replaces a request by one for another content. That is a call about both contents.</summary>
     public Task ReplaceRequestAsync() => CallAsync("replacements", PickContent(isUnused: _random.OneIn(2)), async call =>
     {
-        call.Text = "somebody replaces a request";
+        call.Text = "a user replaces a request";
         var old = _random.PickOrNull(_requests.Where(request => !_oracle.GetLedger(request.Content).IsBusy))
             ?? throw new RpcException(new Status(StatusCode.NotFound, "there is no request to replace"));
         var (request, removal) = (CreateRequest(call.Content, old.User), Begin(call.Peer, old.Content));
