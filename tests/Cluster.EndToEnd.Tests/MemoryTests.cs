@@ -24,6 +24,9 @@ public sealed class MemoryTests
             var shares = string.Join(", ", memory.Select(static process => $"{process.Key} {process.Value:0}"));
             return Task.FromResult(memory.Values.Sum() <= limit ? null : $"more than {limit} MB: {shares}");
         });
+
+        // The monitor hashes and encrypts nothing, so it shows whether the code that all services share loads OpenSSL.
+        Assert.DoesNotContain("libcrypto", await File.ReadAllTextAsync($"/proc/{peer.Services()["cluster-monitor"]}/maps"));
     }
 
     /// <summary>The proportional set size: memory that processes share counts once.</summary>

@@ -19,16 +19,17 @@ public sealed class ServiceToken
     private const int MinLength = 32;
     private const int MaxLength = 1024;
 
-    private readonly byte[] header;
+    private readonly Lazy<string> value;
+    private readonly Lazy<byte[]> header;
 
-    private ServiceToken(string value)
+    private ServiceToken(Lazy<string> value)
     {
-        Value = value;
-        header = Encoding.ASCII.GetBytes("Bearer " + value);
+        this.value = value;
+        header = new(() => Encoding.ASCII.GetBytes("Bearer " + value.Value));
     }
 
     /// <summary>The token.</summary>
-    public string Value { get; }
+    public string Value => value.Value;
 
     /// <summary>Whether the token comes from the cluster secret, because the peer has none of its own.</summary>
     public bool IsDerived { get; private init; }
@@ -62,17 +63,25 @@ public sealed class ServiceToken
     {
         if (clusterSecret.IsEmpty)
             throw new ArgumentException("There is no cluster secret to derive a token from.", nameof(clusterSecret));
-        Span<byte> token = stackalloc byte[32];
-        HKDF.DeriveKey(HashAlgorithmName.SHA256, clusterSecret, token, [], "ipfscluster.v1 services"u8);
-        return new ServiceToken(Convert.ToHexStringLower(token)) { IsDerived = true };
+
+        // Deriving loads OpenSSL, which costs each process 0.7 MB. A peer whose services use Unix sockets never needs the token.
+        var secret = clusterSecret.ToArray();
+        return new ServiceToken(new Lazy<string>(() => Derive(secret))) { IsDerived = true };
     }
 
     /// <summary>Whether an <c>authorization</c> header contains the token. Runs in constant time.</summary>
     public bool Matches(string? authorization) =>
-        authorization is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(authorization), header);
+        authorization is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(authorization), header.Value);
+
+    private static string Derive(byte[] clusterSecret)
+    {
+        Span<byte> token = stackalloc byte[32];
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, clusterSecret, token, [], "ipfscluster.v1 services"u8);
+        return Convert.ToHexStringLower(token);
+    }
 
     private static ServiceToken Parse(string text, string source) =>
         text.Trim() is { Length: >= MinLength and <= MaxLength } value && !value.AsSpan().ContainsAnyExceptInRange('!', '~')
-            ? new ServiceToken(value)
+            ? new ServiceToken(new Lazy<string>(value))
             : throw new StartupException("reading the service token", $"{source} must hold {MinLength} to {MaxLength} ASCII characters without spaces");
 }
