@@ -90,9 +90,6 @@ public sealed record ImportOptions
     /// <summary>Follows Kubo where v1.1.6 differs: top-level directories do not share entries, and progress objects have the whole path.</summary>
     public bool FollowsKubo { get; init; }
 
-    /// <summary>Omits the directory around top-level files, which v1.1.6 stores although nothing links it. Its shards include it.</summary>
-    public bool OmitsUnlinkedDirectory { get; init; }
-
     /// <summary>Called with the bytes of a CAR section so far, before they take memory. An exception ends the import.</summary>
     public Action<long>? OnSectionBytes { get; init; }
 

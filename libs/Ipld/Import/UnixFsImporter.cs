@@ -61,7 +61,7 @@ internal sealed class UnixFsImporter
         var root = await RootAsync(cancellationToken).ConfigureAwait(false);
         if (node.Directory is null)
         {
-            if (!_options.OmitsUnlinkedDirectory && ++_topLevelFiles <= MaxRootWrites)
+            if (++_topLevelFiles <= MaxRootWrites)
             {
                 await root.FlushIfValidAsync(cancellationToken).ConfigureAwait(false);
             }

@@ -107,7 +107,6 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         Car = parameters.Car,
         Shape = parameters.Shape,
         FollowsKubo = parameters.FollowsKubo,
-        OmitsUnlinkedDirectory = !parameters.Shard,
     };
 
     private static async IAsyncEnumerable<ImportPart> PartsAsync(MultipartReader reader, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -27,18 +27,6 @@ public sealed class ImporterTests
         Assert.Equal("a", Assert.Single(collector.Outputs).Name);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task The_directory_around_a_top_level_file_can_be_omitted(bool omits)
-    {
-        var collector = new Collector();
-        var importer = new Importer(new ImportOptions { OmitsUnlinkedDirectory = omits }, collector, collector);
-        var root = await importer.RunAsync(Parts(("/f", new MemoryStream([1, 2, 3]))), CancellationToken.None);
-        Assert.Contains(root, collector.Blocks.Keys);
-        Assert.Equal(omits ? 0 : 1, collector.Blocks.Values.Count(block => block.Links.Any(link => link.Cid == root)));
-    }
-
     [Fact]
     public async Task An_upload_without_a_part_is_refused()
     {
