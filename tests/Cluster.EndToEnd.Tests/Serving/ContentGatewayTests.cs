@@ -231,7 +231,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
     {
         var lines = (await member.Peer.Http.GetStringAsync(new Uri($"http://127.0.0.1:{member.Peer.RestPort + 4}/metrics"))).Split('\n');
         var values = lines.Select(static line => line.Split(' ')).ToLookup(static words => words[0], static words => words[^1]);
-        return [.. names.Select(name => long.Parse(values[$"ipfscluster_content_{name}"].SingleOrDefault("0")))];
+        return [.. names.Select(name => (long)double.Parse(values[$"ipfscluster_content_{name}"].SingleOrDefault("0")))];
     }
 
     private Task<string> AddTextsAsync(params (string Name, string Text)[] files) =>
