@@ -116,17 +116,17 @@ public sealed partial class StateSnapshot : IDisposable
         var holders = new List<PeerId>();
         var start = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByAllocation).Span.ToArray();
         var end = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByAllocation + 1).Span.ToArray();
-        while (true)
+        using var cursor = Database.CreateCursor(CursorRange.FromRange(start, end), Native);
+        while (cursor.Seek(start))
         {
-            using var cursor = Database.CreateCursor(CursorRange.FromRange(start, end), Native);
-            if (!cursor.MoveNext())
-                return holders;
             var peer = PeerId.FromBytes(cursor.Key.Slice(3, cursor.Key[2]));
             holders.Add(peer);
 
             // Behind all entries of this peer: no CID begins with 0xFF.
             start = new KeyBuilder().Begin(Totals.Generation, StateKeys.ByAllocation).AddPeer(peer.Bytes).Add(0xFF).Span.ToArray();
         }
+
+        return holders;
     }
 
     /// <summary>Returns the CIDs of pins with this name. Names are indexed by their first 256 bytes: for longer ones, compare the pin's name.</summary>

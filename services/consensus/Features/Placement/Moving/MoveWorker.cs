@@ -7,9 +7,11 @@ namespace Cluster.Consensus.Placement;
 /// <summary>Paces one of the two halves of moves. They are separate workers, so that slow confirmations do not hold up transfers.</summary>
 public abstract class MoveWorker(IConsensus consensus) : IWorker
 {
-    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+    /// <summary>The pause while there is no work.</summary>
+    protected static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PromptDelay = TimeSpan.FromMilliseconds(200);
 
     private Task _jobsChanged = Task.CompletedTask;
     private TimeSpan _delay = MinBackoff;
@@ -24,6 +26,9 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
     /// <summary>The pause after a step that got further.</summary>
     protected virtual TimeSpan DelayAfterProgress => MinBackoff;
 
+    /// <summary>The longest pause while work is in progress.</summary>
+    protected virtual TimeSpan MaxBusyDelay => PromptDelay;
+
     /// <inheritdoc/>
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
@@ -35,7 +40,7 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
         if (await AdvanceAsync(cancellationToken))
             _delay = DelayAfterProgress;
         else if (IsBusy)
-            _delay = _delay * 2 < MaxBackoff ? _delay * 2 : MaxBackoff;
+            _delay = Min(Lengthen(_delay), MaxBusyDelay);
         else
             _delay = IdleInterval;
         return Pace.IdleFor(_delay);
@@ -46,6 +51,11 @@ public abstract class MoveWorker(IConsensus consensus) : IWorker
 
     /// <summary>Does the work that is possible now, and returns whether it got further.</summary>
     protected abstract Task<bool> AdvanceAsync(CancellationToken cancellationToken);
+
+    /// <summary>Long pauses grow slowly, so that the end of a long transfer is noticed within a sixth of its duration.</summary>
+    private static TimeSpan Lengthen(TimeSpan delay) => delay < PromptDelay ? Min(delay * 2, PromptDelay) : delay * 1.15;
+
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }
 
 /// <summary>Runs the <see cref="MoveStarter"/> and publishes the number of its pending moves.</summary>
@@ -72,6 +82,9 @@ public sealed class MoveStartWorker : MoveWorker, IDisposable
 
     /// <inheritdoc/>
     protected override TimeSpan DelayAfterProgress => _starter.HasReserve ? RefillInterval : base.DelayAfterProgress;
+
+    /// <summary>Each step asks all peers, and the transfer of content that no peer has never ends.</summary>
+    protected override TimeSpan MaxBusyDelay => IdleInterval;
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
