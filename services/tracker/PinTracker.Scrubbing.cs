@@ -81,7 +81,7 @@ public sealed partial class PinTracker
     internal bool ReportVerified(Cid cid, Verification verification, long bytes)
     {
         var isStored = false;
-        ApplyInput(_ => isStored = _core.Verified(cid, verification, bytes));
+        ApplyInput(now => isStored = _core.Verified(cid, verification, now, bytes));
         return isStored;
     }
 

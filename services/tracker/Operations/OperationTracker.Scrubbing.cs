@@ -48,11 +48,12 @@ public sealed partial class OperationTracker
     /// <summary>Stores the result of a verification. Returns false if the item has changed since its start.</summary>
     /// <param name="cid">The content.</param>
     /// <param name="verification">The result.</param>
+    /// <param name="now">The current time.</param>
     /// <param name="bytes">Bytes that were read; they are the size of a whole copy that has none yet.</param>
-    public bool Verified(Cid cid, Verification verification, long bytes = 0)
+    public bool Verified(Cid cid, Verification verification, DateTimeOffset now, long bytes = 0)
     {
         ArgumentNullException.ThrowIfNull(verification);
-        if (!index.TryGet(cid, out var pin) || !pin.HasCopy || pin.Since > verification.StartedAt)
+        if (!index.TryGet(cid, out var pin) || !pin.HasCopy || pin.HasChangedAfter(verification.StartedAt, now))
             return false;
         var isDamaged = verification.Damage.Length > 0;
         var row = pin with

@@ -142,7 +142,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     /// </summary>
     public void Observe(Cid cid, IpfsPinStatus kind, DateTimeOffset asOf, DateTimeOffset now)
     {
-        if (!index.TryGet(cid, out var pin) || pin.Since > asOf)
+        if (!index.TryGet(cid, out var pin) || pin.HasChangedAfter(asOf, now))
             return;
         if (_byCid.TryGetValue(cid, out var operation))
         {

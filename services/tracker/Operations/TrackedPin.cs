@@ -81,6 +81,10 @@ public sealed record TrackedPin
     /// <summary>Whether the IPFS daemon determines if the item is pinned or unexpectedly unpinned.</summary>
     public bool RequiresVerification => State is TrackedPinState.Pinned or TrackedPinState.UnexpectedlyUnpinned;
 
+    /// <summary>Returns whether the state has changed after a time, so that what was observed at that time is out of date.</summary>
+    /// <remarks>A change that seems to lie in the future was made before the clock was set back, and must not hide a lost copy.</remarks>
+    public bool HasChangedAfter(DateTimeOffset time, DateTimeOffset now) => Since > time && Since <= now;
+
     /// <summary>Whether a pin of this type in the IPFS daemon satisfies the item: a recursive one always, a direct one only if no more is wanted.</summary>
     public bool IsSatisfiedBy(IpfsPinStatus kind) => kind == IpfsPinStatus.Recursive || (kind == IpfsPinStatus.Direct && MaxDepth == 0);
 }

@@ -88,7 +88,7 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
                 var pin = reader.Current;
                 var wanted = pin.MaxDepth == 0 ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive;
                 // The listing says nothing of what has changed since.
-                if (pin.Since > asOf || pins.Satisfies(pin.Cid, pin.MaxDepth) is not { } has)
+                if (pin.HasChangedAfter(asOf, time.GetUtcNow()) || pins.Satisfies(pin.Cid, pin.MaxDepth) is not { } has)
                     continue;
                 if (pin.State == TrackedPinState.PinQueued)
                 {

@@ -164,7 +164,7 @@ internal sealed class ContentPeer(ContentWorld world, int number)
             if (isWhole)
                 _verified.Add(cid);
             var result = new Verification(world.Now, isWhole || world.Broken == BrokenRule.NoVerification ? string.Empty : "corrupt");
-            Within(3, () => _tracker.Verified(cid, result));
+            Within(3, () => _tracker.Verified(cid, result, world.Now));
         }
 
         return status == CopyStatus.Confirmed ? null : status.ToString();

@@ -115,7 +115,7 @@ internal sealed class ScrubPeer
         var damage = await new DamageWalker(Ipfs, root, direct: false).FindNextAsync(default);
         if (_world.Broken == BrokenScrubRule.RootsAreNotHashed && damage == new BlockDamage(root, IsMissing: false))
             damage = null;
-        _tracker.Verified(root, new Verification(_world.Now, damage?.ToString() ?? string.Empty));
+        _tracker.Verified(root, new Verification(_world.Now, damage?.ToString() ?? string.Empty), _world.Now);
         if (!IsKept(root) && _world.Broken != BrokenScrubRule.LostPinsCount)
             _tracker.Observe(root, IpfsPinStatus.Unpinned, _world.Now, _world.Now);
     }

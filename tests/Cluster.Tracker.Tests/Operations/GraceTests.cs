@@ -46,8 +46,8 @@ public sealed class GraceTests
     [Fact]
     public void A_restore_keeps_the_size_and_does_not_hide_damage()
     {
-        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), 42);
-        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "corrupt"));
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now, 42);
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "corrupt"), _peer.Now);
         _peer.Untrack(1);
         _peer.Track(1);
         _peer.Complete(1);

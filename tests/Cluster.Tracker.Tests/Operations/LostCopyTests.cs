@@ -40,6 +40,19 @@ public sealed class LostCopyTests
     }
 
     [Fact]
+    public void A_loss_and_a_damage_are_noticed_after_the_clock_was_set_back()
+    {
+        _peer.Track(1);
+        _peer.Track(2);
+        _peer.Complete(1);
+        _peer.Complete(2);
+        _peer.Pass(TimeSpan.FromMinutes(-10));
+        _peer.Tracker.Observe(CidOf(1), IpfsPinStatus.Unpinned, _peer.Now, _peer.Now);
+        _peer.Tracker.Verified(CidOf(2), new Verification(_peer.Now, "corrupt"), _peer.Now);
+        Assert.Equal((TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.PinError), (_peer.State(1), _peer.State(2)));
+    }
+
+    [Fact]
     public void The_receiver_of_a_move_assumes_a_loss_also_after_the_former_holder_has_gone()
     {
         _peer.Tracker.Track(Wanted(1, _peer.Now) with { IsMoving = true }, _peer.Now);
@@ -56,7 +69,7 @@ public sealed class LostCopyTests
         _peer.Track(1);
         _peer.Complete(1);
         Assert.Equal(CopyStatus.Unverified, Confirm(stop));
-        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty));
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now);
         Assert.Equal((CopyStatus.Confirmed, CopyStatus.TooRecent), (Confirm(stop), Confirm(stop with { AfterReleaseDelay = true })));
 
         _peer.Pass(TimeSpan.FromHours(1));

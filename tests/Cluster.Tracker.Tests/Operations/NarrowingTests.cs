@@ -20,7 +20,7 @@ public sealed class NarrowingTests
     [Fact]
     public void The_recursive_pin_stays_for_the_grace_and_is_then_replaced()
     {
-        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), 42);
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now, 42);
         _peer.Track(1, depth: 0);
         _peer.Restart();
         _peer.Tick(Grace - TimeSpan.FromSeconds(1));

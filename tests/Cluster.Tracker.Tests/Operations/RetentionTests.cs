@@ -99,9 +99,9 @@ public sealed class RetentionTests
         Assert.Equal(CopyStatus.TooRecent, Confirm());
         _peer.Pass(_peer.Settings.ReleaseDelay);
         Assert.Equal(CopyStatus.Unverified, Confirm());
-        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "a block is missing"));
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, "a block is missing"), _peer.Now);
         Assert.Equal(CopyStatus.Damaged, Confirm());
-        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty));
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now);
         _peer.Pass(TimeSpan.FromHours(23));
         Assert.Equal(CopyStatus.Confirmed, Confirm());
         Assert.Equal(CopyStatus.Unverified, Confirm(ipfsUpSince: _peer.Now));
@@ -120,7 +120,7 @@ public sealed class RetentionTests
         _peer.Tracker.Track(entry, _peer.Now);
         _peer.Complete(1);
         _peer.Pass(_peer.Settings.ReleaseDelay);
-        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty));
+        _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now);
         _peer.Tracker.Track(entry with { Created = entry.Created.AddSeconds(secondsLater), Details = new[] { details } }, _peer.Now);
         Assert.Equal(expected, Confirm());
         Assert.Equal([details], _peer.Tracker.View(CidOf(1)).Pin!.Details.ToArray());

@@ -107,7 +107,7 @@ public sealed class ScrubTests
         _peer.Tracker.Progressed(_peer.RequestOf(1), _peer.Now, 100);
         _peer.Complete(1);
         Pin(2, 3);
-        _peer.Tracker.Verified(CidOf(2), new Verification(_peer.Now, ""), 300);
+        _peer.Tracker.Verified(CidOf(2), new Verification(_peer.Now, ""), _peer.Now, 300);
         _peer.Track(1, here: false);
         Assert.Equal((200, 100), (_peer.Index.Copies.MeanSize, _peer.Index.Copies.RetainedBytes));
         _peer.Confirm(_peer.RequestConfirmations());
@@ -126,7 +126,7 @@ public sealed class ScrubTests
     }
 
     private void Verify(int number, string damage = "") =>
-        Assert.True(_peer.Tracker.Verified(CidOf(number), new Verification(_peer.Now, damage)));
+        Assert.True(_peer.Tracker.Verified(CidOf(number), new Verification(_peer.Now, damage), _peer.Now));
 
     private TimeSpan GetDelay(int number, TimeSpan interval) =>
         ScrubPosition.FromPin(_peer.View(number).Pin)!.Value.GetDelay(interval, _peer.Now);
