@@ -88,6 +88,25 @@ public sealed class PartitionedSiteTests : IAsyncLifetime, IExpiryClock
         Assert.Empty(_majority.State.Sites.Current.Versions);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_request_that_has_outlived_its_version_goes_when_that_version_would(bool removesSite)
+    {
+        var version = Assert.Single(_majority.GetVersions());
+        await _first.Consensus.CommitAsync([Replication.StateOperation.Remove(version.RecordCid)], default);
+        await _majority.PruneAsync();
+        Assert.Equal([1], _majority.GetPinned());
+
+        if (removesSite)
+            await _majority.Get<SiteAdministration>().DeleteAsync(PinScope.All, "docs", default);
+        else
+            await _majority.PublishLiveAsync(2);
+        await _majority.PruneAsync();
+        Assert.DoesNotContain(1, _majority.GetPinned());
+        Assert.Empty(_majority.State.Sites.Current.Strays);
+    }
+
     [Fact]
     public async Task Of_two_sites_with_one_name_and_host_the_older_has_them_and_both_stay()
     {

@@ -49,6 +49,15 @@ public readonly struct RequestReader(StateSnapshot snapshot)
     public IEnumerable<PinningRequest> ListReplaced() =>
         Read(new KeyBuilder().Begin(Generation, RequestKeys.ByParent).Add(1).Span.ToArray());
 
+    /// <summary>Lists the IDs of the hidden requests that keep versions of sites.</summary>
+    internal IEnumerable<PinningRequestId> ListIdsOfSites()
+    {
+        var prefix = new KeyBuilder().BeginParent(Generation, SiteRecordCodec.GetSiteCid(Guid.Empty)).Span[..^SiteRecordCodec.KeyLength];
+        using var rows = Database.CreateCursor(CursorRange.Prefix(prefix), Native, fillCache: false);
+        while (rows.MoveNext())
+            yield return PinningRequestId.FromBytes(rows.Key[^PinningRequestId.Size..]);
+    }
+
     /// <summary>Returns the request that has replaced a hidden one; null if it is gone.</summary>
     public PinningRequest? FindSuccessor(PinningRequest replaced) =>
         PinningRequestId.TryFromEntry(replaced.Parent.Bytes, out var id) ? FindRequest(id) : null;

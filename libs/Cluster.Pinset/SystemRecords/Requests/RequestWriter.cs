@@ -39,7 +39,7 @@ public sealed class RequestWriter : ISystemRecordWriter
     }
 
     /// <summary>The requests that this transaction has written or removed.</summary>
-    internal IReadOnlyCollection<PinningRequestId> ChangedIds => _changes.Keys;
+    internal IReadOnlyDictionary<PinningRequestId, RequestChange> Changes => _changes;
 
     private WriteBatch Batch => _transaction.Batch;
 

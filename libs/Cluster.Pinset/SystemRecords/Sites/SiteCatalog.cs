@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cluster.Model.PinningService;
 using Ipld;
 
 namespace Cluster.Pinset.SystemRecords;
@@ -22,6 +23,13 @@ public sealed record SiteCatalog
     /// <summary>The versions by the ID of their site, the highest number first. The site may have been removed meanwhile.</summary>
     public ImmutableDictionary<Guid, ImmutableArray<SiteVersion>> Versions { get; private init; } =
         ImmutableDictionary<Guid, ImmutableArray<SiteVersion>>.Empty;
+
+    /// <summary>
+    /// The versions whose record is gone while their request still keeps the content. In CRDT mode a peer can learn of a version from the
+    /// write that makes it live, and drop it before its request has arrived. They are never live, and only pruning reads them.
+    /// </summary>
+    public ImmutableDictionary<PinningRequestId, SiteVersion> Strays { get; internal init; } =
+        ImmutableDictionary<PinningRequestId, SiteVersion>.Empty;
 
     /// <summary>The denials by the CID of their record.</summary>
     public ImmutableDictionary<Cid, DeniedCid> Denials { get; private init; } = ImmutableDictionary<Cid, DeniedCid>.Empty;

@@ -1,4 +1,5 @@
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Storage;
@@ -65,9 +66,12 @@ internal sealed class SiteKind : ISystemRecordKind
 
         public void Publish()
         {
-            if (_records.Count > 0 || store.Sites.HasVersions)
-                store.Sites.Apply(_records, _contents, transaction.Requests.ChangedIds);
+            var requests = transaction.Requests.Changes.Where(static each => IsOfSite(each.Value.After) || IsOfSite(each.Value.Before));
+            if (_records.Count > 0 || _contents.Count > 0 || requests.Any())
+                store.Sites.Apply(_records, _contents, [.. requests.Select(static each => each.Key)]);
         }
+
+        private static bool IsOfSite(PinningRequest? request) => request is not null && SiteRecordCodec.IsSite(request.Parent);
 
         private ReadOnlySpan<byte> GetKey(Cid cid) => new KeyBuilder().Begin(store.Totals.Generation, kind.Rows).Add(cid.Bytes).Span;
     }

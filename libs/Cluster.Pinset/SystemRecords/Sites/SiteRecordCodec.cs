@@ -12,7 +12,8 @@ public static class SiteRecordCodec
     private const byte SiteType = (byte)'s';
     private const byte VersionType = (byte)'v';
     private const byte DenialType = (byte)'d';
-    private const int KeyLength = 16;
+
+    internal const int KeyLength = 16;
 
     /// <summary>Start of every CID: version 1, raw, an identity hash of 29 bytes. A type and a key of 16 bytes follow.</summary>
     internal static readonly byte[] CidPrefix = [1, 0x55, 0, 29, .. "cluster-site"u8];
@@ -83,6 +84,12 @@ public static class SiteRecordCodec
 
     /// <summary>Returns whether a CID is that of a site's record.</summary>
     public static bool IsSite(Cid cid) => IsType(cid, SiteType);
+
+    /// <summary>Returns the version that a request was written for, as far as the request tells it; null for any other request.</summary>
+    internal static SiteVersion? InferVersion(PinningRequest request) =>
+        IsSite(request.Parent) && request.Id.Microseconds / 1000 is <= MaxMilliseconds and var number
+            ? new(request.Id, new Guid(request.Parent.Bytes[^KeyLength..], bigEndian: true), number, request.Cid)
+            : null;
 
     internal static Cid GetSiteCid(Guid id) => GetCid(SiteType, id.ToByteArray(bigEndian: true));
 

@@ -14,30 +14,35 @@ public sealed class SiteState(PinStore store)
     private readonly Dictionary<Cid, Site> _sites = [];
     private readonly Dictionary<Cid, SiteVersion> _versions = [];
     private readonly Dictionary<Cid, HashSet<Cid>> _versionsByContent = [];
+
+    /// <summary>The records that are no sites. One that this release cannot read still accounts for its request.</summary>
+    private readonly HashSet<Cid> _records = [];
+
     private volatile SiteCatalog _current = SiteCatalog.Empty;
     private TaskCompletionSource? _replaced;
 
     public SiteCatalog Current => _current;
 
-    internal bool HasVersions => _versions.Count > 0;
-
-    internal bool HasVersionOf(Cid content) => HasVersions && _versionsByContent.ContainsKey(content);
+    internal bool HasVersionOf(Cid content) => _versions.Count > 0 && _versionsByContent.ContainsKey(content);
 
     internal void Load(IReadOnlyList<Pin> records)
     {
         _sites.Clear();
         _versions.Clear();
         _versionsByContent.Clear();
-        Publish(ApplyRecords(SiteCatalog.Empty, records.Select(static record => KeyValuePair.Create(record.Cid, (Pin?)record))));
+        _records.Clear();
+        var catalog = ApplyRecords(SiteCatalog.Empty, records.Select(static record => KeyValuePair.Create(record.Cid, (Pin?)record)));
+        using var snapshot = store.CreateSnapshot();
+        Publish(snapshot.Requests.ListIdsOfSites().Aggregate(catalog, UpdateStray));
     }
 
     /// <summary>Takes over a commit that has been written.</summary>
     /// <param name="records">The changed records; null stands for a removal.</param>
     /// <param name="contents">The contents of versions that were pinned or unpinned.</param>
-    /// <param name="requests">The changed requests, whether or not they belong to a version.</param>
-    internal void Apply(IReadOnlyDictionary<Cid, Pin?> records, IEnumerable<Cid> contents, IEnumerable<PinningRequestId> requests)
+    /// <param name="requests">The changed requests of versions.</param>
+    internal void Apply(IReadOnlyDictionary<Cid, Pin?> records, IEnumerable<Cid> contents, PinningRequestId[] requests)
     {
-        var catalog = ApplyRecords(_current, records);
+        var catalog = requests.Aggregate(ApplyRecords(_current, records), UpdateStray);
         var affected = contents.SelectMany(content => _versionsByContent.GetValueOrDefault(content) ?? [])
             .Concat(requests.Select(SiteRecordCodec.GetVersionCid));
         foreach (var record in affected)
@@ -64,6 +69,7 @@ public sealed class SiteState(PinStore store)
             }
             else
             {
+                _ = record is null ? _records.Remove(cid) : _records.Add(cid);
                 catalog = ApplyVersion(catalog, cid, record is null ? null : SiteRecordCodec.ReadVersion(record))
                     .WithDenial(cid, record is null ? null : SiteRecordCodec.ReadDenial(record));
             }
@@ -76,7 +82,7 @@ public sealed class SiteState(PinStore store)
     {
         if (_versions.Remove(record, out var old))
         {
-            catalog = catalog.Without(old);
+            catalog = UpdateStray(catalog.Without(old), old.Id);
             if (_versionsByContent[old.Cid].Remove(record) && _versionsByContent[old.Cid].Count == 0)
                 _versionsByContent.Remove(old.Cid);
         }
@@ -86,7 +92,20 @@ public sealed class SiteState(PinStore store)
         if (!_versionsByContent.TryGetValue(version.Cid, out var same))
             _versionsByContent[version.Cid] = same = [];
         same.Add(record);
-        return catalog.With(_versions[record] = WithFailure(version));
+        return UpdateStray(catalog, version.Id).With(_versions[record] = WithFailure(version));
+    }
+
+    private SiteCatalog UpdateStray(SiteCatalog catalog, PinningRequestId id)
+    {
+        var stray = _records.Contains(SiteRecordCodec.GetVersionCid(id)) ? null : InferVersion(id);
+        var strays = stray is null ? catalog.Strays.Remove(id) : catalog.Strays.SetItem(id, stray);
+        return strays == catalog.Strays ? catalog : catalog with { Strays = strays };
+    }
+
+    private SiteVersion? InferVersion(PinningRequestId id)
+    {
+        using var snapshot = store.CreateSnapshot();
+        return snapshot.Requests.FindRequest(id) is { } request ? SiteRecordCodec.InferVersion(request) : null;
     }
 
     private SiteVersion WithFailure(SiteVersion version)

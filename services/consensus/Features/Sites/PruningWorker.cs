@@ -42,7 +42,8 @@ internal sealed class PruningWorker(
         _surplusSince = surplus.ToDictionary(each => each.Version.Id, each => _surplusSince.GetValueOrDefault(each.Version.Id, timestamp));
         if (surplus.Count == 0)
         {
-            var hasUnfinished = catalog.Versions.Values.Any(static versions => versions.Any(static version => !version.HadCopies));
+            var hasUnfinished = !catalog.Strays.IsEmpty
+                || catalog.Versions.Values.Any(static versions => versions.Any(static version => !version.HadCopies));
             return (hasUnfinished ? Pace.IdleFor(UnfinishedInterval) : Pace.Idle).NotBefore(MinDelay);
         }
 
@@ -66,6 +67,15 @@ internal sealed class PruningWorker(
     public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
 
     /// <summary>Returns the surplus versions of all sites, each with its place among those of its site.</summary>
-    private static IEnumerable<(int Index, SiteVersion Version)> ListSurplus(SiteCatalog catalog, DateTimeOffset now) =>
-        catalog.Versions.SelectMany(site => VersionRule.ListSurplus(catalog.FindById(site.Key), site.Value, now).Index());
+    private static IEnumerable<(int Index, SiteVersion Version)> ListSurplus(SiteCatalog catalog, DateTimeOffset now)
+    {
+        var strays = catalog.Strays.Values.ToLookup(static stray => stray.SiteId);
+        return catalog.Versions.Keys.Union(strays.Select(static site => site.Key))
+            .SelectMany(site => VersionRule.ListSurplus(catalog.FindById(site), GetVersions(site), now).Index());
+
+        // A stray goes when its version would have gone, so that a damaged record alone does not cost the content.
+        IReadOnlyList<SiteVersion> GetVersions(Guid site) => strays.Contains(site)
+            ? [.. catalog.GetVersions(site).Concat(strays[site]).OrderByDescending(static version => version.Number)]
+            : catalog.GetVersions(site);
+    }
 }
