@@ -84,8 +84,15 @@ public sealed class ClusterSimulationTests
             RedirectStandardOutput = true,
             RedirectStandardError = true,
 
-            // The program compiles some 20,000 methods twice, and write protection of the code makes that slower.
-            Environment = { ["DOTNET_EnableWriteXorExecute"] = "0" },
+            Environment =
+            {
+                // The program compiles some 20,000 methods twice, and write protection of the code makes that slower.
+                ["DOTNET_EnableWriteXorExecute"] = "0",
+
+                // A youngest generation of 1 MiB stays in the processor's cache.
+                ["DOTNET_GCgen0size"] = "100000",
+                ["DOTNET_GCgen0MaxBudget"] = "100000",
+            },
         };
         using var process = Process.Start(start)!;
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(39));

@@ -145,9 +145,11 @@ internal sealed class ClusterScenario
 
     private async Task WatchWishesAsync()
     {
+        var records = new RecordTracer(_cluster);
         while (true)
         {
             await _scheduler.DelayAsync(Tick);
+            records.TraceChanges();
             ExpireWishes();
             _cluster.Claims.CheckKept();
             _cluster.Sites.CheckServed();

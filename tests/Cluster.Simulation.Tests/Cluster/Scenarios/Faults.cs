@@ -151,6 +151,10 @@ internal sealed class Faults(SimCluster cluster)
         if (!cluster.Machines.Contains(machine))
             return;
         cluster.Note("ends of faults", $"{machine} is back");
+
+        // A blank peer knows only the members that it can reach, and may take its side of a partition for a majority.
+        if (_isPartitioned && machine.Replica is null)
+            _oracle.OnDisturbed(cluster.Machines);
         if (!machine.IsIpfsUp)
             machine.SetIpfs(true);
         if (machine.Process is null)
