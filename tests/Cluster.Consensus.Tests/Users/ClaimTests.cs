@@ -7,6 +7,8 @@ using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.SystemRecords;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using static Cluster.Consensus.Tests.TestPeer;
 using static Cluster.Consensus.Tests.Users.UserActions;
@@ -58,6 +60,26 @@ public sealed class ClaimTests : IAsyncLifetime
         Assert.Equal(new(1, 1), Shown.Options.Replication);
         Assert.Equal(holders, Shown.Allocations);
         Assert.Null(await _peer.Get<SettlingPlanner>().PlanAsync(Shown, _peer.State.Requests.GetTally(Cid(1)), default));
+    }
+
+    [Fact]
+    public async Task A_pin_that_must_wait_for_peers_to_leave_the_factor_of_all_peers_logs_nothing()
+    {
+        var logger = new CrdtReplication.CapturingLogger();
+        await using var peer = new TestPeer(
+            _peer.Settings with { DefaultReplication = ReplicationFactors.AllPeers },
+            replace: services => services.AddSingleton<ILogger>(logger));
+        peer.HaveFreeSpace(0, 1);
+        await peer.ForceAsync(Alice.ToPin());
+        await peer.PinAsync(Request(1, Factors(2, 2)));
+        await Alice.PinAsync(peer, 1);
+        peer.Clock.Advance(TimeSpan.FromHours(2));
+        await Alice.UnpinAsync(peer, 1);
+        var (shown, lines) = (peer.State.Find(Cid(1))!, logger.Lines.Count);
+
+        Assert.True(shown.IsOnAllPeers);
+        Assert.Null(await peer.Get<SettlingPlanner>().PlanAsync(shown, peer.State.Requests.GetTally(Cid(1)), default));
+        Assert.Equal(lines, logger.Lines.Count);
     }
 
     [Fact]

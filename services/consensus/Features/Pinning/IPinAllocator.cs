@@ -15,6 +15,9 @@ public interface IPinAllocator
     /// <exception cref="ClusterException">ResourceExhausted: not enough peers.</exception>
     IReadOnlyList<PeerId> Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded, long size = 0);
 
+    /// <summary>Allocates for a caller that will try again. Returns null, and logs nothing, if there are not enough peers.</summary>
+    IReadOnlyList<PeerId>? TryAllocate(Pin pin, Pin? existing);
+
     /// <summary>Returns the latest metrics, with the reserved space subtracted.</summary>
     PeerMetrics GetMetrics();
 

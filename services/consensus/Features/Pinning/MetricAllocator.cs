@@ -26,34 +26,56 @@ public sealed class MetricAllocator(
     {
         if (pin.IsOnAllPeers)
             return [];
-        var request = new AllocationRequest(pin.Options.Replication)
-        {
-            Cid = pin.Cid,
-            Current = existing is { LeavingPeers.Count: > 0 } ? [.. existing.Allocations!.Except(existing.LeavingPeers)] : existing?.Allocations ?? [],
-            IsClosed = IsClosed,
-            IsServing = existing is null ? null : metrics.IsServing,
-            Priority = pin.Options.UserAllocations ?? [],
-            Excluded = [.. excluded],
-            Eligible = IsEligible,
-        };
+        var request = CreateRequest(pin, existing, excluded);
         try
         {
-            var allocated = Allocator.Allocate(request, GetMetrics(), random);
-            Reserve(existing is null ? allocated : [.. allocated.Where(existing.IsRemoteFor)], size);
-            if (logger.IsEnabled(LogLevel.Debug))
-            {
-                var (minimum, maximum) = request.Replication;
-                ClusterLog.Allocated(
-                    logger, pin.Cid.IsDefined ? pin.Cid.ToString() : "b", minimum, maximum, request.Current.Count, request.Priority.Count, string.Join(' ', allocated));
-            }
-
-            return allocated;
+            return Allocate(request, existing, size);
         }
         catch (AllocationException e)
         {
             ClusterLog.NotEnoughCandidates(logger, pin.Cid.IsDefined ? pin.Cid.ToString() : "b", e.Message + Describe(request));
             throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Message + DescribeFullPeers(request), e);
         }
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<PeerId>? TryAllocate(Pin pin, Pin? existing)
+    {
+        try
+        {
+            return pin.IsOnAllPeers ? [] : Allocate(CreateRequest(pin, existing, []), existing, size: 0);
+        }
+        catch (AllocationException)
+        {
+            return null;
+        }
+    }
+
+    private AllocationRequest CreateRequest(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded) => new(pin.Options.Replication)
+    {
+        Cid = pin.Cid,
+        Current = existing is { LeavingPeers.Count: > 0 }
+            ? [.. existing.Allocations!.Except(existing.LeavingPeers)]
+            : existing?.Allocations ?? [],
+        IsClosed = IsClosed,
+        IsServing = existing is null ? null : metrics.IsServing,
+        Priority = pin.Options.UserAllocations ?? [],
+        Excluded = [.. excluded],
+        Eligible = IsEligible,
+    };
+
+    private IReadOnlyList<PeerId> Allocate(AllocationRequest request, Pin? existing, long size)
+    {
+        var allocated = Allocator.Allocate(request, GetMetrics(), random);
+        Reserve(existing is null ? allocated : [.. allocated.Where(existing.IsRemoteFor)], size);
+        if (logger.IsEnabled(LogLevel.Debug))
+        {
+            var (minimum, maximum) = request.Replication;
+            var cid = request.Cid.IsDefined ? request.Cid.ToString() : "b";
+            ClusterLog.Allocated(logger, cid, minimum, maximum, request.Current.Count, request.Priority.Count, string.Join(' ', allocated));
+        }
+
+        return allocated;
     }
 
     /// <summary>Returns the sentences that follow v1.1.6's error if peers are full.</summary>

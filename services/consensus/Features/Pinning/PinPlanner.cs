@@ -71,6 +71,13 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     /// <exception cref="ClusterException">ResourceExhausted: not enough peers.</exception>
     internal Pin Place(Pin pin, Pin? existing) => Allocate(pin with { Allocations = [], LeavingPeers = [] }, existing);
 
+    /// <summary>Places a pin for a caller that will try again. Returns null, and logs nothing, if there are not enough peers.</summary>
+    internal Pin? TryPlace(Pin pin, Pin existing)
+    {
+        pin = pin with { Allocations = [], LeavingPeers = [] };
+        return allocator.TryAllocate(pin, existing) is { } allocations ? WithAllocations(pin, existing, allocations) : null;
+    }
+
     /// <summary>Returns whether a planned pin drops holders of the existing one, which <see cref="LoweringPlanner"/> must then choose.</summary>
     internal static bool HasFewerHolders(Pin planned, Pin existing) =>
         planned.Allocations is { Count: > 0 } allocations && (existing.IsOnAllPeers || existing.Allocations!.Count > allocations.Count);
@@ -127,9 +134,10 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
 
     private static bool IsAllocatedToAny(Pin pin, IReadOnlyList<PeerId>? peers) => peers is { Count: > 0 } && peers.Any(pin.IsAllocatedTo);
 
-    private Pin Allocate(Pin pin, Pin? existing)
+    private Pin Allocate(Pin pin, Pin? existing) => WithAllocations(pin, existing, allocator.Allocate(pin, existing, NoPeers));
+
+    private static Pin WithAllocations(Pin pin, Pin? existing, IReadOnlyList<PeerId> allocations)
     {
-        var allocations = allocator.Allocate(pin, existing, NoPeers);
         if (existing is not { LeavingPeers.Count: > 0 } || pin.IsOnAllPeers)
             return pin with { Allocations = allocations };
 

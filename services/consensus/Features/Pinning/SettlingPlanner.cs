@@ -31,16 +31,11 @@ public sealed class SettlingPlanner(PinPlanner planner, LoweringPlanner lowering
         var staying = shown.Allocations!.Count - shown.LeavingPeers.Count;
         if (wanted.IsOnAllPeers || (!shown.IsOnAllPeers && staying >= minimum && staying <= maximum))
             return wanted;
-        try
-        {
-            var placed = planner.Place(wanted, shown);
+        if (planner.TryPlace(wanted, shown) is { } placed)
             return PinPlanner.HasFewerHolders(placed, shown) ? await lowering.PlanAsync(placed, shown, cancellationToken) : placed;
-        }
-        catch (ClusterException error) when (error.Kind == ClusterErrorKind.ResourceExhausted)
-        {
-            // Higher factors are worth publishing without their holders, because repair finds those later.
-            return staying > 0 && staying <= maximum ? wanted : null;
-        }
+
+        // Higher factors are worth publishing without their holders, because repair finds those later.
+        return staying > 0 && staying <= maximum ? wanted : null;
     }
 
     private static bool IsStored(Pin planned, Pin shown) =>
