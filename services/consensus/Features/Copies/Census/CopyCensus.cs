@@ -140,15 +140,16 @@ public sealed class CopyCensus(
         if (sorted.Length == 0)
             return [];
         var latest = PeerMetrics.Create(options.AllocateBy.SelectMany(metrics.Latest), options.AllocateBy, GoTime.Now(timeProvider));
+        var memberSet = members.ToHashSet();
         return
         [
             .. sorted.Select(peer => new PeerReport(peer)
             {
-                IsMember = members.Contains(peer),
+                IsMember = memberSet.Contains(peer),
                 IsLeaving = query.Leaving.Contains(peer),
                 IsClosed = consensus.State.Jobs.IsClosed(peer, timeProvider),
                 IsTrusted = _trust.CountsCopiesOf(peer),
-                IsCandidate = members.Contains(peer) && latest.Has(peer) && _trust.MayReceive(peer),
+                IsCandidate = memberSet.Contains(peer) && latest.Has(peer) && _trust.MayReceive(peer),
                 Region = latest.GetRegion(peer),
             }),
         ];

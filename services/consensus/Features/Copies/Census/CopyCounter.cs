@@ -7,6 +7,12 @@ namespace Cluster.Consensus.Census;
 /// <summary>Counts the copies of one pin after the other, without I/O and without allocating. Not thread-safe.</summary>
 public sealed class CopyCounter
 {
+    private static readonly CopyState[] States = Enum.GetValues<CopyState>()[1..];
+    private static readonly PinHealth[] Healths = Enum.GetValues<PinHealth>()[1..];
+
+    /// <summary>The sums of a peer without a copy, as most peers of a large cluster are in the count of one pin.</summary>
+    private static readonly Dictionary<CopyState, long> NoCopies = States.ToDictionary(state => state, _ => 0L);
+
     private readonly Holder[] _holders;
     private readonly long[] _pinsByHealth = new long[(int)PinHealth.Pending + 1];
     private readonly int _memberDaemons;
@@ -26,7 +32,7 @@ public sealed class CopyCounter
         [
             .. reports.Select(report => new Holder(report, daemons.GetValueOrDefault(report.IpfsId) ?? new IpfsDaemon())
             {
-                CanLeaveRegion = report.Region is not null && regions.Any(region => region != report.Region),
+                CanLeaveRegion = report.Region is not null && regions.Count > (regions.Contains(report.Region) ? 1 : 0),
             }),
         ];
         foreach (var holder in _holders)
@@ -113,8 +119,8 @@ public sealed class CopyCounter
     {
         var peers = _holders.Select(holder => new PeerCensus(
             holder.Report.Peer, holder.Report.Presence, holder.Report.Error,
-            Enum.GetValues<CopyState>().Skip(1).ToDictionary(state => state, state => holder.Copies[(int)state])));
-        var pins = Enum.GetValues<PinHealth>().Skip(1).ToDictionary(health => health, health => _pinsByHealth[(int)health]);
+            holder.Copies.ContainsAnyExcept(0) ? States.ToDictionary(state => state, state => holder.Copies[(int)state]) : NoCopies));
+        var pins = Healths.ToDictionary(health => health, health => _pinsByHealth[(int)health]);
         return new(pins, _lastCopies, [.. peers]);
     }
 

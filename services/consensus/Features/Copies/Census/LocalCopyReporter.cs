@@ -28,8 +28,7 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
 
         // A report of given CIDs lists good copies, so it is true at any position.
         var local = request.Clone();
-        using (var snapshot = consensus.State.CreateSnapshot())
-            local.AtLeastSequence = request.Cids.Count == 0 ? snapshot.Totals.Sequence : 0;
+        local.AtLeastSequence = request.Cids.Count == 0 ? ReadSequence() : 0;
         using var call = tracker.ReportCopies(local, null, DateTime.UtcNow + MaxDuration, cancellationToken);
         await foreach (var page in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
@@ -37,5 +36,11 @@ public sealed class LocalCopyReporter(IConsensus consensus, V1.CopyReportService
                 header.Position = ByteString.CopyFrom(consensus.GetPosition());
             yield return page;
         }
+    }
+
+    private ulong ReadSequence()
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        return snapshot.Totals.Sequence;
     }
 }

@@ -55,7 +55,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
     {
         _self = self;
         _settings = settings;
-        _getMembers = () => [.. metrics.Latest(settings.PeersetMetric).Select(metric => metric.Peer).Append(self).Distinct().Order()];
+        _getMembers = new CrdtPeerset(self, metrics, settings.PeersetMetric, clock).Get;
         _clock = clock;
         _random = random;
         _logger = logger;
