@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Cluster.Testing;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Deployment.Tests;
@@ -114,11 +115,9 @@ public sealed partial class CloneTests : IAsyncLifetime
     }
 
     /// <summary>Waits for processes that have been told to end; fails if one stays.</summary>
-    private static async Task AllProcessesEndAsync()
-    {
-        for (var started = Stopwatch.StartNew(); Processes() is { Length: > 0 } left; await Task.Delay(50))
-            Assert.True(started.Elapsed < TimeSpan.FromSeconds(15), $"processes are left behind: {string.Join(", ", left)}");
-    }
+    private static Task AllProcessesEndAsync() => Eventually.HoldsAsync(
+        TimeSpan.FromSeconds(15),
+        () => Task.FromResult(Processes() is { Length: > 0 } left ? $"processes are left behind: {string.Join(", ", left)}" : null));
 
     /// <summary>IDs of the processes of the user.</summary>
     private static string[] Processes() =>

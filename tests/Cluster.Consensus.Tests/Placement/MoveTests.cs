@@ -30,6 +30,24 @@ public sealed class MoveTests
         Assert.Equal((150, 150), (cluster.CountPins(1), cluster.CountPins(2)));
     }
 
+    [Fact]
+    public async Task A_transfer_without_progress_is_checked_less_and_less_often_and_its_end_ends_that()
+    {
+        await using var cluster = new MoveFixture(Manual, 1, 2);
+        using var worker = new MoveStartWorker(cluster.Peer.Consensus, cluster.Starter);
+        await cluster.PinAsync([1]);
+        cluster.Set(2, CopyState.Waiting);
+        await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
+        var pauses = new List<double>();
+        while (pauses.Count < 20)
+            pauses.Add((await worker.StepAsync(default)).Latest.TotalMilliseconds);
+        Assert.Equal([20, 40, 80, 160, 200, 230], pauses.Take(6).Select(pause => Math.Round(pause)));
+        Assert.Equal(1000, pauses[^1]);
+
+        cluster.Set(2, CopyState.Good);
+        Assert.Equal(20, (await worker.StepAsync(default)).Latest.TotalMilliseconds);
+    }
+
     [Theory]
     [InlineData(CopyState.Absent, 10, 1)]
     [InlineData(CopyState.Unknown, 600, 0)]

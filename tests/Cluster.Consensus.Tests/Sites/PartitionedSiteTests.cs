@@ -1,4 +1,5 @@
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.CrdtReplication;
 using Cluster.Model;
@@ -94,7 +95,7 @@ public sealed class PartitionedSiteTests : IAsyncLifetime, IExpiryClock
     public async Task A_request_that_has_outlived_its_version_goes_when_that_version_would(bool removesSite)
     {
         var version = Assert.Single(_majority.GetVersions());
-        await _first.Consensus.CommitAsync([Replication.StateOperation.Remove(version.RecordCid)], default);
+        await _first.Consensus.CommitAsync([StateOperation.Remove(version.RecordCid)], default);
         await _majority.PruneAsync();
         Assert.Equal([1], _majority.GetPinned());
 

@@ -3,7 +3,7 @@ using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Guides;
 
-/// <summary>What some guides expect their reader to have already: packages, a web server or an IPFS daemon.</summary>
+/// <summary>Sets up the packages, the web server and the IPFS daemon that some guides expect their reader to have.</summary>
 internal sealed partial class GuideFixture
 {
     private const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

@@ -49,8 +49,8 @@ internal sealed class RecordTracer(SimCluster cluster)
         return $"[{Shorten(addition.Node)} {kind} {(PinProtobuf.TryParse(addition.Value, out var pin, out _) ? Describe(pin!) : "?")}]";
     }
 
-    private static string Describe(Pin pin) =>
-        string.Join(' ', [DescribeTerms(pin), .. pin.Allocations!.Select(peer => pin.LeavingPeers.Contains(peer) ? $"-{peer}" : $"{peer}")]);
+    private static string Describe(Pin pin) => string.Join(
+        ' ', [DescribeTerms(pin), .. pin.Allocations!.Select(peer => pin.LeavingPeers.Contains(peer) ? $"-{peer}" : $"{peer}")]);
 
     private static string DescribeTerms(Pin pin) => $"{pin.Options.Replication.Minimum}/{pin.Options.Replication.Maximum}"
         + (pin.Options.HasExpiry ? $" until {pin.Options.ExpireAt.UnixSeconds - SimClock.Start.ToUnixTimeSeconds()}" : string.Empty)
