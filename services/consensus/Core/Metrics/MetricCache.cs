@@ -56,11 +56,15 @@ public sealed class MetricCache(TimeProvider clock)
     /// <summary>Maximum number of metrics, and of pings: any peer may publish any name. Beyond it, only existing ones are updated.</summary>
     private const int MaxMetrics = 65_536;
 
+    /// <summary>Smaller corrections of the clock are ordinary, and delay the expiry of a metric only by as much.</summary>
+    private static readonly TimeSpan MinClockStep = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Name, PeerId Peer), Metric> _latest = [];
     private readonly Dictionary<PeerId, PingValue> _pings = [];
     private readonly Dictionary<PeerId, long> _daemonsAnswered = [];
     private readonly Dictionary<PeerId, DateTimeOffset> _lastSeen = [];
+    private (DateTimeOffset Time, long Timestamp) _storedAt = (clock.GetUtcNow(), clock.GetTimestamp());
     private long _version;
 
     /// <summary>Grows with every change.</summary>
@@ -175,8 +179,21 @@ public sealed class MetricCache(TimeProvider clock)
         }
     }
 
+    /// <summary>If the clock was set back, moves the expiries with it. A peer that has just died would otherwise seem alive.</summary>
+    private void FollowClock()
+    {
+        var expected = _storedAt.Time + clock.GetElapsedTime(_storedAt.Timestamp);
+        _storedAt = (clock.GetUtcNow(), clock.GetTimestamp());
+        var step = expected - _storedAt.Time;
+        if (step < MinClockStep)
+            return;
+        foreach (var (key, metric) in _latest.ToArray())
+            _latest[key] = metric with { Expire = metric.Expire - (step.Ticks * TimeSpan.NanosecondsPerTick) };
+    }
+
     private void Store(Metric metric)
     {
+        FollowClock();
         if (metric is { Valid: true, Name: "freespace" or "reposize" } && (_daemonsAnswered.Count < MaxMetrics || _daemonsAnswered.ContainsKey(metric.Peer)))
             _daemonsAnswered[metric.Peer] = metric.Expire;
         var key = (metric.Name, metric.Peer);

@@ -7,22 +7,56 @@ namespace Cluster.Consensus.Tests.CrdtReplication;
 
 public sealed class CrdtPeersetTests
 {
-    [Fact]
-    public void The_members_follow_new_and_expired_pings_and_a_clock_that_is_set_back()
+    private readonly FakeTimeProvider _clock = new();
+    private readonly SteppedClock _stepped;
+    private readonly MetricCache _metrics;
+    private readonly CrdtPeerset _peerset;
+
+    public CrdtPeersetTests()
     {
-        var clock = new FakeTimeProvider();
-        var metrics = new MetricCache(clock);
-        var peerset = new CrdtPeerset(TestPeer.Id(0), metrics, "ping", clock);
-        Assert.Single(peerset.Get());
+        _stepped = new(_clock);
+        _metrics = new(_stepped);
+        _peerset = new(TestPeer.Id(0), _metrics, "ping", _stepped);
+    }
 
-        var expire = GoTime.FromDateTimeOffset(clock.GetUtcNow().AddSeconds(30)).UnixNanoseconds;
-        metrics.Update([new Metric { Name = "ping", Value = "{}", Peer = TestPeer.Id(1), Valid = true, Expire = expire }], []);
-        Assert.Equal(2, peerset.Get().Count);
-        Assert.Same(peerset.Get(), peerset.Get());
+    [Fact]
+    public void The_members_follow_new_and_expired_pings()
+    {
+        Assert.Single(_peerset.Get());
+        Ping(1);
+        Assert.Equal(2, _peerset.Get().Count);
+        Assert.Same(_peerset.Get(), _peerset.Get());
+        _clock.Advance(TimeSpan.FromSeconds(31));
+        Assert.Single(_peerset.Get());
+    }
 
-        clock.Advance(TimeSpan.FromSeconds(31));
-        Assert.Single(peerset.Get());
-        clock.AdjustTime(clock.GetUtcNow().AddSeconds(-10));
-        Assert.Equal(2, peerset.Get().Count);
+    [Fact]
+    public void A_dead_peer_leaves_on_time_although_the_clock_is_set_back()
+    {
+        Ping(1);
+        _stepped.Error = TimeSpan.FromHours(-3);
+        _clock.Advance(TimeSpan.FromSeconds(15));
+        Ping(0);
+        Assert.Equal(2, _peerset.Get().Count);
+        _clock.Advance(TimeSpan.FromSeconds(16));
+        Assert.Single(_peerset.Get());
+    }
+
+    private void Ping(int peer)
+    {
+        var expire = GoTime.FromDateTimeOffset(_stepped.GetUtcNow().AddSeconds(30)).UnixNanoseconds;
+        _metrics.Update([new Metric { Name = "ping", Value = "{}", Peer = TestPeer.Id(peer), Valid = true, Expire = expire }], []);
+    }
+
+    /// <summary>A clock whose time of day can be set without moving its timestamps.</summary>
+    private sealed class SteppedClock(TimeProvider inner) : TimeProvider
+    {
+        public TimeSpan Error { get; set; }
+
+        public override long TimestampFrequency => inner.TimestampFrequency;
+
+        public override long GetTimestamp() => inner.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => inner.GetUtcNow() + Error;
     }
 }
