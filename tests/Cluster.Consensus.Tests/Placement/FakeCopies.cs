@@ -19,6 +19,9 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
 
     public HashSet<PeerId> Linked { get; } = [];
 
+    /// <summary>The number of copies of each pin that peers without an allocation retain.</summary>
+    public int Retained { get; set; }
+
     public ulong Size { get; set; } = 100 << 20;
 
     public ulong Fetched { get; set; }
@@ -45,9 +48,12 @@ internal sealed class FakeCopies(PinStore state) : ICopyCensus, IMovePeers, ICop
             var (needed, elsewhere) = (pin.Options.Replication.Minimum, good.Except(query.Leaving).Count());
             var isOnLeaving = pin.Allocations!.Any(query.Leaving.Contains);
             var health = good.Count >= needed ? PinHealth.Healthy : good.Count > 0 ? PinHealth.Degraded : PinHealth.Unavailable;
+            if (Retained > 0 && good.Count + Retained >= needed)
+                health = PinHealth.Misplaced;
             var count = new CopyCount(health, good.Count, needed, elsewhere, isOnLeaving, copies.Any(CopyFacts.IsFaulty))
             {
                 LosesLastCopy = isOnLeaving && elsewhere == 0,
+                LacksAllocations = copies.Count < needed,
             };
             lastCopies += count.LosesLastCopy ? 1 : 0;
             if (visit is not null && query.Filter?.Invoke(count) != false && !await visit(new PinCensus(pin, count, copies)))

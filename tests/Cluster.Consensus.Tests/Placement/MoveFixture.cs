@@ -59,7 +59,8 @@ internal sealed class MoveFixture : IAsyncDisposable
     /// <summary>Adds pins, numbered from 1, whose factors are the number of their holders unless a minimum is given.</summary>
     public async Task PinAsync(int[] holders, int count = 1, int? minimum = null)
     {
-        var pin = Request(0, Factors(minimum ?? holders.Length, holders.Length)) with { Allocations = [.. holders.Select(Id)] };
+        var factors = Factors(minimum ?? holders.Length, Math.Max(minimum ?? 0, holders.Length));
+        var pin = Request(0, factors) with { Allocations = [.. holders.Select(Id)] };
         await Peer.ForceAsync([.. Enumerable.Range(0, count).Select(_ => pin with { Cid = Cid(++_pins) })]);
     }
 

@@ -28,6 +28,16 @@ public sealed class RepairTests
     }
 
     [Fact]
+    public async Task A_pin_with_too_few_allocations_gets_more_although_retained_copies_make_up_for_them()
+    {
+        await using var cluster = new MoveFixture(Automatic, 1, 2);
+        await cluster.PinAsync([1], minimum: 2);
+        cluster.Peer.Copies.Retained = 1;
+        await cluster.RunAsync();
+        Assert.Equal("1 2", cluster.GetHolders());
+    }
+
+    [Fact]
     public async Task A_peer_that_nobody_saw_die_is_replaced_after_the_sync_interval()
     {
         await using var cluster = new MoveFixture(Automatic, 2, 3);

@@ -81,6 +81,7 @@ public sealed class CopyCounter
         {
             LosesLastCopy = losesLastCopy,
             MayBeRetained = mayBeRetained,
+            LacksAllocations = health == PinHealth.Misplaced && _involved.Count(static holder => holder.IsAllocated) < needed,
         };
     }
 
