@@ -15,6 +15,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     /// <summary>Checks that no peer shows less than a wish that it knows, and that no expiry has overlooked a newer wish.</summary>
     public void CheckKept()
     {
+        cluster.Oracle.ExcuseLoneClock();
         foreach (var (content, ledger) in ListCertain().Where(each => each.Ledger.IsWanted))
         {
             foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))

@@ -9,6 +9,7 @@ internal sealed class Oracle(SimCluster cluster)
 {
     private readonly Dictionary<Content, Facts> _facts = cluster.Contents.ToDictionary(content => content, _ => new Facts(new(cluster)));
     private readonly HashSet<Machine> _disturbed = [];
+    private readonly HashSet<Machine> _drained = [];
 
     private TimeSpan Now => cluster.Scheduler.Now;
 
@@ -23,6 +24,27 @@ internal sealed class Oracle(SimCluster cluster)
     /// <summary>Notes that a fault or an order gives the cluster a reason to move copies off some machines.</summary>
     public void OnDisturbed(IEnumerable<Machine> machines) => _disturbed.UnionWith(machines);
 
+    public void OnDraining(Machine machine)
+    {
+        OnDisturbed([machine]);
+        _drained.Add(machine);
+    }
+
+    /// <summary>
+    /// Gives up the promises for content with an expiry if a clock is ahead on a peer that is the whole cluster by itself. That is so when
+    /// all other peers have been drained and it reaches none of them.
+    /// </summary>
+    public void ExcuseLoneClock()
+    {
+        if (!cluster.Machines.Exists(machine => machine.ClockError > TimeSpan.Zero && IsAlone(machine)))
+            return;
+        foreach (var facts in _facts.Values)
+            facts.Ledger.IsUncertain |= facts.Ledger.WillExpire;
+
+        bool IsAlone(Machine machine) => _drained.Count(other => other != machine) == cluster.Settings.Peers - 1
+            && machine.Process is { } process && !cluster.Network.GetNeighbors(process).Any();
+    }
+
     public void OnPinned(Machine machine, Content content)
     {
         _facts[content].Changes++;
@@ -36,6 +58,7 @@ internal sealed class Oracle(SimCluster cluster)
         var facts = _facts[content];
         facts.Changes++;
         cluster.Note("unpins", $"  {machine} unpins {content}", content);
+        ExcuseLoneClock();
         if (!facts.Ledger.IsProtected)
             return;
         cluster.Count("releases of wanted content");

@@ -40,7 +40,7 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     public Task DrainAsync() => RetireAsync("peers drain", async (peer, machine) =>
     {
         var (placement, order) = (Connect(peer), new PlacementOrder { Type = OrderType.Drain, Peer = machine.Peer });
-        _oracle.OnDisturbed([machine]);
+        _oracle.OnDraining(machine);
         cluster.Note("drains", $"{machine} is drained through {peer.Machine}");
         await placement.StartOrderAsync(new StartOrderRequest { Order = order });
         for (var end = cluster.Scheduler.Now + DrainPatience; cluster.Scheduler.Now < end; await cluster.Scheduler.DelayAsync(PollInterval))
