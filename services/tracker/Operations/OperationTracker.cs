@@ -273,7 +273,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
 
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
-        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = MayBeLost(wanted, before) };
+        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = MayBeLost(wanted, before, now) };
         if (before is null && wanted.IsListed)
         {
             index.Replace(null, WithStateOfCopy(row with { IsCheckUrgent = SpansRestart(row, now) }));

@@ -40,6 +40,14 @@ public sealed class LostCopyTests
     }
 
     [Fact]
+    public void A_pin_may_be_lost_if_the_clocks_differ_too_much_to_tell_its_age()
+    {
+        _peer.Track(1, created: _peer.Now.AddMinutes(10));
+        _peer.Track(2, created: _peer.Now.AddSeconds(30));
+        Assert.Equal((true, false), (MayBeLost(1), MayBeLost(2)));
+    }
+
+    [Fact]
     public void A_loss_and_a_damage_are_noticed_after_the_clock_was_set_back()
     {
         _peer.Track(1);
