@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using Cluster.Testing;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Deployment.Tests;

@@ -35,7 +35,8 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task No_acknowledged_pin_is_lost_when_services_are_killed()
     {
-        const int rounds = 20;
+        // The IPFS daemon in JavaScript needs minutes to collect garbage among the pins of 20 rounds. Six kill each service once.
+        var rounds = KuboCommand.IsInstalled ? 20 : 6;
         var acknowledged = new HashSet<string>();
         for (var round = 0; round < rounds; round++)
         {

@@ -1,7 +1,6 @@
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Metrics;
 using Cluster.Model;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Consensus.Tests.CrdtReplication;
 
