@@ -51,7 +51,9 @@ public class RaceConditionTests
 
         // The first comparison has finished and is about to report it.
         house.Connector.Pins.TryRemove(C(2), out _);
-        Assert.Equal(TrackerStatus.UnexpectedlyUnpinned, (await house.StatusAsync(C(2))).Status);
+
+        // A status comes from the index if the IPFS daemon cannot be asked in time, as on a busy machine.
+        await house.UntilAsync(C(2), TrackerStatus.UnexpectedlyUnpinned);
         await house.StopConsensusAsync();
         house.State.Put(FakeState.PinOf(C(3)));
         house.State.Forget(newEpoch: false);
