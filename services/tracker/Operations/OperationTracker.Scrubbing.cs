@@ -117,7 +117,8 @@ public sealed partial class OperationTracker
     /// <summary>
     /// Returns whether content that is to be fetched may have had a copy before. A peer with a replaced disk remembers nothing, and can
     /// only tell that the pin was made before its start. The receiver of a move must assume it too, because a drain drops a holder
-    /// that has lost its copy, and with it the only peer that knew. The age of a pin from the future is unknown, because a clock is wrong.
+    /// that has lost its copy, and with it the only peer that knew.
+    /// If a pin is dated more than a minute ahead, some clock is wrong, so the pin may be older than the start too.
     /// </summary>
     private bool MayBeLost(PinsetEntry wanted, TrackedPin? before, DateTimeOffset now) => before is null
         ? wanted.IsMoving || IsBeforeRestart(wanted.Created) || wanted.Created - now > TimeSpan.FromMinutes(1)

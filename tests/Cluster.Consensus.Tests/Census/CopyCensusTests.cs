@@ -51,6 +51,14 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_retained_copy_does_not_hide_that_a_pin_has_too_few_allocations()
+    {
+        await _peer.ForceAsync(CreatePin(1, 2, 0), CreatePin(2, 2, 0, 1));
+        _reports.Set(2, (1, Retained), (2, Retained));
+        Assert.Equal(["Misplaced 2/2"], await ListAsync(new() { Filter = count => count.LacksAllocations }));
+    }
+
+    [Fact]
     public async Task The_copies_of_a_departed_peer_are_absent()
     {
         await _peer.ForceAsync(CreatePin(1, 1, 7), CreatePin(2, 2, 0, 7), CreatePin(3, 2, 0, 1), CreatePin(4, -1));

@@ -92,10 +92,11 @@ public sealed class PartitionedSiteTests : IAsyncLifetime, IExpiryClock
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_request_that_has_outlived_its_version_goes_when_that_version_would(bool removesSite)
+    public async Task A_request_that_has_outlived_its_version_goes_only_with_a_newer_version_or_its_site(bool removesSite)
     {
         var version = Assert.Single(_majority.GetVersions());
         await _first.Consensus.CommitAsync([StateOperation.Remove(version.RecordCid)], default);
+        _majority.Clock.Advance(TimeSpan.FromDays(2));
         await _majority.PruneAsync();
         Assert.Equal([1], _majority.GetPinned());
 

@@ -86,9 +86,14 @@ public static class SiteRecordCodec
     public static bool IsSite(Cid cid) => IsType(cid, SiteType);
 
     /// <summary>Returns the version that a request was written for, as far as the request tells it; null for any other request.</summary>
+    /// <remarks>It may have been served for years, so it must not count as one that never got its copies and is dropped by age.</remarks>
     internal static SiteVersion? InferVersion(PinningRequest request) =>
         IsSite(request.Parent) && request.Id.Microseconds / 1000 is <= MaxMilliseconds and var number
             ? new(request.Id, new Guid(request.Parent.Bytes[^KeyLength..], bigEndian: true), number, request.Cid)
+            {
+                HadCopies = true,
+                Failure = "the record of the version is gone",
+            }
             : null;
 
     internal static Cid GetSiteCid(Guid id) => GetCid(SiteType, id.ToByteArray(bigEndian: true));

@@ -42,8 +42,7 @@ internal sealed class PruningWorker(
         _surplusSince = surplus.ToDictionary(each => each.Version.Id, each => _surplusSince.GetValueOrDefault(each.Version.Id, timestamp));
         if (surplus.Count == 0)
         {
-            var hasUnfinished = !catalog.Strays.IsEmpty
-                || catalog.Versions.Values.Any(static versions => versions.Any(static version => !version.HadCopies));
+            var hasUnfinished = catalog.Versions.Values.Any(static versions => versions.Any(static version => !version.HadCopies));
             return (hasUnfinished ? Pace.IdleFor(UnfinishedInterval) : Pace.Idle).NotBefore(MinDelay);
         }
 
@@ -73,7 +72,7 @@ internal sealed class PruningWorker(
         return catalog.Versions.Keys.Union(strays.Select(static site => site.Key))
             .SelectMany(site => VersionRule.ListSurplus(catalog.FindById(site), GetVersions(site), now).Index());
 
-        // A stray goes when its version would have gone, so that a damaged record alone does not cost the content.
+        // A stray goes only when newer versions replace it or its site is removed, so a damaged record alone does not cost the content.
         IReadOnlyList<SiteVersion> GetVersions(Guid site) => strays.Contains(site)
             ? [.. catalog.GetVersions(site).Concat(strays[site]).OrderByDescending(static version => version.Number)]
             : catalog.GetVersions(site);
