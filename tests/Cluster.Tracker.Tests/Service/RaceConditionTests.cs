@@ -52,7 +52,7 @@ public class RaceConditionTests
         // The first comparison has finished and is about to report it.
         house.Connector.Pins.TryRemove(C(2), out _);
 
-        // A status comes from the index if the IPFS daemon cannot be asked in time, as on a busy machine.
+        // A status comes from the index until the stream of calls to the connector is open, and a comparison does not wait for that.
         await house.UntilAsync(C(2), TrackerStatus.UnexpectedlyUnpinned);
         await house.StopConsensusAsync();
         house.State.Put(FakeState.PinOf(C(3)));

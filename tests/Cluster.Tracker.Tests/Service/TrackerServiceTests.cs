@@ -146,6 +146,7 @@ public class TrackerServiceTests
         Assert.Single(await house.ListAsync(TrackerStatus.Pinning));
         Assert.Single(await house.ListAsync());
         Assert.Empty(await house.ListAsync(TrackerStatus.PinQueued | TrackerStatus.UnpinQueued));
+        await TrackerFixture.UntilAsync(() => !house.Connector.PinRequests.IsEmpty);
         await house.RecoverAsync(C(1));
         Assert.Single(house.Connector.PinRequests);
 
