@@ -9,33 +9,20 @@ namespace Cluster.Hosting.Lifetime;
 /// </summary>
 public sealed class IdleMemoryTrimmer(TimeProvider clock) : BackgroundService
 {
-    private static readonly TimeSpan interval = TimeSpan.FromSeconds(5);
-
-    /// <summary>Allocated since the last time; less, or less than a quarter of the heap, is not worth the work.</summary>
-    private const long MinAllocatedBytes = 1 << 20;
-
-    /// <summary>Allocated within an interval by a process at rest.</summary>
-    private const long IdleThreshold = 1 << 20;
-
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(interval, clock);
-        var trimmedAt = 0L;
-        var before = 0L;
+        using var timer = new PeriodicTimer(TrimSchedule.Interval, clock);
+        var schedule = new TrimSchedule();
         try
         {
             while (await timer.WaitForNextTickAsync(stoppingToken))
             {
-                var allocated = GC.GetTotalAllocatedBytes();
-                if (allocated - before < IdleThreshold && allocated - trimmedAt > Math.Max(MinAllocatedBytes, GC.GetTotalMemory(false) / 4))
+                if (schedule.IsDue(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(false)))
                 {
                     ConnectionMemoryPool.Shared.Trim();
                     ProcessMemory.Trim();
-                    trimmedAt = allocated;
                 }
-
-                before = allocated;
             }
         }
         catch (OperationCanceledException)
