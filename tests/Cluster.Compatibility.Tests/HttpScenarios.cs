@@ -46,6 +46,7 @@ internal static class HttpScenarios
         {
             if (kind == "pinning") await PinningScenario.AdaptAsync(relaxed);
             else await MistakeScenario.AdaptAsync(relaxed);
+            await SmallAddScenario.AdaptAsync(relaxed);
             if (scenario == "add-shard.json") await ShardScenario.AdaptAsync(relaxed);
             (code, lines) = await ScenarioRunner.ReplayAsync(relaxed);
         }

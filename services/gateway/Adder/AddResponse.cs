@@ -1,4 +1,5 @@
 using Cluster.Gateway.Http;
+using Cluster.IpfsUploads;
 using Cluster.Model;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -14,7 +15,8 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
     public static AddResponse Create(RequestContext exchange, AddParameters parameters, AddedOutputWriter write)
     {
         exchange.ResponseHeaders.CacheControl = "no-cache";
-        exchange.CloseConnection();
+        // A new connection is a large part of the cost of a small upload. A larger one may fail long before its end.
+        if (exchange.RequestHeaders.ContentLength is not <= SmallUploadLimits.MaxBytes) exchange.CloseConnection();
         return parameters.Stream && !Relays.IsRelayed(exchange) ? new Streamed(exchange, write) : new Buffered(exchange, write, isArray: !parameters.Stream);
     }
 

@@ -23,12 +23,51 @@ public sealed class AddTests
         Assert.Equal(200, answer.Status);
         Assert.Equal(Added + "\n", answer.Body);
         Assert.Equal("1", answer["X-Chunked-Output"]);
-        Assert.Equal("close", answer["Connection"]);
         Assert.Equal("no-cache", answer["Cache-Control"]);
         Assert.Empty(answer.Trailers);
         Assert.NotEmpty(peer.Connector.Blocks);
         Assert.Equal("n", Assert.Single(peer.Cluster.Pins.Values).Options.Name);
     }
+
+    [Theory]
+    [InlineData("/add")]
+    [InlineData("/add?stream-channels=false")]
+    public async Task Small_uploads_share_a_connection(string target)
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        using var client = new RawHttp(peer.Endpoint);
+        for (int i = 0; i < 3; i++)
+        {
+            RawAnswer answer = client.Exchange(CreateHead(target, File.Length) + File);
+            Assert.Contains(Added, answer.Body, StringComparison.Ordinal);
+            Assert.Null(answer["Connection"]);
+        }
+    }
+
+    [Fact]
+    public async Task The_rest_of_a_small_upload_that_has_failed_is_not_taken_for_a_request()
+    {
+        const string Invalid = "--b\r\nContent-Type: text/plain\r\n\r\n";
+        const string Rest = "GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n";
+        await using FakePeer peer = await FakePeer.StartAsync();
+        using var client = new RawHttp(peer.Endpoint);
+        RawAnswer failed = client.Exchange(CreateHead("/add", Invalid.Length + Rest.Length) + Invalid);
+        Assert.Equal("multipart: part without Content-Disposition", Assert.Single(failed.Trailers).Value);
+        Assert.Equal(Added + "\n", client.Exchange(Rest + CreateHead("/add", File.Length) + File).Body);
+    }
+
+    [Fact]
+    public async Task The_connection_is_closed_after_an_upload_of_a_large_or_unknown_length()
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        string large = File.Replace("a\n", new string('a', 256 * 1024), StringComparison.Ordinal);
+        Assert.Equal("close", peer.Request("POST", "/add", large, Multipart)["Connection"]);
+        string head = $"POST /add HTTP/1.1\r\nHost: x\r\n{Multipart}\r\nTransfer-Encoding: chunked\r\n\r\n";
+        Assert.Equal("close", RawHttp.Once(peer.Endpoint, $"{head}{File.Length:x}\r\n{File}\r\n0\r\n\r\n")["Connection"]);
+    }
+
+    private static string CreateHead(string target, int length) =>
+        $"POST {target} HTTP/1.1\r\nHost: x\r\n{Multipart}\r\nContent-Length: {length}\r\n\r\n";
 
     [Fact]
     public async Task Allocations_that_are_no_peer_IDs_are_rejected()
