@@ -15,7 +15,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
     public static AddResponse Create(RequestContext exchange, AddParameters parameters, AddedOutputWriter write)
     {
         exchange.ResponseHeaders.CacheControl = "no-cache";
-        // A new connection is a large part of the cost of a small upload. A larger one may fail long before its end.
+        // A new connection would add a tenth to the cost of a small upload. After any other, it is closed as in v1.1.6.
         if (exchange.RequestHeaders.ContentLength is not <= SmallUploadLimits.MaxBytes) exchange.CloseConnection();
         return parameters.Stream && !Relays.IsRelayed(exchange) ? new Streamed(exchange, write) : new Buffered(exchange, write, isArray: !parameters.Stream);
     }
