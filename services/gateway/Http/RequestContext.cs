@@ -142,6 +142,7 @@ public sealed partial class RequestContext(ApiErrors errors)
         response.StatusCode = status;
         if (json) SetJsonHeaders();
         SuggestRetry();
+        CloseIfBodyIsWithheld();
         if (status is not (204 or 304)) response.Headers.ContentLength = 0;
     }
 
@@ -237,6 +238,12 @@ public sealed partial class RequestContext(ApiErrors errors)
         if (!HasStarted) CloseConnection();
     }
 
+    /// <summary>A client that gets no <c>100 Continue</c> may skip its body. Its next request would be taken for that body.</summary>
+    private void CloseIfBodyIsWithheld()
+    {
+        if (body is null && RequestHeaders.Expect.Count > 0 && RequestHeaders.ContentLength != 0) CloseConnection();
+    }
+
     /// <summary>Tells the client of a busy peer when to come back, unless the handler has done so.</summary>
     private void SuggestRetry()
     {
@@ -246,6 +253,7 @@ public sealed partial class RequestContext(ApiErrors errors)
     private async ValueTask SendAsync(PooledBufferWriter bytes)
     {
         SuggestRetry();
+        CloseIfBodyIsWithheld();
         bool isLarge = bytes.Length > BudgetLease.FreeBytes;
         // A write has taken effect, and must not be reported as rejected.
         if (isLarge && Method == "GET" && !Lease.HasSlot) Lease.ReserveResponse(bytes.Length);

@@ -110,6 +110,18 @@ public sealed class AddTests
         Assert.Equal(Added + "\n", client.Read().Body);
     }
 
+    [Theory]
+    [InlineData("/add?cid-version=x", 400)]
+    [InlineData("/nothing", 404)]
+    [InlineData("/version", 405)]
+    public async Task A_request_that_is_rejected_before_100_Continue_closes_the_connection(string target, int status)
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        RawAnswer answer = RawHttp.Once(
+            peer.Endpoint, $"POST {target} HTTP/1.1\r\nHost: x\r\n{Multipart}\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\n");
+        Assert.Equal((status, "close"), (answer.Status, answer["Connection"]));
+    }
+
     [Fact]
     public async Task A_client_that_goes_away_pins_nothing()
     {
