@@ -52,6 +52,18 @@ public class ClosedConnectionTests
     }
 
     [Fact]
+    public async Task A_failed_connection_names_the_socket_of_the_service_and_no_port()
+    {
+        var refusal = new SocketException((int)SocketError.ConnectionRefused);
+        using var refusing = new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, _) => throw refusal };
+        using var invoker = new HttpMessageInvoker(new ConnectionRetryHandler(refusing, "/run/monitor.sock"));
+        using var request = new HttpRequestMessage(HttpMethod.Post, Idempotent) { Content = new ByteArrayContent([1]) };
+        var error = await Assert.ThrowsAsync<HttpRequestException>(() => invoker.SendAsync(request, CancellationToken.None));
+        Assert.Equal("cannot connect to the socket /run/monitor.sock.", error.Message);
+        Assert.Same(refusal, error.InnerException);
+    }
+
+    [Fact]
     public async Task A_call_that_is_not_idempotent_is_sent_once()
     {
         using var breaking = new FailFirstRequestHandler(new IOException("broken pipe"));

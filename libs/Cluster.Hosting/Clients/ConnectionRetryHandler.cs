@@ -8,7 +8,9 @@ namespace Cluster.Hosting.Clients;
 /// as an internal error). Other calls fail with UNAVAILABLE, as callers expect for a restart. A call that may have arrived is repeated only if it is one of the
 /// <see cref="IdempotentMethods"/>.
 /// </summary>
-internal sealed class ConnectionRetryHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+/// <param name="inner">Sends the requests.</param>
+/// <param name="socketPath">The Unix socket of the service; null if it is reached by TCP.</param>
+internal sealed class ConnectionRetryHandler(HttpMessageHandler inner, string? socketPath = null) : DelegatingHandler(inner)
 {
     private const long NoError = 0;
 
@@ -35,6 +37,11 @@ internal sealed class ConnectionRetryHandler(HttpMessageHandler inner) : Delegat
             {
                 // An inner exception that gRPC maps to UNAVAILABLE.
                 throw new HttpRequestException(e.Message, new SocketException((int)SocketError.ConnectionReset));
+            }
+            catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConnectionError && socketPath is not null)
+            {
+                // The runtime's message names localhost:80, which is only a placeholder in the URLs of such a channel.
+                throw new HttpRequestException(e.HttpRequestError, $"cannot connect to the socket {socketPath}.", e.InnerException);
             }
         }
     }

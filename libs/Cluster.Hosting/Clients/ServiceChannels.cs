@@ -90,7 +90,7 @@ public sealed class ServiceChannels : IDisposable
         };
         var options = new GrpcChannelOptions
         {
-            HttpHandler = new ConnectionRetryHandler(handler),
+            HttpHandler = new ConnectionRetryHandler(handler, (endpoint as ServiceEndpoint.Socket)?.SocketPath),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = MaxMessageSize,
             MaxSendMessageSize = MaxMessageSize,
