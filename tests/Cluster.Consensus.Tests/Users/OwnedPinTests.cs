@@ -118,6 +118,20 @@ public sealed class OwnedPinTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_refused_upload_of_several_files_says_that_the_usage_includes_them()
+    {
+        await _peer.ForceAsync((Alice with { MaxPins = 2 }).ToPin());
+        var roots = Enumerable.Range(1, 3).Select(static i => (Pin.WithOptions(TestPeer.Cid(i), PinOptions.Default), 10L));
+        var upload = _peer.Operations.PinRootsAsync(Alice.GetScope(), [.. roots], default);
+        await AssertFailsAsync(ClusterErrorKind.Denied, "alice has 2 of 2 pins, counting what is just being pinned: ", upload);
+        Assert.Equal(0, _peer.State.Owners.GetUsage("alice").Pins);
+
+        await Alice.PinAsync(_peer, 1);
+        await Alice.PinAsync(_peer, 2);
+        await AssertFailsAsync(ClusterErrorKind.Denied, "alice has 2 of 2 pins: ", Alice.PinAsync(_peer, 3));
+    }
+
+    [Fact]
     public async Task The_highest_factor_caps_the_default_and_rejects_more()
     {
         await _peer.ForceAsync((Alice with { MaxReplication = 2 }).ToPin());

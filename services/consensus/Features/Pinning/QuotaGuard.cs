@@ -16,17 +16,18 @@ internal sealed class QuotaGuard(PinStore state)
     private readonly Dictionary<string, Pending> _pending = [];
 
     /// <summary>Returns the error for a growth that a user has no room for, or null.</summary>
-    public static ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent)
+    public static ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent, bool countsPending = false)
     {
+        var pending = countsPending ? ", counting what is just being pinned" : "";
         if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
-            return CreateError($"{user.Name} has {usage.Pins} of {user.MaxPins} pins");
+            return CreateError($"{user.Name} has {usage.Pins} of {user.MaxPins} pins{pending}");
         if (growth.Hidden > 0 && user.MaxPins > 0 && usage.Hidden >= Math.Max(user.MaxPins, MinReplacedVersions))
             return CreateError($"{user.Name} has {usage.Hidden} replaced versions whose successors lack their copies");
 
         // Content of an unknown size needs at least a byte.
         var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
         return (isNewContent || growth.Bytes > 0) && user.MaxBytes > 0 && usage.Bytes + needed > user.MaxBytes
-            ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes", Denials.BytesAdvice)
+            ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes{pending}", Denials.BytesAdvice)
             : null;
     }
 
@@ -52,8 +53,9 @@ internal sealed class QuotaGuard(PinStore state)
             if (write.Replaced is { } replaced && (!Exists(replaced) || !pending.Replaced.Add(replaced)))
                 throw new ClusterException(ClusterErrorKind.Unavailable, "the request is being replaced by another call: try again");
             var estimate = state.Owners.GetUsage(user.Name).Add(pending.Sum.Pins, pending.Sum.Bytes);
+            var hasPending = pending.Writes.Count > 0;
             if (FindError(user, estimate, write.Growth, write.IsNewContent) is not null
-                && FindError(user, CountExactly(user.Name, pending), write.Growth, write.IsNewContent) is { } error)
+                && FindError(user, CountExactly(user.Name, pending), write.Growth, write.IsNewContent, hasPending) is { } error)
             {
                 pending.Replaced.Remove(write.Replaced ?? default);
                 throw error;
