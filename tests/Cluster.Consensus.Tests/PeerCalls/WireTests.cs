@@ -1,9 +1,11 @@
+using System.Buffers.Binary;
 using System.Text;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Serving;
+using Cluster.Consensus.Space;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Consensus.Undo;
 using Google.Protobuf;
@@ -28,6 +30,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["scrub"] = ("02 1001", "02 0807", "26 3a24'it does not trust the contacted peer'"),
         ["block"] = ($"14 0a08{Cid} 1208{Cid}", "06 0a04'data'", "00"),
         ["counts"] = ("00", "08 0a020805 12020807", "00"),
+        ["gc-turn"] = ("00", "00", "00"),
         ["holds"] = ($"0a 1208{Cid}", "02 0801", "1f 0804 121b'it does not trust this peer'"),
         ["purge"] = ($"0a 0a08{Cid}", "02 0801", "26 1224'it does not trust the contacted peer'"),
     };
@@ -53,6 +56,18 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_trusted_peer_gets_the_clock_as_big_endian_nanoseconds_before_the_position()
+    {
+        var response = await server.ExchangeAsync(server.Trusted, "clock", Parse("00"));
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64BigEndian(response.AsSpan(1)) / 1_000_000);
+        Assert.Equal(DateTimeOffset.UtcNow, time, TimeSpan.FromHours(1));
+
+        // The position of an empty pinset is the length of its list of heads.
+        Assert.Equal(Parse("0c 00000000"), response[..1].Concat(response[9..]));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "clock", Parse("00")));
+    }
+
+    [Fact]
     public async Task A_caller_sends_these_bytes_and_recognizes_refusals_and_old_peers()
     {
         await using var peers = new TestCluster(await RpcTestPeer.ClusterAsync(2));
@@ -64,6 +79,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("scrub", ScrubHandler.Method, new() { Start = true }, PeerFailure.NotTrusted);
         await CheckAsync("block", BlockHandler.Method, new() { Cid = cid, Pin = cid }, null);
         await CheckAsync("counts", TrackerCountsHandler.Method, new(), PeerFailure.NotTrusted);
+        await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
         await CheckAsync("holds", HoldsHandler.Method, new() { Cid = cid }, PeerFailure.NotTrusted);
         await CheckAsync("purge", PinPurger.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
 
@@ -111,7 +127,12 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         {
             var local = new FixedResponses();
             _peer = await RegisteredPeer.StartAsync(
-                variables: new() { ["CLUSTER_CRDT_TRUSTEDPEERS"] = Trusted.Id.ToString(), ["CLUSTER_DISABLEREPINNING"] = "false" },
+                variables: new()
+                {
+                    ["CLUSTER_CRDT_TRUSTEDPEERS"] = Trusted.Id.ToString(),
+                    ["CLUSTER_DISABLEREPINNING"] = "false",
+                    ["CLUSTER_REPLICAS_GCINTERVAL"] = "24h",
+                },
                 substitute: services => services
                     .AddSingleton(new V1.CopyService.CopyServiceClient(local))
                     .AddSingleton(new V1.CopyReportService.CopyReportServiceClient(local))
