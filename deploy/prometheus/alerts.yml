@@ -59,6 +59,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left for pins"
           description: Free space in the repository of the IPFS daemon, up to its StorageMax. With metric_type reposize this is its size instead.
+      - alert: ClusterWorkerFailing
+        expr: ipfscluster_worker_state{state="failing"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the background worker {{ $labels.worker }} of {{ $labels.instance }} keeps failing"
+          description: Run "ipfs-cluster-service doctor" on that machine for its last error.
       - alert: ClusterServiceRestarting
         expr: changes(process_start_time_seconds{job="ipfs-cluster"}[15m]) > 2
         labels: {severity: warning}

@@ -16,8 +16,9 @@ internal static class DoctorCommand
     {
         Description = """
             Checks ports, the secret, clocks, the connections between the IPFS daemons,
-            their storage, automatic repair and access to the APIs, as this machine sees
-            them. It changes no setting. The exit code is 1 if there is a problem.
+            their storage, automatic repair, background workers and access to the APIs, as
+            this machine sees them. It changes no setting. The exit code is 1 if there is
+            a problem.
 
               ipfs-cluster-service --config /var/lib/ipfs-cluster doctor
             """,
