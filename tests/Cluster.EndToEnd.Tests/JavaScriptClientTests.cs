@@ -10,7 +10,7 @@ namespace Cluster.EndToEnd.Tests;
 public sealed class JavaScriptClientTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
-    private static readonly string Folder = Path.Combine(PublishedPrograms.Repository, "tests", "js-clients");
+    private static readonly string Folder = Path.Combine(PublishedPrograms.Repository, "tests", "support", "js-clients");
 
     [Fact]
     public async Task The_nftstorage_client_works_unchanged()

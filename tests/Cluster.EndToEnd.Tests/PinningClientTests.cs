@@ -16,7 +16,7 @@ public sealed class PinningClientTests(ITestOutputHelper output) : IAsyncLifetim
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
 
-    private static readonly string Folder = Path.Combine(PublishedPrograms.Repository, "tests", "pinning-clients");
+    private static readonly string Folder = Path.Combine(PublishedPrograms.Repository, "tests", "support", "pinning-clients");
 
     private IpfsDaemon? _ipfs;
     private PeerProcess? _peer;

@@ -4,11 +4,11 @@ using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
 
-/// <summary>Peers started on the stored data of released versions (<c>tests/released</c>, and <c>shared/released</c> beside the clone).</summary>
+/// <summary>Peers started on the stored data of released versions (<c>tests/data/released</c>, and <c>shared/released</c> beside the clone).</summary>
 [Trait("Category", "EndToEnd")]
 public sealed class ReleasedDataTests
 {
-    private static readonly Dictionary<string, string> Released = new[] { "../shared/released", "tests/released" }
+    private static readonly Dictionary<string, string> Released = new[] { "../shared/released", "tests/data/released" }
         .Select(static path => Path.GetFullPath(path, RepositoryPaths.Root)).Where(Directory.Exists).SelectMany(Directory.GetDirectories)
         .DistinctBy(Path.GetFileName).ToDictionary(static folder => Path.GetFileName(folder));
 

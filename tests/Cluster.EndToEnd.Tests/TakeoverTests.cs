@@ -4,7 +4,7 @@ using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
 
-/// <summary>A peer started on the folder of a v1.1.6 peer (<c>tests/golden/files/folders</c>).</summary>
+/// <summary>A peer started on the folder of a v1.1.6 peer (<c>tests/data/golden/files/folders</c>).</summary>
 [Trait("Category", "EndToEnd")]
 public sealed class TakeoverTests
 {

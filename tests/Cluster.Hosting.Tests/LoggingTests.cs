@@ -121,7 +121,7 @@ public sealed class LoggingTests
         using (var output = new LogOutput([stream], format, [], TimeProvider.System))
         using (var provider = new FacilityLoggerProvider(LogLevels.Default, output))
             ServiceHostLog.Stopping(provider.CreateLogger("cluster"), "shutting down");
-        var source = File.ReadAllLines(Path.Combine(RepositoryPaths.Root, "libs/Cluster.Hosting/Server/ServiceHost.cs"));
+        var source = File.ReadAllLines(Path.Combine(RepositoryPaths.Root, "libs/product/Cluster.Hosting/Server/ServiceHost.cs"));
         var line = Array.FindIndex(source, static text => text.Contains("void Stopping(", StringComparison.Ordinal)) + 1;
         Assert.EndsWith(string.Format(CultureInfo.InvariantCulture, end, line), Encoding.UTF8.GetString(stream.ToArray()), StringComparison.Ordinal);
     }

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cluster.Migration.Tests;
 
-/// <summary>A configuration folder that v1.1.6 has written, unpacked from <c>tests/golden/files/folders</c>.</summary>
+/// <summary>A configuration folder that v1.1.6 has written, unpacked from <c>tests/data/golden/files/folders</c>.</summary>
 internal sealed class SampleFolder : IDisposable
 {
     public SampleFolder(string name, string? samples = null)

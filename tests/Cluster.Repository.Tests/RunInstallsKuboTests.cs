@@ -6,8 +6,8 @@ namespace Cluster.Repository.Tests;
 public sealed class RunInstallsKuboTests
 {
     private const string Script = """
-        mkdir -p bin publish tests/local-ipfs
-        cp "$0/run" . && cp "$0/publish/conda.sh" publish
+        mkdir -p bin scripts tests/support/local-ipfs
+        cp "$0/run" . && cp "$0/scripts/conda.sh" scripts
         for tool in dirname mkdir grep printenv setsid sleep cat; do ln -s "$(type -P $tool)" bin; done
         fake() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
         fake micromamba "echo conda; $1"

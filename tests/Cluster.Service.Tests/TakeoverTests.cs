@@ -3,7 +3,7 @@ using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Service.Tests;
 
-/// <summary>The program on configuration folders of v1.1.6 (<c>tests/golden/files/folders</c>).</summary>
+/// <summary>The program on configuration folders of v1.1.6 (<c>tests/data/golden/files/folders</c>).</summary>
 public sealed class TakeoverTests : IDisposable
 {
     private readonly string _folder = ServiceProcessFixture.NewFolder();

@@ -20,7 +20,9 @@ public sealed class ExampleTests(KeyedClusterFixture peers)
 
     [KuboFact]
     public Task The_csharp_client_adds_finds_reads_and_watches() =>
-        RunAsync("csharp", $"dotnet '{AppContext.BaseDirectory.Replace("Cluster.EndToEnd.Tests", "Cluster.Example")}Cluster.Example.dll'");
+        RunAsync(
+            "csharp",
+            $"dotnet '{AppContext.BaseDirectory.Replace("Cluster.EndToEnd.Tests", "support/Cluster.Example")}Cluster.Example.dll'");
 
     [ProgramFact("ipfs", "grpcurl", "curl", "jq")]
     public async Task The_grpcurl_and_curl_commands_of_the_examples_work()

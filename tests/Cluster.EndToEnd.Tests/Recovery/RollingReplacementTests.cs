@@ -8,7 +8,7 @@ namespace Cluster.EndToEnd.Tests.Recovery;
 [Trait("Category", "EndToEnd")]
 public sealed class RollingReplacementTests
 {
-    private static readonly string Samples = Path.Combine(RepositoryPaths.Root, "tests", "golden", "files", "folders");
+    private static readonly string Samples = Path.Combine(RepositoryPaths.Root, "tests", "data", "golden", "files", "folders");
 
     [KuboFact]
     public async Task An_unpin_reaches_the_Kubo_of_a_v1_1_6_peer_that_is_being_replaced()

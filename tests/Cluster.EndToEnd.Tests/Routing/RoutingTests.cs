@@ -107,7 +107,7 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
     [KuboFact, Trait("Category", "Long")]
     public async Task The_npm_package_ipns_validates_the_record_and_verified_fetch_reads_the_site()
     {
-        var folder = Path.Combine(PublishedPrograms.Repository, "tests", "routing-clients");
+        var folder = Path.Combine(PublishedPrograms.Repository, "tests", "support", "routing-clients");
         var node = Path.Combine(PublishedPrograms.Repository, ".programs", "node22", "bin", "node");
         await NpmInstaller.EnsureAsync(folder);
 

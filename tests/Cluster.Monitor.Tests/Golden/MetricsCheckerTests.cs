@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Cluster.Monitor.Tests.Golden;
 
-/// <summary>The metric store and failure detector against v1.1.6 (tests/golden/bytes/README.md, metrics-checker.json).</summary>
+/// <summary>The metric store and failure detector against v1.1.6 (tests/data/golden/bytes/README.md, metrics-checker.json).</summary>
 [Trait("Category", "Golden")]
 public sealed class MetricsCheckerTests
 {
@@ -99,7 +99,7 @@ public sealed class MetricsCheckerTests
 
         private string Line(Metric metric) => $"{metric.Name} peer{_numbers[metric.Peer]} {metric.Value}";
 
-        // Key i has the seed of 32 bytes i (tests/golden/bytes/README.md, "Fixed identities").
+        // Key i has the seed of 32 bytes i (tests/data/golden/bytes/README.md, "Fixed identities").
         private PeerId Peer(JsonElement number)
         {
             var seed = new byte[32];

@@ -17,7 +17,7 @@ public sealed class ReleasedStoreTests : IDisposable
     [Theory, InlineData("a6ab9a9"), InlineData("4c2b66a-crdt")]
     public async Task A_released_store_is_migrated_whole_after_a_kill_in_the_middle(string version)
     {
-        var archive = Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "tests", "released", version), "peer.tar.*")[0];
+        var archive = Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "tests", "data", "released", version), "peer.tar.*")[0];
         using (var tar = Process.Start("tar", ["-xf", archive, "-C", _folder.FullName]))
             await tar.WaitForExitAsync();
         var path = Path.Combine(Assert.Single(_folder.GetDirectories()).FullName, PinStore.FolderName);

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace Ipld.Tests.Import;
 
-/// <summary>The content that a golden vector names (tests/golden/kubo/README.md, UnixFS vectors), made while it is read.</summary>
+/// <summary>The content that a golden vector names (tests/data/golden/kubo/README.md, UnixFS vectors), made while it is read.</summary>
 internal sealed class GeneratedContent : Stream
 {
     private readonly long _size;

@@ -3,12 +3,12 @@ using System.Text.Json.Nodes;
 namespace Cluster.Testing;
 
 /// <summary>
-/// The recordings of v1.1.6. They come from the directory in <c>GOLDEN</c> where it has them, and else from <c>tests/golden</c>.
+/// The recordings of v1.1.6. They come from the directory in <c>GOLDEN</c> where it has them, and else from <c>tests/data/golden</c>.
 /// A recording that both lack is an error, so that no test passes for lack of cases.
 /// </summary>
 public static class GoldenFiles
 {
-    private static readonly string Committed = Path.Combine(RepositoryPaths.Root, "tests", "golden");
+    private static readonly string Committed = Path.Combine(RepositoryPaths.Root, "tests", "data", "golden");
     private static readonly string Preferred = RepositoryPaths.FromVariable("GOLDEN") ?? Committed;
 
     /// <summary>Whether <c>GOLDEN</c> names other recordings, which need not have cases of every kind.</summary>
@@ -18,7 +18,7 @@ public static class GoldenFiles
     public static string GetPath(params string[] parts) =>
         GetCandidates(Path.Combine(parts)).FirstOrDefault() ?? throw Missing(Path.Combine(parts));
 
-    /// <summary>Returns a path in <c>tests/golden</c>, for tests that rely on the content of one particular recording.</summary>
+    /// <summary>Returns a path in <c>tests/data/golden</c>, for tests that rely on the content of one particular recording.</summary>
     public static string GetCommittedPath(params string[] parts) => Path.Combine([Committed, .. parts]);
 
     /// <summary>Returns the paths of the files of a directory, sorted; at least one.</summary>

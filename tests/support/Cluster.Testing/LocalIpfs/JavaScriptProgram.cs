@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Cluster.Testing.LocalIpfs;
 
-/// <summary>JS-IPFS (<c>tests/local-ipfs</c>).</summary>
+/// <summary>JS-IPFS (<c>tests/support/local-ipfs</c>).</summary>
 internal sealed class JavaScriptProgram(string repository, IpfsDaemonOptions options) : IIpfsProgram
 {
     /// <inheritdoc/>

@@ -10,7 +10,7 @@ public static class NpmInstaller
     private static readonly ConcurrentDictionary<string, Task> Installations = new();
 
     /// <summary>The folder of the IPFS daemon in JavaScript.</summary>
-    public static string Folder { get; } = Path.Combine(RepositoryPaths.Root, "tests", "local-ipfs");
+    public static string Folder { get; } = Path.Combine(RepositoryPaths.Root, "tests", "support", "local-ipfs");
 
     /// <summary>Installs the packages of <see cref="Folder"/>.</summary>
     public static Task EnsureAsync(CancellationToken cancellationToken = default) => EnsureAsync(Folder, cancellationToken);

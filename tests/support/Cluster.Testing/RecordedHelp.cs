@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Cluster.Testing;
 
 /// <summary>
-/// The part of recorded help that binds this program: usage errors, commands and flags. The transcripts in <c>tests/golden</c> hold
+/// The part of recorded help that binds this program: usage errors, commands and flags. The transcripts in <c>tests/data/golden</c> hold
 /// no more than that; those in <c>GOLDEN</c> may have the whole text.
 /// </summary>
 public static partial class RecordedHelp
