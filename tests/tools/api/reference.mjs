@@ -3,6 +3,9 @@ const escapeText = (text) => text.replace(/[|<*[\\]/g, '\\$&');
 const link = (name) => `[${name}](#${name.toLowerCase().replaceAll('.', '')})`;
 const table = (head, rows) => rows.length > 0 && [head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 
+// A comment that only names the method, as in "The request of GetCaller.", tells the reader of that method nothing.
+const formatRequestComment = ({ comment }) => comment && !/^The request of \w+\.$/.test(comment) && `**Request:** ${escapeText(comment)}`;
+
 const INTRODUCTION = `# API reference
 
 The package \`ipfscluster.api.v1\`, as gRPC and JSON. \`tests/tools/api-reference\` generates this page from the protos.
@@ -19,7 +22,8 @@ export function formatReference({ services, types }) {
     `### ${method.name}`,
     `\`${method.verb.toUpperCase()} ${method.path}\` ${method.clientStreaming ? 'takes a stream of requests and ' : ''}returns ` +
       `${method.serverStreaming ? 'a stream of ' : ''}${typeLink(method.output)}. Roles: ${method.roles}.`,
-    escapeText(`${method.comment} ${types.get(method.input).comment}`.trim()),
+    escapeText(method.comment),
+    formatRequestComment(types.get(method.input)),
     table(['Request', 'Type', 'Meaning'], types.get(method.input).fields.map(fieldRow)),
   ];
   const formatType = ([name, { comment, fields, values }]) => [
