@@ -8,6 +8,8 @@ namespace Cluster.EndToEnd.Tests;
 [Trait("Category", "EndToEnd")]
 public sealed class ReleasedDataTests
 {
+    private const int RecordedContentPort = 19401;
+
     private static readonly Dictionary<string, string> Released = new[] { "../shared/released", "tests/data/released" }
         .Select(static path => Path.GetFullPath(path, RepositoryPaths.Root)).Where(Directory.Exists).SelectMany(Directory.GetDirectories)
         .DistinctBy(Path.GetFileName).ToDictionary(static folder => Path.GetFileName(folder));
@@ -29,10 +31,13 @@ public sealed class ReleasedDataTests
             var keys = await ReadIfRecordedAsync(folder, "credentials.json");
             if (keys is not null)
                 peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", (string?)keys["admin"]);
+            if (HasSites(folder))
+                peer.Variables["CLUSTER_CONTENT_LISTENMULTIADDRESS"] = $"/ip4/127.0.0.1/tcp/{ContentPort(peer)}";
             await peer.StartDaemonAsync();
             Assert.Equal(await ExpectedAsync("allocations.jsonl"), await AnswerAsync(peer, "allocations"));
             await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
             await AssertAccessAsync(peer, folder, keys);
+            await AssertSitesAsync(peer, folder);
             Assert.Equal((await ExpectedAsync("pins.jsonl")).Select(WithoutStatus), (await AnswerAsync(peer, "pins")).Select(WithoutStatus));
             Assert.Equal(0, await peer.StopDaemonAsync());
 
@@ -40,6 +45,7 @@ public sealed class ReleasedDataTests
             Assert.Equal(await ExpectedAsync("allocations.jsonl"), await AnswerAsync(peer, "allocations"));
             await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
             await AssertAccessAsync(peer, folder, keys);
+            await AssertSitesAsync(peer, folder);
         }
         unpacked.Delete(recursive: true);
 
@@ -83,6 +89,24 @@ public sealed class ReleasedDataTests
             return response.StatusCode;
         }
     }
+
+    /// <summary>Compares the sites with their IPNS names, the versions of one, and the denials, if the release recorded them.</summary>
+    private static async Task AssertSitesAsync(PeerProcess peer, string folder)
+    {
+        if (!HasSites(folder))
+            return;
+        foreach (var (file, route) in new[] { ("sites", "sites"), ("versions", "sites/docs/versions"), ("denials", "denials") })
+        {
+            var recorded = (await File.ReadAllTextAsync(Path.Combine(folder, $"{file}.json")))
+                .Replace($"localhost:{RecordedContentPort}/", $"localhost:{ContentPort(peer)}/", StringComparison.Ordinal);
+            var listed = await peer.Http.GetStringAsync(new Uri($"api/v1/{route}", UriKind.Relative));
+            Assert.Empty(FindDifferences(JsonNode.Parse(recorded), JsonNode.Parse(listed)));
+        }
+    }
+
+    private static bool HasSites(string folder) => File.Exists(Path.Combine(folder, "sites.json"));
+
+    private static int ContentPort(PeerProcess peer) => peer.RestPort + 5;
 
     /// <summary>Returns the recorded values that have changed. Later versions may add fields, and a webhook's deliveries go on.</summary>
     private static IEnumerable<string> FindDifferences(JsonNode? recorded, JsonNode? actual) => (recorded, actual) switch
