@@ -49,9 +49,9 @@ internal sealed partial class ServiceProcessFixture : IAsyncDisposable
         string folder, string[] arguments, Dictionary<string, string>? environment = null, bool ignoringInterrupts = false, string? program = null)
     {
         program ??= Program;
-        var start = ignoringInterrupts
-            ? new ProcessStartInfo("sh", ["-c", "trap '' INT; exec \"$0\" \"$@\"", program, "--config", folder, .. arguments])
-            : new ProcessStartInfo(program, ["--config", folder, .. arguments]);
+        // A child inherits ignored signals, and nohup ignores SIGHUP for the whole test run.
+        string[] signals = ignoringInterrupts ? ["--default-signal=HUP", "--ignore-signal=INT"] : ["--default-signal=HUP,INT"];
+        var start = new ProcessStartInfo("env", [.. signals, program, "--config", folder, .. arguments]);
         start.WorkingDirectory = folder;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
