@@ -78,10 +78,4 @@ internal sealed class TestPeer : IAsyncDisposable
             await application.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
     }
-
-    /// <summary>A clock whose timeouts never expire, for services that start slowly on a busy machine.</summary>
-    private sealed class NoTimeoutTimeProvider : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
-    }
 }

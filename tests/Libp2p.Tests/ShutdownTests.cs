@@ -136,7 +136,8 @@ public sealed class ShutdownTests
     [Fact]
     public async Task A_dial_that_was_given_up_waits_quietly_for_a_transport_that_does_not_give_up()
     {
-        var time = new CountingTimeProvider();
+        var inner = new VirtualTime();
+        var time = new CountingTimeProvider(inner);
         var transport = new UncancellableTransport();
         await using var host = new Libp2pHost(new HostOptions
         {
@@ -145,36 +146,13 @@ public sealed class ShutdownTests
         // The second address is due half a second later.
         var dial = host.DialAsync(PrivateKey.GenerateEd25519().PeerId, [Multiaddr.Parse("/ip4/1.2.3.4/tcp/1"), Multiaddr.Parse("/ip4/5.6.7.8/tcp/1")], TestHosts.Deadline());
         await transport.Begun.WaitAsync(TestHosts.Deadline());
-        time.Pass(TimeSpan.FromMilliseconds(100));
+        inner.Advance(TimeSpan.FromMilliseconds(100));
         await transport.GivenUp.WaitAsync(TestHosts.Deadline());
-        int before = time.Asked;
+        int before = time.Reads;
         await Task.Delay(200);
-        Assert.InRange(time.Asked - before, 0, 100);
+        Assert.InRange(time.Reads - before, 0, 100);
         transport.Release();
         Assert.Equal(DialFailure.TimedOut, (await Assert.ThrowsAsync<DialException>(() => dial)).Failure);
-    }
-
-    /// <summary>A manual clock that counts its calls.</summary>
-    private sealed class CountingTimeProvider : TimeProvider
-    {
-        private readonly VirtualTime _time = new();
-        private int _asked;
-
-        public int Asked => Volatile.Read(ref _asked);
-
-        public void Pass(TimeSpan span) => _time.Advance(span);
-
-        public override long TimestampFrequency => _time.TimestampFrequency;
-
-        public override long GetTimestamp()
-        {
-            Interlocked.Increment(ref _asked);
-            return _time.GetTimestamp();
-        }
-
-        public override DateTimeOffset GetUtcNow() => _time.GetUtcNow();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => _time.CreateTimer(callback, state, dueTime, period);
     }
 
     /// <summary>A transport that ignores cancellation.</summary>

@@ -18,7 +18,7 @@ public sealed class PeerClockTests
     public async Task A_peer_whose_clock_is_wrong_sees_the_others_and_is_seen()
     {
         await using var right = await PeeringTestPeer.StartAsync();
-        var shifted = new ShiftedClock(TimeSpan.FromMinutes(20));
+        var shifted = new ShiftedTimeProvider(TimeProvider.System) { Shift = TimeSpan.FromMinutes(20) };
         await using var wrong = await PeeringTestPeer.StartAsync(clock: shifted);
         right.Peering.Metrics.Publish([Ping(right.Id, GoTime.Now(TimeProvider.System), PingLife)]);
         wrong.Peering.Metrics.Publish([Ping(wrong.Id, GoTime.Now(shifted), PingLife)]);
@@ -41,7 +41,7 @@ public sealed class PeerClockTests
     public async Task Only_a_trusted_peer_publishes_for_others_and_has_a_vote_on_the_time(bool isTrusted)
     {
         await using var peer = await PeeringTestPeer.StartAsync(prepare: p => p.Replica.TrustAll = isTrusted);
-        var late = new ShiftedClock(TimeSpan.FromMinutes(-20));
+        var late = new ShiftedTimeProvider(TimeProvider.System) { Shift = TimeSpan.FromMinutes(-20) };
         await using var other = await PeeringTestPeer.StartAsync(clock: late);
         var ping = Ping(other.Id, GoTime.Now(late), TimeSpan.FromMinutes(2));
         other.Peering.Metrics.Publish([ping]);
@@ -116,9 +116,4 @@ public sealed class PeerClockTests
 
     private static Metric Ping(PeerId peer, GoTime sent, TimeSpan life) =>
         new() { Name = "ping", Peer = peer, Valid = true, Expire = sent.Add(GoDuration.FromTimeSpan(life)).UnixNanoseconds };
-
-    private sealed class ShiftedClock(TimeSpan shift) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + shift;
-    }
 }

@@ -59,7 +59,8 @@ public sealed class PubsubGoldenTests
     {
         var frames = Golden["streams"]!.AsArray().Single(s => Text(s!, "sender") == "Go peer")!["frames"]!.AsArray();
         // Before the recorded metrics expire.
-        var clock = new OffsetTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1795236369 - 600));
+        var start = DateTimeOffset.FromUnixTimeSeconds(1795236369 - 600);
+        var clock = new ShiftedTimeProvider(TimeProvider.System) { Shift = start - DateTimeOffset.UtcNow };
         await using var peer = await PeeringTestPeer.StartAsync(clock: clock);
         await using var original = new Libp2pHost(new HostOptions { Key = AuthorKey, Secret = NetworkSecret.FromBytes(PeeringTestPeer.Secret) });
         original.Handle("/meshsub/1.3.0", static (_, token) => Task.Delay(Timeout.Infinite, token));
@@ -111,12 +112,4 @@ public sealed class PubsubGoldenTests
     private static byte[] Hex(JsonNode node, string key) => Convert.FromHexString(Text(node, key));
 
     private static JsonNode Read() => JsonNode.Parse(File.ReadAllText(GoldenFiles.GetCommittedPath("bytes", "pubsub.json")))!;
-
-    /// <summary>Runs on from a given moment.</summary>
-    private sealed class OffsetTimeProvider(DateTimeOffset start) : TimeProvider
-    {
-        private readonly TimeSpan _shift = start - DateTimeOffset.UtcNow;
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + _shift;
-    }
 }

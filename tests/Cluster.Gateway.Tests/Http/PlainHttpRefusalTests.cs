@@ -47,7 +47,9 @@ public sealed class PlainHttpRefusalTests
     [Fact]
     public async Task A_silent_client_of_a_TLS_port_is_cut_after_the_time_of_a_handshake()
     {
-        await using TestApiServer server = await TestApiServer.StartAsync(new HurriedTime(), o => o with { Certificates = [SelfSigned()] }, null);
+        // The time of a handshake passes at once.
+        var hurried = new RetimedTimeProvider(static due => due == TimeSpan.FromSeconds(10) ? TimeSpan.FromMilliseconds(1) : due);
+        await using TestApiServer server = await TestApiServer.StartAsync(hurried, o => o with { Certificates = [SelfSigned()] }, null);
         using var client = new RawHttp(server.Endpoint);
         Assert.True(client.IsClosed());
     }
@@ -83,12 +85,5 @@ public sealed class PlainHttpRefusalTests
 
         public override void Write(IBufferWriter<byte> output, int status, string message) =>
             output.Write(Encoding.UTF8.GetBytes($"{{\"reason\":\"{status} {message}\"}}"));
-    }
-
-    /// <summary>The time of a handshake passes at once.</summary>
-    private sealed class HurriedTime : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime == TimeSpan.FromSeconds(10) ? TimeSpan.FromMilliseconds(1) : dueTime, period);
     }
 }

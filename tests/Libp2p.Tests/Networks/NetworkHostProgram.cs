@@ -38,7 +38,8 @@ internal static class NetworkHostProgram
             Listen = [Multiaddr.Parse(Value("listen") ?? "/ip4/0.0.0.0/tcp/9096")],
             Secret = TestHosts.Secret,
             DialTimeout = TimeSpan.FromSeconds(10),
-            Time = options.Contains("patient") ? new PatientTimeProvider() : TimeProvider.System,
+            // Longer timers keep a busy machine within the product's limits.
+            Time = options.Contains("patient") ? new RetimedTimeProvider(static due => due * 10) : TimeProvider.System,
             Relay = true,
             PortMapping = options.Contains("map"),
         }, Log);

@@ -208,10 +208,10 @@ public sealed class BoundedHistoryTests
     [Fact]
     public void A_jump_of_the_wall_clock_is_detected_once()
     {
-        var timeProvider = new JumpingTimeProvider();
+        var timeProvider = new ShiftedTimeProvider(new FakeTimeProvider());
         var detector = new ClockJumpDetector(timeProvider);
         Assert.False(detector.HasJumped());
-        timeProvider.Now += TimeSpan.FromHours(1);
+        timeProvider.Shift = TimeSpan.FromHours(1);
         Assert.True(detector.HasJumped());
         Assert.False(detector.HasJumped());
     }
@@ -251,14 +251,5 @@ public sealed class BoundedHistoryTests
             StateMerge.Stage(set, pages++, page);
         MerkleCrdt.Open(set).BeginStateMerge(set, pages, new CrdtOutput());
         transaction.Commit(Durability.Synced);
-    }
-
-    private sealed class JumpingTimeProvider : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => Now;
-
-        public override long GetTimestamp() => 0;
     }
 }

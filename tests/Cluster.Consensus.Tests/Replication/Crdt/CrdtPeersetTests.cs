@@ -7,7 +7,7 @@ namespace Cluster.Consensus.Tests.CrdtReplication;
 public sealed class CrdtPeersetTests
 {
     private readonly FakeTimeProvider _clock = new();
-    private readonly SteppedClock _stepped;
+    private readonly ShiftedTimeProvider _stepped;
     private readonly MetricCache _metrics;
     private readonly CrdtPeerset _peerset;
 
@@ -33,7 +33,7 @@ public sealed class CrdtPeersetTests
     public void A_dead_peer_leaves_on_time_although_the_clock_is_set_back()
     {
         Ping(1);
-        _stepped.Error = TimeSpan.FromHours(-3);
+        _stepped.Shift = TimeSpan.FromHours(-3);
         _clock.Advance(TimeSpan.FromSeconds(15));
         Ping(0);
         Assert.Equal(2, _peerset.Get().Count);
@@ -45,17 +45,5 @@ public sealed class CrdtPeersetTests
     {
         var expire = GoTime.FromDateTimeOffset(_stepped.GetUtcNow().AddSeconds(30)).UnixNanoseconds;
         _metrics.Update([new Metric { Name = "ping", Value = "{}", Peer = TestPeer.Id(peer), Valid = true, Expire = expire }], []);
-    }
-
-    /// <summary>A clock whose time of day can be set without moving its timestamps.</summary>
-    private sealed class SteppedClock(TimeProvider inner) : TimeProvider
-    {
-        public TimeSpan Error { get; set; }
-
-        public override long TimestampFrequency => inner.TimestampFrequency;
-
-        public override long GetTimestamp() => inner.GetTimestamp();
-
-        public override DateTimeOffset GetUtcNow() => inner.GetUtcNow() + Error;
     }
 }

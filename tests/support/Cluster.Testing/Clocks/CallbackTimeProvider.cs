@@ -1,7 +1,7 @@
-namespace Libp2p.Tests;
+namespace Cluster.Testing;
 
 /// <summary>The system's clock, which runs a function at its n-th call, to provoke races.</summary>
-internal sealed class CallbackTimeProvider : TimeProvider
+public sealed class CallbackTimeProvider : TimeProvider
 {
     private Action? _act;
     private int _left;
