@@ -8,7 +8,7 @@ namespace Cluster.WebConsole.Tests;
 [Collection(nameof(BrowserFixture))]
 public sealed class LargePinsetTests(BrowserFixture browser, ITestOutputHelper output)
 {
-    private const string Daemon = "bench/full-daemon.mjs";
+    private const string Daemon = "bench/support/full-daemon.mjs";
 
     private readonly int _count = int.Parse(Environment.GetEnvironmentVariable("CONSOLE_PINS") ?? "1000000");
 

@@ -6,7 +6,7 @@ folder='' cluster=''
 # start_peers COUNT: in a new folder, unless the caller has prepared one
 start_peers() {
   folder=${folder:-$(mktemp -d)}
-  RUN_FOLDER=$folder bench/run "$1" 27100 27000 >"$folder/run.log" 2>&1 &
+  RUN_FOLDER=$folder bench/support/run "$1" 27100 27000 >"$folder/run.log" 2>&1 &
   cluster=$!
   until grep -qs '^Ctrl-C' "$folder/run.log"; do
     kill -0 "$cluster" || { cat "$folder/run.log" >&2; exit 1; }

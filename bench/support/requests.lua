@@ -1,5 +1,5 @@
 -- Requests for wrk: POST or GET /pins/<cid>, each with another CID that holds its data, so that pinning needs no network.
---   wrk ... -s bench/requests.lua URL -- METHOD SEED [COUNT]      after COUNT CIDs the first comes again
+--   wrk ... -s bench/support/requests.lua URL -- METHOD SEED [COUNT]      after COUNT CIDs the first comes again
 -- The METHOD "ASK" posts the CID to the Pinning Service API. KEY in the environment is sent as the bearer token.
 -- CIDS names a file with the CIDs to use instead.
 local bit = require("bit")

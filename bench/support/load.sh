@@ -4,7 +4,7 @@ command -v wrk >/dev/null || { echo "wrk is needed: apt-get install wrk" >&2; ex
 # requests URL CONNECTIONS METHOD SEED [COUNT]: five seconds of requests for pins or their statuses
 requests() {
   printf '%-5s%3d connections' "$3" "$2"
-  wrk -t1 -c"$2" -d5 -s bench/requests.lua "$1" -- "${@:3}" | grep 'failed$'
+  wrk -t1 -c"$2" -d5 -s bench/support/requests.lua "$1" -- "${@:3}" | grep 'failed$'
 }
 
 # Machines of one kind differ by more than two times in what a system call costs, so rates are compared with that of a server that does nothing else.
