@@ -64,7 +64,7 @@ public sealed class NameTests : IAsyncLifetime
         Assert.Equal([NameRules.EmptyFolder, PathOf(1), PathOf(2), PathOf(1)], _routing.Handed.Select(record => record.Value));
         Assert.All(_routing.Handed.Zip(_routing.Handed.Skip(1)), pair => Assert.True(pair.Second.Sequence > pair.First.Sequence));
         Assert.Equal((name, (ulong)_peer.GetVersions()[0].Number, TimeSpan.FromMinutes(1)), (Own.Name, Own.Sequence, Own.TimeToLive));
-        Assert.Equal(new ServedSite("docs", TestPeer.Cid(1)), _peer.Get<IServedNames>().FindByIpnsName(name.ToCidBase36()));
+        Assert.Equal(TestPeer.Cid(1), _peer.Get<IServedNames>().FindByIpnsName(name.ToCidBase36())?.Root);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class SiteTests : IAsyncLifetime
     public async Task Readers_get_the_old_version_until_the_new_one_has_its_copies()
     {
         await _peer.AddSiteAsync(host: "docs.example.org");
-        Assert.Equal(new ServedSite("docs", null), _peer.Get<IServedNames>().FindByHost("docs.example.org"));
+        Assert.Equal(new ServedSite("docs", null) { HasWebStyle = true }, _peer.Get<IServedNames>().FindByHost("docs.example.org"));
         await _peer.PublishLiveAsync(1);
         await _peer.PublishAsync(2);
         _peer.Copies.States[_peer.State.Find(TestPeer.Cid(2))!.Allocations![1]] = CopyState.Waiting;

@@ -44,6 +44,9 @@ internal sealed class ContentLocator(
                 : Judge(pin),
             Root = (pin?.Cid ?? root).ToByteString(),
             HasDenials = denials is { IsEmpty: false },
+            Site = site?.Name ?? string.Empty,
+            WebStyle = site is { HasWebStyle: true },
+            VersionHost = site is { IsVersionHost: true },
         };
         if (Judge(pin) == ServingVerdict.Pinned)
             location.Holders.Add(await ChooseHoldersAsync(pin, cancellationToken));

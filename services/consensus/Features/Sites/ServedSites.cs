@@ -14,11 +14,16 @@ internal sealed class ServedSites(PinStore state, ISiteNames names) : IServedNam
 
     public ServedSite? FindByHost(string host) => Describe(Catalog.FindByHost(host));
 
-    public ServedSite? FindByName(string name) => Describe(Catalog.FindByName(name));
+    public ServedSite? FindByName(string name) => Describe(Catalog.FindByName(name)) ?? FindVersion(name);
 
     public ServedSite? FindByIpnsName(string name) => Describe(Catalog.FindByHost(name) ?? names.FindSite(name));
 
     public bool IsDenied(Cid cid) => Catalog.FindDenial(cid) is not null;
 
-    private ServedSite? Describe(Site? site) => site is null ? null : new(site.Name, Catalog.GetServed(site.Id)?.Cid);
+    private ServedSite? Describe(Site? site) =>
+        site is null ? null : new(site.Name, Catalog.GetServed(site.Id)?.Cid) { HasWebStyle = site.HasWebStyle };
+
+    private ServedSite? FindVersion(string label) => VersionHost.Find(Catalog, label) is var (site, version)
+        ? new(site.Name, version.Cid) { HasWebStyle = site.HasWebStyle, IsVersionHost = true }
+        : null;
 }

@@ -21,6 +21,7 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
             ReplicationMax = site.Replication.Maximum,
             Ipns = site.HasIpns,
             Follow = site.Follow,
+            Style = site.HasWebStyle ? Api.SiteStyle.Web : Api.SiteStyle.Ipfs,
             CreateTime = site.Created.ToTimestamp(),
             Served = catalog.GetServed(site.Id) is { } served ? ToMessage(catalog, served) : null,
             Latest = versions is [var latest, ..] ? ToMessage(catalog, latest) : null,

@@ -38,6 +38,11 @@ internal static class SiteSettingsRule
             ReplicationMax = request.ReplicationMax,
             Ipns = request.Ipns,
             Follow = request.Follow,
+
+            // The content of a followed name was made for IPFS gateways.
+            Style = request.Style != Api.SiteStyle.Unspecified ? request.Style
+                : request.Follow.Length > 0 ? Api.SiteStyle.Ipfs
+                : Api.SiteStyle.Web,
         });
     }
 
@@ -56,6 +61,13 @@ internal static class SiteSettingsRule
                 change.HasReplicationMax ? change.ReplicationMax : site.Replication.Maximum),
             HasIpns = change.HasIpns ? change.Ipns : site.HasIpns,
             Follow = change.HasFollow ? ParseFollow(change.Follow) : site.Follow,
+            HasWebStyle = change.Style switch
+            {
+                Api.SiteStyle.Unspecified => site.HasWebStyle,
+                Api.SiteStyle.Ipfs => false,
+                Api.SiteStyle.Web => true,
+                _ => throw Invalid("the style of a site is web or ipfs"),
+            },
         };
     }
 

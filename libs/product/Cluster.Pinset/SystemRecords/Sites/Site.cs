@@ -29,6 +29,9 @@ public sealed record Site(Guid Id, string Name, DateTimeOffset Created)
     /// <summary>The name from which the site takes its versions, as <c>/ipns/NAME</c>; empty if there is none.</summary>
     public string Follow { get; init; } = string.Empty;
 
+    /// <summary>Whether it is served as static hosts serve sites. Otherwise it has the style <c>ipfs</c>, as all older sites do.</summary>
+    public bool HasWebStyle { get; init; }
+
     /// <summary>The CID of the site's record. It is the parent of the hidden requests of its versions.</summary>
     public Cid RecordCid => SiteRecordCodec.GetSiteCid(Id);
 }

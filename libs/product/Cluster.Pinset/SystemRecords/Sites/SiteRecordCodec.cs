@@ -12,6 +12,7 @@ public static class SiteRecordCodec
     private const byte SiteType = (byte)'s';
     private const byte VersionType = (byte)'v';
     private const byte DenialType = (byte)'d';
+    private const string WebStyle = "web";
 
     internal const int KeyLength = 16;
 
@@ -22,13 +23,16 @@ public static class SiteRecordCodec
         site.RecordCid,
         site.Name,
         site.Created,
-        ("hosts", string.Join(' ', site.Hosts)),
-        ("owner", site.Owner),
-        ("keep", site.Keep),
-        ("min", site.Replication.Minimum),
-        ("max", site.Replication.Maximum),
-        ("ipns", site.HasIpns ? 1 : 0),
-        ("follow", site.Follow));
+        [
+            ("hosts", string.Join(' ', site.Hosts)),
+            ("owner", site.Owner),
+            ("keep", site.Keep),
+            ("min", site.Replication.Minimum),
+            ("max", site.Replication.Maximum),
+            ("ipns", site.HasIpns ? 1 : 0),
+            ("follow", site.Follow),
+            .. OmitEmpty(("style", site.HasWebStyle ? WebStyle : "")),
+        ]);
 
     public static Pin ToPin(this SiteVersion version) => CreateSince(
         version.RecordCid,
@@ -61,6 +65,7 @@ public static class SiteRecordCodec
                 Replication = new((int)minimum, (int)maximum),
                 HasIpns = ReadText(pin, "ipns") == "1",
                 Follow = ReadText(pin, "follow"),
+                HasWebStyle = ReadText(pin, "style") == WebStyle,
             }
             : null;
 
@@ -106,6 +111,10 @@ public static class SiteRecordCodec
     }
 
     internal static Cid GetDenialCid(Cid denied) => GetCid(DenialType, SHA256.HashData(denied.Multihash.Bytes).AsSpan(0, KeyLength));
+
+    /// <summary>Leaves out the fields that have no value, so that a record which uses nothing new has the bytes that it always had.</summary>
+    private static IEnumerable<(string Key, IConvertible Value)> OmitEmpty(params (string Key, string Value)[] fields) =>
+        fields.Where(static field => field.Value.Length > 0).Select(static field => (field.Key, (IConvertible)field.Value));
 
     private static Cid GetCid(byte type, ReadOnlySpan<byte> key) => Cid.FromBytes([.. CidPrefix, type, .. key]);
 
