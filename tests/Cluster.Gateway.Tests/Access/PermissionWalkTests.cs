@@ -62,7 +62,7 @@ public sealed class PermissionWalkTests
     };
 
     /// <summary>Runs the registration of the public API without the process around it.</summary>
-    private static ServiceProvider CreateServices(FakePeer peer, KeyRing keys)
+    internal static ServiceProvider CreateServices(FakePeer peer, KeyRing keys)
     {
         var context = Create<ServiceContext>(ConfigurationLoader.Defaults(new() { Folder = "/" }), NullLoggerFactory.Instance);
         var services = new ServiceCollection().AddLogging().AddSingleton<IHostApplicationLifetime, ApplicationLifetime>()

@@ -48,6 +48,9 @@ internal sealed class FakePeer : IAsyncDisposable
     /// <summary>The gRPC calls that have arrived, such as "Cluster/Id", with their callers.</summary>
     public ConcurrentQueue<(string Method, string? User)> Callers { get; } = new();
 
+    /// <summary>The header <c>grpc-timeout</c> of the latest call of each method, by its path.</summary>
+    public ConcurrentDictionary<string, string> Timeouts { get; } = new();
+
     public IPEndPoint Endpoint => face.Endpoint;
 
     /// <summary>The clients of the services, for other APIs in front of them.</summary>
@@ -95,6 +98,7 @@ internal sealed class FakePeer : IAsyncDisposable
         {
             Metadata headers = [.. http.Request.Headers["caller-bin"].Select(value => new Metadata.Entry("caller-bin", Convert.FromBase64String(value!)))];
             Callers.Enqueue((http.Request.Path.Value!.Split('.')[^1], CallerHeader.Read(headers)?.User));
+            Timeouts[http.Request.Path.Value!] = http.Request.Headers["grpc-timeout"].ToString();
             return next(http);
         });
         services.UseRouting();
