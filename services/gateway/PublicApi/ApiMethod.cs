@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Gateway.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -15,6 +16,5 @@ internal sealed record ApiMethod(MethodDescriptor Descriptor, Permission Permiss
     public string Path { get; } = $"/{Descriptor.Service.FullName}/{Descriptor.Name}";
 
     /// <summary>Whether the fields of its request narrow down a set of items.</summary>
-    public bool HasFilters { get; } = Descriptor.Name == "RestorePins"
-        || Array.Exists(["List", "Stream", "Watch"], verb => Descriptor.Name.StartsWith(verb, StringComparison.Ordinal));
+    public bool HasFilters { get; } = ApiMethodTable.Find(Descriptor.Service.FullName, Descriptor.Name) is { HasFilters: true };
 }

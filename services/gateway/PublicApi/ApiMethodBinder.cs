@@ -1,5 +1,7 @@
+using Cluster.Contracts;
 using Cluster.Gateway.Http;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 
@@ -49,12 +51,17 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             : throw ApiStatus.InvalidArgument("request", "this method takes exactly one message");
     }
 
+    private static ApiMethodFacts? FindFacts(MethodDescriptor method) => ApiMethodTable.Find(method.Service.FullName, method.Name);
+
+    private static Permission GetPermission(MethodDescriptor method) =>
+        Enum.TryParse<Permission>(FindFacts(method)?.Permission, out var permission)
+            ? permission
+            : throw new InvalidOperationException($"{method.FullName} has no valid permission in methods.json");
+
     private void Add(IMethod method, DuplexStreamingServerMethod<IMessage, IMessage> handler)
     {
-        if (!service.Permissions.TryGetValue(method.Name, out var permission))
-            throw new InvalidOperationException($"{method.FullName} names no permission");
         var descriptor = service.Descriptor.FindMethodByName(method.Name);
-        _methods.Add(new ApiMethod(descriptor, permission, async (requests, responses, context) =>
+        _methods.Add(new ApiMethod(descriptor, service.Permission ?? GetPermission(descriptor), async (requests, responses, context) =>
         {
             var (aborted, request) = (context.CancellationToken, context.GetRequest());
             // A stream may never end, and would delay the shutdown.

@@ -7,9 +7,11 @@ namespace Cluster.Gateway.PublicApi;
 /// <summary>A service of the public API.</summary>
 /// <param name="Descriptor">The contract, whose HTTP rules become the JSON routes.</param>
 /// <param name="Bind">Calls the generated <c>BindService</c> with the handlers.</param>
-/// <param name="Permissions">The permission of each method, by its name.</param>
-internal sealed record ApiService(ServiceDescriptor Descriptor, Action<ServiceBinderBase> Bind, Dictionary<string, Permission> Permissions)
+internal sealed record ApiService(ServiceDescriptor Descriptor, Action<ServiceBinderBase> Bind)
 {
+    /// <summary>The permission of all methods of a standard service, such as health, which has no lines in the table of methods.</summary>
+    public Permission? Permission { get; init; }
+
     /// <summary>Creates further HTTP routes, which may call the methods of all services.</summary>
     public Func<ApiMethod[], Route[]> CreateRoutes { get; init; } = _ => [];
 }

@@ -38,5 +38,5 @@ internal static class StandardServices
     }
 
     private static ApiService Create(ServiceDescriptor descriptor, Permission permission, Action<ServiceBinderBase> bind) =>
-        new(descriptor, bind, descriptor.Methods.ToDictionary(method => method.Name, _ => permission));
+        new(descriptor, bind) { Permission = permission };
 }

@@ -126,8 +126,7 @@ public sealed class BudgetTests
     [Fact]
     public async Task Messages_of_the_public_API_share_the_budget()
     {
-        var permissions = PinService.Descriptor.Methods.ToDictionary(method => method.Name, _ => Permission.ReadPins);
-        var service = new ApiService(PinService.Descriptor, binder => PinService.BindService(binder, new FakePins()), permissions);
+        var service = new ApiService(PinService.Descriptor, binder => PinService.BindService(binder, new FakePins()));
         await using var api = await PublicApiFixture.StartAsync([service], options => options with { Budgets = _budgets });
         var client = new PinService.PinServiceClient(api.Channel);
         var large = new GetPinRequest { Cid = new string('a', 2 << 20) };

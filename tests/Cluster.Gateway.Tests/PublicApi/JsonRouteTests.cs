@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Cluster.Contracts.Api.V1;
 using Cluster.Fuzzing;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi;
 using Cluster.RestClient;
 using Google.Protobuf;
@@ -123,12 +122,8 @@ public sealed class JsonRouteTests
         return request;
     }
 
-    private static Task<PublicApiFixture> StartAsync()
-    {
-        var permissions = ContentService.Descriptor.Methods.ToDictionary(method => method.Name, _ => Permission.ReadPins);
-        return PublicApiFixture.StartAsync(
-            [new(ContentService.Descriptor, binder => ContentService.BindService(binder, new FakeContent()), permissions)]);
-    }
+    private static Task<PublicApiFixture> StartAsync() =>
+        PublicApiFixture.StartAsync([new(ContentService.Descriptor, binder => ContentService.BindService(binder, new FakeContent()))]);
 
     private sealed class FakeContent : ContentService.ContentServiceBase
     {

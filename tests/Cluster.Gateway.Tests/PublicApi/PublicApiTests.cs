@@ -107,8 +107,7 @@ public sealed class PublicApiTests
 
     private static Task<PublicApiFixture> StartAsync(Func<ApiServerOptions, ApiServerOptions>? change = null)
     {
-        var permissions = PinService.Descriptor.Methods.ToDictionary(method => method.Name, _ => Permission.ReadPins);
-        var service = new ApiService(PinService.Descriptor, binder => PinService.BindService(binder, new FakePins()), permissions);
+        var service = new ApiService(PinService.Descriptor, binder => PinService.BindService(binder, new FakePins()));
         return PublicApiFixture.StartAsync([service], change);
     }
 

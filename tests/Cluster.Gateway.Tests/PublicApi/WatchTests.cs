@@ -89,11 +89,7 @@ public sealed class WatchTests : IAsyncLifetime, IDisposable
     {
         public RpcException? Error { get; set; }
 
-        public ApiService Service => new(EventService.Descriptor, binder => EventService.BindService(binder, this), new()
-        {
-            [nameof(WatchEvents)] = Permission.ReadOwnPins,
-            [nameof(ListEvents)] = Permission.ReadOwnPins,
-        });
+        public ApiService Service => new(EventService.Descriptor, binder => EventService.BindService(binder, this));
 
         public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context) =>
             Error is null ? Task.FromResult(new ListEventsResponse()) : throw Error;

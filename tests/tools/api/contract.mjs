@@ -1,8 +1,8 @@
 // Reads services, messages and enums of the public API with their comments, from the descriptors that buf prints.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 
 const PACKAGE = 'ipfscluster.api.v1';
-const HANDLERS = 'services/gateway/PublicApi';
+const TABLE = 'protos/ipfscluster/api/v1/methods.json';
 const ROLES = {
   Authenticated: 'all',
   ReadOwnPins: 'all',
@@ -19,7 +19,7 @@ const shortName = (name) => name.replace(`.${PACKAGE}.`, '').replace(/^\./, '');
 const typeOf = (field) => (field.typeName ? shortName(field.typeName) : field.type.replace('TYPE_', '').toLowerCase());
 
 export function readContract(image) {
-  const [services, types, roles] = [[], new Map(), readRoles()];
+  const [services, types, table] = [[], new Map(), JSON.parse(readFileSync(TABLE, 'utf8'))];
   for (const file of image.file.filter((each) => each.package === PACKAGE)) {
     const comments = new Map(file.sourceCodeInfo.location.map((at) => [String(at.path), at.leadingComments ?? '']));
     const comment = (...path) => (comments.get(String(path)) ?? '').trim().replace(/\s+/g, ' ');
@@ -37,7 +37,8 @@ export function readContract(image) {
     file.messageType?.forEach((type, i) => addMessage(type, '', [AT.message, i]));
     file.enumType?.forEach((type, i) => addEnum(type, '', [AT.enum, i]));
     file.service?.forEach((service, i) => {
-      const methods = service.method.map((method, j) => readMethod(method, comment(AT.service, i, AT.member, j), roles));
+      const rolesOf = (method) => ROLES[table[`${service.name}/${method.name}`]?.permission];
+      const methods = service.method.map((method, j) => readMethod(method, comment(AT.service, i, AT.member, j), rolesOf(method)));
       services.push({ name: service.name, file: file.name, comment: comment(AT.service, i), methods });
     });
   }
@@ -59,16 +60,10 @@ function readField(field, message, comment) {
 
 function readMethod(method, comment, roles) {
   const rule = method.options?.['[google.api.http]'];
-  if (!rule || !comment || !roles.get(method.name)) {
-    throw new Error(`${method.name} needs a comment, an HTTP rule, and in ${HANDLERS} one of the permissions ${Object.keys(ROLES)}`);
+  if (!rule || !comment || !roles) {
+    throw new Error(`${method.name} needs a comment, an HTTP rule, and in ${TABLE} one of the permissions ${Object.keys(ROLES)}`);
   }
   const verb = ['get', 'post', 'put', 'patch', 'delete'].find((each) => rule[each]);
   const [input, output] = [shortName(method.inputType), shortName(method.outputType)];
-  return { ...method, comment, input, output, rule, verb, path: rule[verb], roles: roles.get(method.name) };
-}
-
-function readRoles() {
-  const sources = readdirSync(HANDLERS, { recursive: true }).filter((name) => name.endsWith('.cs'));
-  const text = sources.map((name) => readFileSync(`${HANDLERS}/${name}`, 'utf8')).join('');
-  return new Map([...text.matchAll(/\[nameof\((\w+)\)\] = Permission\.(\w+)/g)].map(([, method, name]) => [method, ROLES[name]]));
+  return { ...method, comment, input, output, rule, verb, path: rule[verb], roles };
 }

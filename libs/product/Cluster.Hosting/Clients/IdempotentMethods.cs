@@ -1,14 +1,15 @@
+using Cluster.Contracts;
+
 namespace Cluster.Hosting.Clients;
 
 /// <summary>
 /// The methods that may be sent again when the connection to a service is lost before the response. Any other call may have taken effect
 /// by then, so it fails instead. The protos' option <c>idempotency_level</c> is not used, because adding it breaks released contracts
-/// and reading it would build the descriptors in every process.
+/// and reading it would build the descriptors in every process. Public methods are marked in the <see cref="ApiMethodTable"/>.
 /// </summary>
 public static class IdempotentMethods
 {
     private const string Internal = "ipfscluster.v1.";
-    private const string Public = "ipfscluster.api.v1.";
 
     /// <summary>Services that only read, or that bring something into a state that the request names.</summary>
     internal static readonly HashSet<string> Services =
@@ -20,7 +21,6 @@ public static class IdempotentMethods
         .. Qualify(Internal, "SetupService", "SigningService", "SizeService", "State", "Tracker"),
         .. Qualify(Internal, "IpnsService", "RoutingService"),
         .. Qualify(Internal, "ServingService", "TunnelService"),
-        .. Qualify(Public, "EventService"),
     ];
 
     /// <summary>Methods of the other services. A repeated removal may report that its target is gone, as in HTTP.</summary>
@@ -35,15 +35,12 @@ public static class IdempotentMethods
         .. Qualify(Internal + "PlacementService/", "StartOrder", "CancelOrder", "ListOrders", "MovePin", "SurveyMoves"),
         .. Qualify(Internal + "GraceService/", "EndGrace"),
         .. Qualify(Internal + "UndoService/", "ListRemoved"),
-        .. Qualify(Public + "UserService/", "GetCaller", "ListUsers", "UpdateUser", "ListKeys"),
-        .. Qualify(Public + "SiteService/", "ListSites", "GetSite", "ListSiteVersions", "GetSiteVersion"),
-        .. Qualify(Public + "DenialService/", "CreateDenial", "ListDenials"),
-        .. Qualify(Public + "WebhookService/", "ListWebhooks"),
     ];
 
     /// <summary>Returns whether a method, given as <c>/package.Service/Method</c>, may be repeated.</summary>
     public static bool Contains(string path) =>
-        path.Split('/') is [.., var service, var method] && (Services.Contains(service) || Methods.Contains($"{service}/{method}"));
+        path.Split('/') is [.., var service, var method]
+        && (ApiMethodTable.Find(service, method)?.IsRepeatable ?? (Services.Contains(service) || Methods.Contains($"{service}/{method}")));
 
     private static string[] Qualify(string prefix, params string[] names) => Array.ConvertAll(names, name => prefix + name);
 }

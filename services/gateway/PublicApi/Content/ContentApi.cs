@@ -2,7 +2,6 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Pins;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -17,14 +16,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
 {
     private readonly ContentReader _reader = new(peer);
 
-    public ApiService Service => new(ContentService.Descriptor, binder => ContentService.BindService(binder, this), new()
-    {
-        [nameof(Add)] = Permission.WritePins,
-        [nameof(ReadContent)] = Permission.ReadOwnPins,
-        [nameof(ListDirectory)] = Permission.ReadOwnPins,
-        [nameof(GetContentInfo)] = Permission.ReadOwnPins,
-        [nameof(CreateContentLink)] = Permission.ReadOwnPins,
-    });
+    public ApiService Service => new(ContentService.Descriptor, binder => ContentService.BindService(binder, this));
 
     public override async Task<AddResponse> Add(IAsyncStreamReader<AddRequest> requestStream, ServerCallContext context)
     {

@@ -1,6 +1,5 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 
@@ -23,11 +22,7 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
     private readonly Dictionary<string, int> _watches = [];
     private int _allWatches;
 
-    public ApiService Service => new(EventService.Descriptor, binder => EventService.BindService(binder, this), new()
-    {
-        [nameof(WatchEvents)] = Permission.ReadOwnPins,
-        [nameof(ListEvents)] = Permission.ReadOwnPins,
-    });
+    public ApiService Service => new(EventService.Descriptor, binder => EventService.BindService(binder, this));
 
     public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context) => peer.UnaryAsync(
         nameof(ListEvents), call => peer.Events.ListEventsAsync(request, call), ServiceClients.CallDeadline, context.CancellationToken);

@@ -1,6 +1,5 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi.Events;
@@ -8,12 +7,7 @@ namespace Cluster.Gateway.PublicApi.Events;
 /// <summary>Relays <c>WebhookService</c> to consensus. Listing is for administrators too: a URL may hold a token.</summary>
 internal sealed class WebhookApi(ServiceClients peer) : WebhookService.WebhookServiceBase
 {
-    public ApiService Service => new(WebhookService.Descriptor, binder => WebhookService.BindService(binder, this), new()
-    {
-        [nameof(CreateWebhook)] = Permission.Admin,
-        [nameof(ListWebhooks)] = Permission.Admin,
-        [nameof(DeleteWebhook)] = Permission.Admin,
-    });
+    public ApiService Service => new(WebhookService.Descriptor, binder => WebhookService.BindService(binder, this));
 
     public override Task<CreateWebhookResponse> CreateWebhook(CreateWebhookRequest request, ServerCallContext context) =>
         RelayAsync(options => peer.Webhooks.CreateWebhookAsync(request, options), context);

@@ -1,6 +1,5 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Operations;
 using Cluster.Model.Configuration;
 using Google.Protobuf.WellKnownTypes;
@@ -24,15 +23,7 @@ internal sealed class OverviewApi(
     /// <summary>One of <see cref="IpfsNetworks"/> if the peer runs its own IPFS daemon; otherwise null.</summary>
     public string? SupervisedNetwork { get; init; }
 
-    public ApiService Service => new(OverviewService.Descriptor, binder => OverviewService.BindService(binder, this), new()
-    {
-        [nameof(GetOverview)] = Permission.Authenticated,
-        [nameof(PlanPin)] = Permission.Authenticated,
-        [nameof(GetIpfsNetwork)] = Permission.Authenticated,
-        [nameof(ListFailures)] = Permission.ReadPins,
-        [nameof(FindProviders)] = Permission.ReadPins,
-        [nameof(GetSeries)] = Permission.ReadCluster,
-    });
+    public ApiService Service => new(OverviewService.Descriptor, binder => OverviewService.BindService(binder, this));
 
     private static V1.Role CallerRole => CurrentCaller.Value is { Role: not V1.Role.Unspecified and var role } ? role : V1.Role.Admin;
 

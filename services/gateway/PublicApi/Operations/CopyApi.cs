@@ -1,7 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Grpc.Core;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
@@ -11,16 +10,7 @@ namespace Cluster.Gateway.PublicApi.Operations;
 /// <summary>The handlers of <see cref="CopyService"/>.</summary>
 internal sealed class CopyApi(ServiceClients clients) : CopyService.CopyServiceBase
 {
-    public ApiService Service => new(CopyService.Descriptor, binder => CopyService.BindService(binder, this), new()
-    {
-        [nameof(CountCopies)] = Permission.ReadCluster,
-        [nameof(CheckStop)] = Permission.ReadCluster,
-        [nameof(ListCopies)] = Permission.ReadPins,
-        [nameof(StreamCopies)] = Permission.ReadPins,
-        [nameof(GetCopies)] = Permission.ReadPins,
-        [nameof(StartScrub)] = Permission.Admin,
-        [nameof(GetScrub)] = Permission.ReadCluster,
-    });
+    public ApiService Service => new(CopyService.Descriptor, binder => CopyService.BindService(binder, this));
 
     public override async Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context) =>
         CopyMapper.ToMessage(

@@ -1,6 +1,5 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
@@ -10,23 +9,7 @@ namespace Cluster.Gateway.PublicApi.Operations;
 /// <summary>The handlers of <see cref="JobService"/>.</summary>
 internal sealed class JobApi(ServiceClients clients) : JobService.JobServiceBase
 {
-    public ApiService Service => new(JobService.Descriptor, binder => JobService.BindService(binder, this), new()
-    {
-        [nameof(ListJobs)] = Permission.ReadCluster,
-        [nameof(GetDrain)] = Permission.ReadPins,
-        [nameof(GetRebalance)] = Permission.ReadPins,
-        [nameof(GetRepair)] = Permission.ReadPins,
-        [nameof(GetMove)] = Permission.ReadPins,
-        [nameof(StartDrain)] = Permission.Admin,
-        [nameof(CancelDrain)] = Permission.Admin,
-        [nameof(StartMaintenance)] = Permission.Admin,
-        [nameof(CancelMaintenance)] = Permission.Admin,
-        [nameof(StartRebalance)] = Permission.Admin,
-        [nameof(CancelRebalance)] = Permission.Admin,
-        [nameof(StartRepair)] = Permission.Admin,
-        [nameof(CancelRepair)] = Permission.Admin,
-        [nameof(StartMove)] = Permission.Admin,
-    });
+    public ApiService Service => new(JobService.Descriptor, binder => JobService.BindService(binder, this));
 
     public override async Task<ListJobsResponse> ListJobs(ListJobsRequest request, ServerCallContext context)
     {

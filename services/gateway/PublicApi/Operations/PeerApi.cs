@@ -1,7 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
@@ -13,13 +12,7 @@ internal sealed class PeerApi(ServiceClients clients, PeerDirectory directory) :
 {
     private static readonly TimeSpan DetailsTimeout = TimeSpan.FromSeconds(5);
 
-    public ApiService Service => new(PeerService.Descriptor, binder => PeerService.BindService(binder, this), new()
-    {
-        [nameof(ListPeers)] = Permission.ReadCluster,
-        [nameof(ListPeerNames)] = Permission.ReadCluster,
-        [nameof(GetPeer)] = Permission.ReadCluster,
-        [nameof(RemovePeer)] = Permission.Admin,
-    });
+    public ApiService Service => new(PeerService.Descriptor, binder => PeerService.BindService(binder, this));
 
     public override async Task<ListPeersResponse> ListPeers(ListPeersRequest request, ServerCallContext context) =>
         new() { Peers = { (await directory.ReadAsync(context.CancellationToken)).Peers } };

@@ -2,7 +2,6 @@ using System.Globalization;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Pins;
 using Grpc.Core;
 using Ipld;
@@ -18,15 +17,7 @@ internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.
     // Restores that run at the same time share a commit.
     private const int MaxConcurrentRestores = 64;
 
-    public ApiService Service => new(RemovedPinService.Descriptor, binder => RemovedPinService.BindService(binder, this), new()
-    {
-        [nameof(ListRemovedPins)] = Permission.ReadPins,
-        [nameof(GetRemovedPin)] = Permission.ReadPins,
-        [nameof(RestorePin)] = Permission.Admin,
-        [nameof(BatchRestorePins)] = Permission.Admin,
-        [nameof(RestorePins)] = Permission.Admin,
-        [nameof(PurgePin)] = Permission.Admin,
-    });
+    public ApiService Service => new(RemovedPinService.Descriptor, binder => RemovedPinService.BindService(binder, this));
 
     public override async Task<ListRemovedPinsResponse> ListRemovedPins(ListRemovedPinsRequest request, ServerCallContext context)
     {

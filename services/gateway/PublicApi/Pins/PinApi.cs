@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
 using Google.Protobuf.Collections;
 using Grpc.Core;
@@ -20,20 +19,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     private readonly PinStatusReader _statuses = new(peer);
     private readonly PinMerger _merger = new(peer);
 
-    public ApiService Service => new(PinService.Descriptor, binder => PinService.BindService(binder, this), new()
-    {
-        [nameof(CreatePin)] = Permission.WritePins,
-        [nameof(GetPin)] = Permission.ReadOwnPins,
-        [nameof(UpdatePin)] = Permission.WritePins,
-        [nameof(DeletePin)] = Permission.WritePins,
-        [nameof(RetryPin)] = Permission.WritePins,
-        [nameof(ListPins)] = Permission.ReadOwnPins,
-        [nameof(BatchGetPinStatuses)] = Permission.ReadOwnPins,
-        [nameof(BatchCreatePins)] = Permission.WritePins,
-        [nameof(BatchDeletePins)] = Permission.WritePins,
-        [nameof(BatchRetryPins)] = Permission.WritePins,
-        [nameof(BatchWaitPins)] = Permission.ReadOwnPins,
-    });
+    public ApiService Service => new(PinService.Descriptor, binder => PinService.BindService(binder, this));
 
     public override async Task<Pin> CreatePin(CreatePinRequest request, ServerCallContext context)
     {

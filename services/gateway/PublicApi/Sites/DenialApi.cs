@@ -1,6 +1,5 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi.Sites;
@@ -8,12 +7,7 @@ namespace Cluster.Gateway.PublicApi.Sites;
 /// <summary>Relays <c>DenialService</c> to consensus. Listing is for administrators too, because it names the content.</summary>
 internal sealed class DenialApi(ServiceClients peer) : DenialService.DenialServiceBase
 {
-    public ApiService Service => new(DenialService.Descriptor, binder => DenialService.BindService(binder, this), new()
-    {
-        [nameof(CreateDenial)] = Permission.Admin,
-        [nameof(ListDenials)] = Permission.Admin,
-        [nameof(DeleteDenial)] = Permission.Admin,
-    });
+    public ApiService Service => new(DenialService.Descriptor, binder => DenialService.BindService(binder, this));
 
     public override Task<CreateDenialResponse> CreateDenial(CreateDenialRequest request, ServerCallContext context) =>
         RelayAsync(options => peer.Denials.CreateDenialAsync(request, options), context);

@@ -1,6 +1,5 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Http;
 using Cluster.Model.Configuration;
 using Grpc.Core;
 
@@ -11,19 +10,7 @@ namespace Cluster.Gateway.PublicApi.Sites;
 /// <param name="gateway">The settings of the local content gateway; null if it is off.</param>
 internal sealed class SiteApi(ServiceClients peer, ContentApiSection? gateway) : SiteService.SiteServiceBase
 {
-    public ApiService Service => new(SiteService.Descriptor, binder => SiteService.BindService(binder, this), new()
-    {
-        [nameof(CreateSite)] = Permission.Admin,
-        [nameof(ListSites)] = Permission.ReadOwnPins,
-        [nameof(GetSite)] = Permission.ReadOwnPins,
-        [nameof(UpdateSite)] = Permission.Admin,
-        [nameof(DeleteSite)] = Permission.Admin,
-        [nameof(PublishSite)] = Permission.WritePins,
-        [nameof(RollBackSite)] = Permission.WritePins,
-        [nameof(ListSiteVersions)] = Permission.ReadOwnPins,
-        [nameof(GetSiteVersion)] = Permission.ReadOwnPins,
-        [nameof(DeleteSiteVersion)] = Permission.WritePins,
-    });
+    public ApiService Service => new(SiteService.Descriptor, binder => SiteService.BindService(binder, this));
 
     public override async Task<Site> CreateSite(CreateSiteRequest request, ServerCallContext context) =>
         WithUrl(await RelayAsync(options => peer.Sites.CreateSiteAsync(request, options), context));

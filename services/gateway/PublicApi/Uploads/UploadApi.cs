@@ -21,10 +21,7 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys) : UploadServi
     private const int DefaultTtlSeconds = 600;
     private const int MaxTtlSeconds = 3600;
 
-    public ApiService Service => new(UploadService.Descriptor, binder => UploadService.BindService(binder, this), new()
-    {
-        [nameof(CreateUploadUrl)] = Permission.WritePins,
-    })
+    public ApiService Service => new(UploadService.Descriptor, binder => UploadService.BindService(binder, this))
     {
         CreateRoutes = methods => new UploadEndpoint(peer, keys, methods.Single(IsAdd)).Routes,
     };

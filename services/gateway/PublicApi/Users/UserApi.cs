@@ -10,17 +10,7 @@ internal sealed class UserApi(ServiceClients peer, KeyRing keys) : UserService.U
 {
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
 
-    public ApiService Service => new(UserService.Descriptor, binder => UserService.BindService(binder, this), new()
-    {
-        [nameof(GetCaller)] = Permission.Authenticated,
-        [nameof(ListUsers)] = Permission.Admin,
-        [nameof(CreateUser)] = Permission.Admin,
-        [nameof(UpdateUser)] = Permission.Admin,
-        [nameof(DeleteUser)] = Permission.Admin,
-        [nameof(ListKeys)] = Permission.Admin,
-        [nameof(CreateKey)] = Permission.Admin,
-        [nameof(RevokeKey)] = Permission.Admin,
-    });
+    public ApiService Service => new(UserService.Descriptor, binder => UserService.BindService(binder, this));
 
     public override Task<GetCallerResponse> GetCaller(GetCallerRequest request, ServerCallContext context) =>
         ReadAsync(options => peer.Users.GetCallerAsync(request, options), context);
