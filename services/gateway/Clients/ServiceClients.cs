@@ -22,6 +22,9 @@ public sealed class ServiceClients
     /// <summary>Deadline of a call including retries. Status calls wait up to 15 s for other peers.</summary>
     public static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
 
+    /// <summary>Deadline of a call that may read the whole pinset. Peers of v1.1.6 list all their pins for a count.</summary>
+    public static readonly TimeSpan CountDeadline = TimeSpan.FromMinutes(30);
+
     /// <summary>Deadline of a list, which lasts until the client has read it.</summary>
     public static readonly TimeSpan ListDeadline = TimeSpan.FromHours(6);
 
@@ -40,6 +43,7 @@ public sealed class ServiceClients
     /// <summary>Creates the clients.</summary>
     public ServiceClients(ServiceChannels channels, IBatchedClusterClient calls, TimeProvider timeProvider, ILogger logger)
     {
+        Consensus = WithCaller(channels, ServiceName.Consensus);
         Cluster = new(WithCaller(channels, ServiceName.Consensus));
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
         Search = new(WithCaller(channels, ServiceName.Consensus));
@@ -52,13 +56,9 @@ public sealed class ServiceClients
         Placement = new(WithCaller(channels, ServiceName.Consensus));
         Undo = new(WithCaller(channels, ServiceName.Consensus));
         Events = new(WithCaller(channels, ServiceName.Consensus));
-        Webhooks = new(WithCaller(channels, ServiceName.Consensus));
-        Sites = new(WithCaller(channels, ServiceName.Consensus));
         Routing = new(WithCaller(channels, ServiceName.Consensus));
-        Denials = new(WithCaller(channels, ServiceName.Consensus));
         Access = new(WithCaller(channels, ServiceName.Consensus));
         Signing = new(WithCaller(channels, ServiceName.Consensus));
-        Users = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
         _holders = new(() => new(channels.For(ServiceName.Consensus), channels.ForBulk(ServiceName.Consensus), timeProvider, logger));
@@ -66,6 +66,9 @@ public sealed class ServiceClients
         _timeProvider = timeProvider;
         _logger = logger;
     }
+
+    /// <summary>Sends a call of any contract to the consensus service.</summary>
+    public CallInvoker Consensus { get; }
 
     /// <summary>Client of the consensus service.</summary>
     public Contracts.V1.Cluster.ClusterClient Cluster { get; }
@@ -103,26 +106,14 @@ public sealed class ServiceClients
     /// <summary>Client for the events that consensus keeps.</summary>
     public Contracts.Api.V1.EventService.EventServiceClient Events { get; }
 
-    /// <summary>Client for the webhooks that consensus delivers to.</summary>
-    public Contracts.Api.V1.WebhookService.WebhookServiceClient Webhooks { get; }
-
-    /// <summary>Client for web sites and their versions.</summary>
-    public Contracts.Api.V1.SiteService.SiteServiceClient Sites { get; }
-
     /// <summary>Client for the providers of pins and the records of names.</summary>
     public RoutingService.RoutingServiceClient Routing { get; }
-
-    /// <summary>Client for the denied CIDs.</summary>
-    public Contracts.Api.V1.DenialService.DenialServiceClient Denials { get; }
 
     /// <summary>Client for the keys that the APIs accept.</summary>
     public AccessService.AccessServiceClient Access { get; }
 
     /// <summary>Client for the signatures of upload URLs.</summary>
     public SigningService.SigningServiceClient Signing { get; }
-
-    /// <summary>Client for the administration of users.</summary>
-    public Contracts.Api.V1.UserService.UserServiceClient Users { get; }
 
     /// <summary>Client of the connector service, for the local IPFS daemon.</summary>
     public Connector.ConnectorClient Connector { get; }

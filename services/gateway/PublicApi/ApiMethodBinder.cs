@@ -15,19 +15,17 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
     public List<ApiMethod> Bind()
     {
         service.Bind(this);
+        foreach (var method in service.Descriptor.Methods)
+        {
+            if (service.Relay is { } relay && FindFacts(method) is { IsRelayed: true } facts)
+                Add(method, ToDuplex(relay.CreateHandler(method, facts.Timeout)));
+        }
+
         return _methods;
     }
 
     public override void AddMethod<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
-        Add(method, async (requests, responses, context) =>
-        {
-            var response = (IMessage)await handler!((TRequest)await ReadSingleAsync(requests, context), context);
-            // Only a flush before the end of the call charges a slow reader to the budget.
-            if (response.CalculateSize() > BudgetLease.FreeBytes)
-                responses.WriteOptions = null;
-            await responses.WriteAsync(response);
-        });
+        Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) => Add(method, ToDuplex(handler!));
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ClientStreamingServerMethod<TRequest, TResponse>? handler) =>
@@ -42,6 +40,18 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
         Add(method, (requests, responses, context) => handler!(new Reader<TRequest>(requests), new Writer<TResponse>(responses), context));
+
+    private static DuplexStreamingServerMethod<IMessage, IMessage> ToDuplex<TRequest, TResponse>(
+        UnaryServerMethod<TRequest, TResponse> handler)
+        where TRequest : class
+        where TResponse : class => async (requests, responses, context) =>
+        {
+            var response = (IMessage)await handler((TRequest)await ReadSingleAsync(requests, context), context);
+            // Only a flush before the end of the call charges a slow reader to the budget.
+            if (response.CalculateSize() > BudgetLease.FreeBytes)
+                responses.WriteOptions = null;
+            await responses.WriteAsync(response);
+        };
 
     private static async ValueTask<IMessage> ReadSingleAsync(IAsyncStreamReader<IMessage> requests, ServerCallContext context)
     {
@@ -58,9 +68,16 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             ? permission
             : throw new InvalidOperationException($"{method.FullName} has no valid permission in methods.json");
 
+    // The generated code binds every method of a contract, also those that the relay serves.
     private void Add(IMethod method, DuplexStreamingServerMethod<IMessage, IMessage> handler)
     {
         var descriptor = service.Descriptor.FindMethodByName(method.Name);
+        if (service.Relay is null || FindFacts(descriptor) is not { IsRelayed: true })
+            Add(descriptor, handler);
+    }
+
+    private void Add(MethodDescriptor descriptor, DuplexStreamingServerMethod<IMessage, IMessage> handler)
+    {
         _methods.Add(new ApiMethod(descriptor, service.Permission ?? GetPermission(descriptor), async (requests, responses, context) =>
         {
             var (aborted, request) = (context.CancellationToken, context.GetRequest());
@@ -98,7 +115,7 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             }
             catch (Exception error)
             {
-                GatewayLog.HandlerFailed(logger, "call", method.FullName, error);
+                GatewayLog.HandlerFailed(logger, "call", context.Method, error);
                 throw ApiStatus.Create(StatusCode.Internal, "INTERNAL", error.Message);
             }
             finally

@@ -1,4 +1,5 @@
 using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Relay;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 
@@ -11,6 +12,9 @@ internal sealed record ApiService(ServiceDescriptor Descriptor, Action<ServiceBi
 {
     /// <summary>The permission of all methods of a standard service, such as health, which has no lines in the table of methods.</summary>
     public Permission? Permission { get; init; }
+
+    /// <summary>Serves the methods that are marked with <c>relay</c> in the table of methods, in place of their handlers.</summary>
+    public MethodRelay? Relay { get; init; }
 
     /// <summary>Creates further HTTP routes, which may call the methods of all services.</summary>
     public Func<ApiMethod[], Route[]> CreateRoutes { get; init; } = _ => [];

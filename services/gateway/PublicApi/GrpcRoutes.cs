@@ -67,7 +67,7 @@ internal sealed class GrpcRoutes : IServiceMethodProvider<GrpcRoutes>, IEndpoint
         }
     }
 
-    private static void Serialize(IMessage message, SerializationContext output)
+    public static void Serialize(IMessage message, SerializationContext output)
     {
         output.SetPayloadLength(message.CalculateSize());
         message.WriteTo(output.GetBufferWriter());

@@ -1,5 +1,7 @@
+using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -28,7 +30,11 @@ internal static class PublicApiRegistration
         var configuration = provider.GetRequiredService<ServiceContext>().Configuration;
         var directory = new Operations.PeerDirectory(peer, stopping);
         var pinningService = provider.GetServices<IHostedService>().OfType<HostedServices.PinningServiceHostedService>().FirstOrDefault();
-        return
+        var relay = new MethodRelay(
+            peer,
+            new SiteUrlHook(configuration.RunsContentApi ? configuration.ContentApi : null),
+            new KeyRefreshHook(peer, provider.GetRequiredService<KeyRing>()));
+        ApiService[] withHandlers =
         [
             new Operations.PeerApi(peer, directory).Service,
             new Operations.CopyApi(peer).Service,
@@ -41,12 +47,16 @@ internal static class PublicApiRegistration
             }.Service,
             new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
-            new Events.WebhookApi(peer).Service,
-            new Sites.SiteApi(peer, configuration.RunsContentApi ? configuration.ContentApi : null).Service,
-            new Sites.DenialApi(peer).Service,
-            new Users.UserApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Pins.PinApi(peer).Service,
+        ];
+        return
+        [
+            .. withHandlers.Select(service => service with { Relay = relay }),
+            relay.CreateService(DenialService.Descriptor),
+            relay.CreateService(SiteService.Descriptor),
+            relay.CreateService(UserService.Descriptor),
+            relay.CreateService(WebhookService.Descriptor),
         ];
     }
 

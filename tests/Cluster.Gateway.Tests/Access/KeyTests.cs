@@ -3,7 +3,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Http;
-using Cluster.Gateway.PublicApi.Users;
+using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Gateway.Tests.Http;
 using Cluster.Gateway.Tests.PublicApi;
 using Cluster.Gateway.Tests.Rest;
@@ -119,7 +119,8 @@ public sealed class KeyTests : IDisposable
     {
         _keys.Apply(CreateAccess(V1.Role.Read));
         await using var peer = await FakePeer.StartAsync();
-        await using var api = await PublicApiFixture.StartAsync([new UserApi(peer.Client, _keys).Service], o => o with { Keys = _keys });
+        var users = new MethodRelay(peer.Client).CreateService(UserService.Descriptor);
+        await using var api = await PublicApiFixture.StartAsync([users], o => o with { Keys = _keys });
         using var call = new UserService.UserServiceClient(api.Channel).ListKeysAsync(new(), [new("authorization", $"Bearer {key}")]);
         Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
     }

@@ -1,7 +1,7 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
-using Cluster.Gateway.PublicApi.Users;
+using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Gateway.Tests.PublicApi;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;
@@ -22,7 +22,8 @@ public sealed class InterruptedCallTests
         using var channels = new ServiceChannels(new ServiceEndpoints(Path.GetTempPath(), _ => "http://" + consensus.Channel.Target), null);
         using var keys = new KeyRing(TimeProvider.System);
         var clients = new ServiceClients(channels, null!, TimeProvider.System, NullLogger.Instance);
-        await using var api = await PublicApiFixture.StartAsync([new UserApi(clients, keys).Service]);
+        var relay = new MethodRelay(clients, new KeyRefreshHook(clients, keys));
+        await using var api = await PublicApiFixture.StartAsync([relay.CreateService(UserService.Descriptor)]);
         var client = new UserService.UserServiceClient(api.Channel);
 
         var error = await Assert.ThrowsAsync<RpcException>(() => client.CreateKeyAsync(new()).ResponseAsync);

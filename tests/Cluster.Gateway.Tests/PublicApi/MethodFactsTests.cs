@@ -60,6 +60,23 @@ public sealed class MethodFactsTests : IAsyncLifetime, IDisposable
             Assert.Equal(line, await DescribeAsync(line.Split(' ')[0]));
     }
 
+    [Fact]
+    public void The_gateway_serves_every_method_of_the_table() =>
+        Assert.Empty(ApiMethodTable.Methods.Keys.Select(name => Package + name).Except(Router.Routes.Select(route => route.Pattern)));
+
+    /// <summary>A call without a caller counts as the peer's own, and may touch all pins.</summary>
+    [Fact]
+    public async Task Every_relayed_call_reaches_consensus_once_and_carries_its_caller()
+    {
+        string[] relayed = [.. ApiMethodTable.Methods.Where(line => line.Value.IsRelayed).Select(line => line.Key)];
+        Assert.NotEmpty(relayed);
+
+        foreach (var name in relayed)
+            await CallAsync(name, []);
+
+        Assert.Equal(relayed.Select(name => (name, (string?)"ann")), _peer.Callers);
+    }
+
     private async Task<string> DescribeAsync(string name)
     {
         var path = Package + name;

@@ -1,4 +1,4 @@
-using Cluster.Gateway.PublicApi.Sites;
+using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Model.Configuration;
 
 namespace Cluster.Gateway.Tests.PublicApi;

@@ -5,7 +5,7 @@ using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi.Events;
 
-/// <summary>Relays <c>EventService</c> to consensus, which selects what the caller may see.</summary>
+/// <summary>Relays the stream of <c>WatchEvents</c> from consensus, which selects what the caller may see.</summary>
 internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceBase
 {
     private const int MaxWatchesPerUser = 256;
@@ -23,9 +23,6 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
     private int _allWatches;
 
     public ApiService Service => new(EventService.Descriptor, binder => EventService.BindService(binder, this));
-
-    public override Task<ListEventsResponse> ListEvents(ListEventsRequest request, ServerCallContext context) => peer.UnaryAsync(
-        nameof(ListEvents), call => peer.Events.ListEventsAsync(request, call), ServiceClients.CallDeadline, context.CancellationToken);
 
     public override async Task WatchEvents(
         WatchEventsRequest request, IServerStreamWriter<WatchEventsResponse> responseStream, ServerCallContext context)

@@ -8,9 +8,6 @@ namespace Cluster.Gateway.PublicApi.Operations;
 /// <summary>Short forms of the calls of <see cref="ServiceClients"/>.</summary>
 internal static class ServiceCalls
 {
-    // Peers of v1.1.6 list all their pins for a count.
-    private static readonly TimeSpan CountTimeout = TimeSpan.FromMinutes(30);
-
     public static Task<TResponse> SendAsync<TRequest, TResponse>(
         this ServiceClients clients,
         Func<TRequest, CallOptions, AsyncUnaryCall<TResponse>> method,
@@ -26,7 +23,7 @@ internal static class ServiceCalls
         TRequest request,
         CancellationToken cancellationToken)
         where TRequest : IMessage =>
-        clients.UnaryAsync(typeof(TRequest).Name, options => method(request, options), CountTimeout, cancellationToken);
+        clients.UnaryAsync(typeof(TRequest).Name, options => method(request, options), ServiceClients.CountDeadline, cancellationToken);
 
     /// <summary>Reads a stream. Leaving it early cancels the call.</summary>
     public static async IAsyncEnumerable<TResponse> ReadAsync<TRequest, TResponse>(

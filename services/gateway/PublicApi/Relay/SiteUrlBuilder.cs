@@ -1,7 +1,7 @@
 using System.Net;
 using Cluster.Model.Configuration;
 
-namespace Cluster.Gateway.PublicApi.Sites;
+namespace Cluster.Gateway.PublicApi.Relay;
 
 /// <summary>Builds the address under which the local content gateway serves a site. It does no I/O.</summary>
 internal static class SiteUrlBuilder

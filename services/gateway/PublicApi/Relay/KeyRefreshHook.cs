@@ -1,0 +1,38 @@
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+
+namespace Cluster.Gateway.PublicApi.Relay;
+
+/// <summary>Refreshes the key ring after a change of users or keys, so that the change applies to the client's next request.</summary>
+internal sealed class KeyRefreshHook(ServiceClients peer, KeyRing keys) : IRelayHook
+{
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
+
+    public bool AppliesTo(MethodDescriptor method) => method.Service == UserService.Descriptor
+        && method.Name is "CreateUser" or "UpdateUser" or "DeleteUser" or "CreateKey" or "RevokeKey";
+
+    // The change may end the caller's own access, as the first key does. The response must still arrive.
+    public void Before(IMessage request, ServerCallContext context) => context.GetRequest().IgnoreRevocation();
+
+    public async Task AfterAsync(IMessage request, IMessage response, ServerCallContext context)
+    {
+        try
+        {
+            var (watch, hasMessage) = await peer.OpenAsync(
+                "WatchAccess", options => peer.Access.WatchAccess(new(), options), RefreshTimeout, context.CancellationToken);
+            using (watch)
+            {
+                if (hasMessage)
+                    keys.Apply(watch.ResponseStream.Current);
+            }
+        }
+        catch (RpcException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            // The change is made, and its response may hold the only copy of a secret. The KeyWatcher reports the error and catches up.
+        }
+    }
+}
