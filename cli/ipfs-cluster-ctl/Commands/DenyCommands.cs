@@ -50,13 +50,13 @@ internal static class DenyCommands
             .. response.PinnedCids.Select(cid => $"It is still pinned, so IPFS serves its blocks until 'pin rm {cid}' and 'ipfs gc'."),
             .. response.Sites.Select(site => $"It is a version of the site {site}; see 'sites versions {site}'."),
         ];
-        await UserCommands.PrintAsync(invocation, context, response, string.Concat(lines.Select(line => TerminalText.Escape(line) + "\n")));
+        await ApiCommand.PrintAsync(invocation, context, response, string.Concat(lines.Select(line => TerminalText.Escape(line) + "\n")));
     }
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var list = await context.Client.CallAsync<ListDenialsResponse>(new ListDenialsRequest(), cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, list, SiteOutput.Format(list.Denials));
+        await ApiCommand.PrintAsync(invocation, context, list, SiteOutput.Format(list.Denials));
     }
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -64,12 +64,12 @@ internal static class DenyCommands
         var request = new DeleteDenialRequest { Cid = GetCid(invocation) };
         var denial = await context.Client.CallAsync<Denial>(request, cancellationToken);
         await GatewayCache.WaitForExpiryAsync(context, cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, denial, $"Allowed {request.Cid} again.\n");
+        await ApiCommand.PrintAsync(invocation, context, denial, $"Allowed {request.Cid} again.\n");
     }
 
     private static string GetCid(Invocation invocation)
     {
-        var text = UserCommands.GetArgument(invocation, "one CID");
+        var text = ApiCommand.GetArgument(invocation, "one CID");
 
         // The usual advice names the CID at the start of a path, and following it would deny the whole directory.
         if (PinLists.PinListItem.ParseTarget(text)?.Split('/', StringSplitOptions.RemoveEmptyEntries) is ["ipfs", _, _, ..])

@@ -58,13 +58,13 @@ internal static class KeyCommands
     {
         var request = new CreateKeyRequest
         {
-            User = UserCommands.GetArgument(invocation, "the name of one user"),
+            User = ApiCommand.GetArgument(invocation, "the name of one user"),
             Label = invocation.Text("label"),
-            Ttl = UserCommands.GetDuration(invocation, "expire-in"),
+            Ttl = ApiCommand.GetDuration(invocation, "expire-in"),
             Force = invocation.Boolean("force"),
         };
         var created = await context.Client.CallAsync<CreateKeyResponse>(request, cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, created, created.Secret + "\n");
+        await ApiCommand.PrintAsync(invocation, context, created, created.Secret + "\n");
         await invocation.Output.FlushAsync(cancellationToken);
         if (!context.Json)
             await invocation.Error.WriteAsync($"This is the key {created.Key.Id} of {request.User}. Store it: it is not shown again.\n");
@@ -78,13 +78,13 @@ internal static class KeyCommands
     {
         var request = new ListKeysRequest { User = invocation.Argument(0) };
         var list = await context.Client.CallAsync<ListKeysResponse>(request, cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, list, UserOutput.Format(list.Keys, context.Clock.GetUtcNow()));
+        await ApiCommand.PrintAsync(invocation, context, list, UserOutput.Format(list.Keys, context.Clock.GetUtcNow()));
     }
 
     private static async Task RevokeAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var request = new RevokeKeyRequest { Id = UserCommands.GetArgument(invocation, "the ID of one key, as 'keys ls' shows it") };
+        var request = new RevokeKeyRequest { Id = ApiCommand.GetArgument(invocation, "the ID of one key, as 'keys ls' shows it") };
         var key = await context.Client.CallAsync<Key>(request, cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, key, $"Revoked the key {request.Id} of {TerminalText.Escape(key.User)}.\n");
+        await ApiCommand.PrintAsync(invocation, context, key, $"Revoked the key {request.Id} of {TerminalText.Escape(key.User)}.\n");
     }
 }

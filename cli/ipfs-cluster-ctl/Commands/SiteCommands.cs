@@ -83,7 +83,7 @@ internal static class SiteCommands
         ],
     };
 
-    internal static string GetName(Invocation invocation) => UserCommands.GetArgument(invocation, "the name of one site; see \"sites ls\"");
+    internal static string GetName(Invocation invocation) => ApiCommand.GetArgument(invocation, "the name of one site; see \"sites ls\"");
 
     private static async Task AddAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
@@ -91,7 +91,7 @@ internal static class SiteCommands
             throw new CommandException("parsing keep", "a site keeps at least the served version, so give 1 or more");
         var request = new CreateSiteRequest
         {
-            Name = UserCommands.GetArgument(invocation, "a name for the site, such as docs"),
+            Name = ApiCommand.GetArgument(invocation, "a name for the site, such as docs"),
             Hosts = { invocation.GetStrings("host") },
             Owner = invocation.Text("owner"),
             Keep = invocation.Integer("keep"),
@@ -129,7 +129,7 @@ internal static class SiteCommands
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var list = await context.Client.CallAsync<ListSitesResponse>(new ListSitesRequest(), cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, list, SiteOutput.Format(list.Sites));
+        await ApiCommand.PrintAsync(invocation, context, list, SiteOutput.Format(list.Sites));
     }
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -137,14 +137,14 @@ internal static class SiteCommands
         var request = new DeleteSiteRequest { Name = GetName(invocation) };
         var response = await context.Client.CallAsync<DeleteSiteResponse>(request, cancellationToken);
         var text = $"Removed the site {request.Name}. Versions removed: {response.RemovedVersions}.\n";
-        await UserCommands.PrintAsync(invocation, context, response, text);
+        await ApiCommand.PrintAsync(invocation, context, response, text);
     }
 
     private static async Task ListVersionsAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var request = new ListSiteVersionsRequest { Name = GetName(invocation) };
         var list = await context.Client.CallAsync<ListSiteVersionsResponse>(request, cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, list, SiteOutput.Format(list.Versions));
+        await ApiCommand.PrintAsync(invocation, context, list, SiteOutput.Format(list.Versions));
     }
 
     private static async Task DropAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -153,9 +153,9 @@ internal static class SiteCommands
             throw new CommandException("parsing arguments", "give the name of a site and the number of a version; see \"sites versions\"");
         var request = new DeleteSiteVersionRequest { Name = name, Version = number };
         var version = await context.Client.CallAsync<SiteVersion>(request, cancellationToken);
-        await UserCommands.PrintAsync(invocation, context, version, $"Removed version {version.Number} of {name}.\n");
+        await ApiCommand.PrintAsync(invocation, context, version, $"Removed version {version.Number} of {name}.\n");
     }
 
     private static Task PrintAsync(Invocation invocation, CtlContext context, Site site) =>
-        UserCommands.PrintAsync(invocation, context, site, SiteOutput.Format([site]));
+        ApiCommand.PrintAsync(invocation, context, site, SiteOutput.Format([site]));
 }

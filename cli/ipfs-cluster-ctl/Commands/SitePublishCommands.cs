@@ -173,6 +173,6 @@ internal static class SitePublishCommands
             : "is waiting for its copies";
         var link = version.Served && site.Url.Length > 0 ? TerminalText.Escape(site.Url) + "\n" : string.Empty;
         var line = TerminalText.Escape($"Version {version.Number} of {site.Name} {state}: {version.Cid}");
-        await UserCommands.PrintAsync(invocation, context, version, $"{line}\n{link}");
+        await ApiCommand.PrintAsync(invocation, context, version, $"{line}\n{link}");
     }
 }

@@ -1,8 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
-using Google.Protobuf;
-using Duration = Google.Protobuf.WellKnownTypes.Duration;
 
 namespace Cluster.Ctl.Commands;
 
@@ -80,27 +78,18 @@ internal static class UserCommands
         ],
     };
 
-    internal static string GetArgument(Invocation invocation, string what) =>
-        invocation.Arguments is [var argument] ? argument : throw new CommandException("parsing arguments", $"give {what}");
-
-    internal static Duration? GetDuration(Invocation invocation, string name) =>
-        invocation.IsGiven(name) ? Duration.FromTimeSpan(invocation.Duration(name).ToTimeSpan()) : null;
-
-    internal static Task PrintAsync(Invocation invocation, CtlContext context, IMessage response, string text) =>
-        context.Json ? JsonOutput.WriteAsync(invocation.Output, response) : invocation.Output.WriteAsync(text);
-
     private static async Task AddAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var request = new CreateUserRequest { Name = GetName(invocation), Role = GetRole(invocation), Limits = GetLimits(invocation) };
         var user = await context.Client.CallAsync<User>(request, cancellationToken);
-        await PrintAsync(invocation, context, user, UserOutput.Format([user]));
+        await ApiCommand.PrintAsync(invocation, context, user, UserOutput.Format([user]));
     }
 
     private static async Task SetAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var request = new UpdateUserRequest { Name = GetName(invocation), Role = GetRole(invocation), Limits = GetLimits(invocation) };
         var user = await context.Client.CallAsync<User>(request, cancellationToken);
-        await PrintAsync(invocation, context, user, UserOutput.Format([user]));
+        await ApiCommand.PrintAsync(invocation, context, user, UserOutput.Format([user]));
     }
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -108,12 +97,12 @@ internal static class UserCommands
         if (invocation.Boolean("me"))
         {
             var caller = await context.Client.CallAsync<GetCallerResponse>(new GetCallerRequest(), cancellationToken);
-            await PrintAsync(invocation, context, caller.User, UserOutput.Format([caller.User]));
+            await ApiCommand.PrintAsync(invocation, context, caller.User, UserOutput.Format([caller.User]));
             return;
         }
 
         var list = await context.Client.CallAsync<ListUsersResponse>(new ListUsersRequest(), cancellationToken);
-        await PrintAsync(invocation, context, list, UserOutput.Format(list.Users));
+        await ApiCommand.PrintAsync(invocation, context, list, UserOutput.Format(list.Users));
         if (!list.CredentialsRequired)
             await invocation.Error.WriteAsync("There is no key yet: APIs without passwords are open to everybody. See 'keys create'.\n");
     }
@@ -131,10 +120,10 @@ internal static class UserCommands
         var content = response.KeptPins > 0 ? $"Pins kept: {response.KeptPins}; 'users rm --unpin {request.Name}' removes them."
             : response.RemovedPins > 0 ? $"Pins removed: {response.RemovedPins}; content that others pinned too stays."
             : "It had no pins.";
-        await PrintAsync(invocation, context, response, $"Removed {request.Name} and its keys. {content}\n");
+        await ApiCommand.PrintAsync(invocation, context, response, $"Removed {request.Name} and its keys. {content}\n");
     }
 
-    private static string GetName(Invocation invocation) => GetArgument(invocation, "the name of one user");
+    private static string GetName(Invocation invocation) => ApiCommand.GetArgument(invocation, "the name of one user");
 
     private static UserRole GetRole(Invocation invocation) => invocation.Text("role") switch
     {
@@ -147,7 +136,7 @@ internal static class UserCommands
 
     private static UserLimits GetLimits(Invocation invocation)
     {
-        var limits = new UserLimits { FetchTimeout = GetDuration(invocation, "fetch-timeout") };
+        var limits = new UserLimits { FetchTimeout = ApiCommand.GetDuration(invocation, "fetch-timeout") };
         if (invocation.IsGiven("max-pins"))
             limits.MaxPins = invocation.Integer("max-pins");
         if (invocation.IsGiven("max-replication"))

@@ -1,0 +1,22 @@
+using Cluster.CommandLine;
+using Cluster.Ctl.Output;
+using Google.Protobuf;
+using Duration = Google.Protobuf.WellKnownTypes.Duration;
+
+namespace Cluster.Ctl.Commands;
+
+/// <summary>What the commands share that make one call of the public API: reading their arguments and printing the response.</summary>
+internal static class ApiCommand
+{
+    /// <summary>Returns the only argument, or fails with a description of what to give.</summary>
+    public static string GetArgument(Invocation invocation, string what) =>
+        invocation.Arguments is [var argument] ? argument : throw new CommandException("parsing arguments", $"give {what}");
+
+    /// <summary>Returns the value of an option, or null if it is not given.</summary>
+    public static Duration? GetDuration(Invocation invocation, string name) =>
+        invocation.IsGiven(name) ? Duration.FromTimeSpan(invocation.Duration(name).ToTimeSpan()) : null;
+
+    /// <summary>Prints the response as JSON if the user has asked for that, and otherwise the text.</summary>
+    public static Task PrintAsync(Invocation invocation, CtlContext context, IMessage response, string text) =>
+        context.Json ? JsonOutput.WriteAsync(invocation.Output, response) : invocation.Output.WriteAsync(text);
+}
