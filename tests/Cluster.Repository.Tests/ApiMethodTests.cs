@@ -1,0 +1,39 @@
+using System.Text.Json;
+
+namespace Cluster.Repository.Tests;
+
+public sealed class ApiMethodTests
+{
+    private static readonly string[] ImplementedInGateway =
+    [
+        // These carry content, manage a stream or need the HTTP request. Only such methods may be added here.
+        .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink"),
+        .. In("EventService", "WatchEvents"),
+        .. In("UploadService", "CreateUploadUrl"),
+
+        // These were released over a second contract in ipfscluster.v1, which an older consensus beside a newer gateway still needs.
+        .. In("CopyService", "CountCopies", "CheckStop", "ListCopies", "StreamCopies", "GetCopies", "StartScrub", "GetScrub"),
+        .. In("JobService", "ListJobs", "GetDrain", "GetRebalance", "GetRepair", "GetMove", "StartDrain", "CancelDrain"),
+        .. In("JobService", "StartMaintenance", "CancelMaintenance", "StartRebalance", "CancelRebalance", "StartRepair"),
+        .. In("JobService", "CancelRepair", "StartMove"),
+        .. In("OverviewService", "GetOverview", "PlanPin", "GetIpfsNetwork", "ListFailures", "FindProviders", "GetSeries"),
+        .. In("PeerService", "ListPeers", "ListPeerNames", "GetPeer", "RemovePeer"),
+        .. In("PinService", "CreatePin", "GetPin", "UpdatePin", "DeletePin", "RetryPin", "ListPins", "BatchGetPinStatuses"),
+        .. In("PinService", "BatchCreatePins", "BatchDeletePins", "BatchRetryPins", "BatchWaitPins"),
+        .. In("RemovedPinService", "ListRemovedPins", "GetRemovedPin", "RestorePin", "BatchRestorePins", "RestorePins", "PurgePin"),
+    ];
+
+    /// <summary>The simulated cluster does not run the gateway, so it tests only what the features of consensus decide.</summary>
+    [Fact]
+    public void Every_public_method_is_relayed_to_a_feature_unless_it_is_a_listed_exception()
+    {
+        using var table = JsonDocument.Parse(RepositoryFiles.Read("protos/ipfscluster/api/v1/methods.json"));
+        var notRelayed = table.RootElement.EnumerateObject()
+            .Where(static line => !line.Value.TryGetProperty("relay", out var relay) || !relay.GetBoolean())
+            .Select(static line => line.Name);
+
+        Assert.Equal(ImplementedInGateway.Order(StringComparer.Ordinal), notRelayed.Order(StringComparer.Ordinal));
+    }
+
+    private static string[] In(string service, params string[] methods) => Array.ConvertAll(methods, method => $"{service}/{method}");
+}
