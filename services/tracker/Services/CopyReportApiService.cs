@@ -38,9 +38,11 @@ public sealed class CopyReportApiService(
             Measure(cids);
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
         var running = tracker.GetRunningPins();
+        var ipfsUpSince = connector.Health?.Since?.ToDateTimeOffset();
         foreach (var row in rows)
         {
-            if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now, running.GetValueOrDefault(row.Cid)) is not { } copy)
+            var fetch = running.GetValueOrDefault(row.Cid);
+            if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now, fetch, ipfsUpSince) is not { } copy)
                 continue;
             page.Copies.Add(copy);
             bytes += copy.CalculateSize();

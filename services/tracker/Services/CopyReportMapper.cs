@@ -7,12 +7,19 @@ namespace Cluster.Tracker.Services;
 /// <summary>Maps rows of the index to the copies of a report.</summary>
 public static class CopyReportMapper
 {
+    /// <summary>The time in which an IPFS daemon confirms a pin that it has already.</summary>
+    private static readonly TimeSpan MaxRepinTime = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time in which the index is compared with an IPFS daemon that has returned.</summary>
+    private static readonly TimeSpan MaxComparisonDelay = TimeSpan.FromMinutes(1);
+
     /// <summary>The states that a report lists. An allocated copy in any other state counts as good.</summary>
     public static IReadOnlyList<TrackedPinState> Exceptions { get; } =
         [TrackedPinState.PinQueued, TrackedPinState.PinError, TrackedPinState.UnexpectedlyUnpinned, TrackedPinState.Retained];
 
     /// <summary>Returns the copy of a row; null if the peer neither has nor fetches one.</summary>
-    public static ReportedCopy? ToMessage(TrackedPin pin, TimeSpan scrubInterval, DateTimeOffset now, RunningPin? running = null)
+    public static ReportedCopy? ToMessage(
+        TrackedPin pin, TimeSpan scrubInterval, DateTimeOffset now, RunningPin? running = null, DateTimeOffset? ipfsUpSince = null)
     {
         var (state, error) = pin.State switch
         {
@@ -33,7 +40,8 @@ public static class CopyReportMapper
             State = state,
             Error = error,
             Direct = pin.MaxDepth == 0,
-            MayBeLost = pin.MayBeLost || pin.State == TrackedPinState.UnexpectedlyUnpinned,
+            MayBeLost = pin.MayBeLost || pin.State == TrackedPinState.UnexpectedlyUnpinned
+                || IsFormerCopyInDoubt(pin, running, ipfsUpSince, now),
             Since = pin.Since.ToMessage(),
             Attempts = running?.Attempts ?? pin.Attempts,
             Fetch = running is null
@@ -44,4 +52,15 @@ public static class CopyReportMapper
             Verified = state is CopyState.Good or CopyState.Retained && now - pin.Verification?.StartedAt < scrubInterval,
         };
     }
+
+    /// <summary>
+    /// A new write of a record queues its pin again, and no comparison with the IPFS daemon looks at a queued pin. A copy that was lost
+    /// around that time would therefore pass for a first fetch. Most such pins are only renamed and complete at once, so the copy is in
+    /// doubt only if its pin does not, or if the IPFS daemon has restarted and may not have been compared before the write.
+    /// </summary>
+    private static bool IsFormerCopyInDoubt(TrackedPin pin, RunningPin? running, DateTimeOffset? ipfsUpSince, DateTimeOffset now) =>
+        pin is { HasCopy: false, CheckedAt: { } checkedAt }
+        && (pin.Attempts > 0
+            || (running is not null && (running.Blocks > 0 || now - running.ProgressAt >= MaxRepinTime))
+            || (checkedAt < ipfsUpSince && pin.Since < ipfsUpSince + MaxComparisonDelay));
 }

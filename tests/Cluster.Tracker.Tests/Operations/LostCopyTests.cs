@@ -40,6 +40,33 @@ public sealed class LostCopyTests
     }
 
     [Fact]
+    public void A_copy_whose_record_is_written_again_before_its_loss_is_noticed_may_be_lost()
+    {
+        _peer.Track(1);
+        _peer.Complete(1);
+        _peer.Pass(TimeSpan.FromHours(1));
+        _peer.Track(1);
+        _peer.Track(2);
+        var (now, running) = (_peer.Now, new RunningPin(1, 0, 0, _peer.Now));
+
+        // A rename is no alarm, also long after a restart of the IPFS daemon.
+        Assert.False(MayBeLost(1, running, ipfsUpSince: Start));
+        Assert.False(MayBeLost(1, running, ipfsUpSince: now.AddMinutes(-30)));
+
+        Assert.True(MayBeLost(1, ipfsUpSince: now.AddSeconds(-1)));
+        Assert.True(MayBeLost(1, ipfsUpSince: now.AddMinutes(5)));
+        Assert.True(MayBeLost(1, running with { Blocks = 1 }));
+        Assert.True(MayBeLost(1, running with { ProgressAt = now.AddSeconds(-2) }));
+        Assert.False(MayBeLost(2, running with { Blocks = 1 }, ipfsUpSince: now.AddMinutes(5)));
+        _peer.Fail(1);
+        _peer.Fail(2);
+        Assert.Equal((true, false), (MayBeLost(1), MayBeLost(2)));
+        _peer.Recover(1);
+        _peer.Complete(1);
+        Assert.False(MayBeLost(1, ipfsUpSince: now.AddSeconds(-1)));
+    }
+
+    [Fact]
     public void A_pin_may_be_lost_if_the_clocks_differ_too_much_to_tell_its_age()
     {
         _peer.Track(1, created: _peer.Now.AddMinutes(10));
@@ -105,5 +132,6 @@ public sealed class LostCopyTests
         Assert.Equal([all[1]], healings.ListAfter(all[0].Number));
     }
 
-    private bool MayBeLost(int number) => CopyReportMapper.ToMessage(_peer.View(number).Pin!, TimeSpan.Zero, _peer.Now)!.MayBeLost;
+    private bool MayBeLost(int number, RunningPin? running = null, DateTimeOffset? ipfsUpSince = null) =>
+        CopyReportMapper.ToMessage(_peer.View(number).Pin!, TimeSpan.Zero, _peer.Now, running, ipfsUpSince)!.MayBeLost;
 }
