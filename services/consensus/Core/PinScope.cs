@@ -12,8 +12,14 @@ public sealed record PinScope
     {
     }
 
-    /// <summary>The scope of background work, of other peers and of an API without credentials.</summary>
+    /// <summary>The scope of other peers and of an API without credentials. Features receive it from their callers only.</summary>
     public static PinScope All { get; } = new() { MayWritePinset = true };
+
+    /// <summary>The scope of work that no caller has asked for. It reaches all pins, but its writes may take nothing away.</summary>
+    public static PinScope Background { get; } = new() { MayWritePinset = true, IsBackground = true };
+
+    /// <summary>Whether this is <see cref="Background"/>.</summary>
+    public bool IsBackground { get; private init; }
 
     /// <summary>The name of the caller if it reaches only its own pins; otherwise null.</summary>
     public string? Owner { get; private init; }
@@ -31,4 +37,7 @@ public sealed record PinScope
         Author = caller.User,
         MayWritePinset = caller.Role is not (Role.Pin or Role.Read),
     };
+
+    /// <summary>Returns the scope for writing a system record, after a feature has checked the caller's right to that record.</summary>
+    public PinScope ForCheckedRecord() => MayWritePinset ? this : All;
 }

@@ -15,6 +15,9 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     /// <summary>Whether only members count, as in Raft mode.</summary>
     public bool HasExplicitPeerset { get; init; }
 
+    /// <summary>The kinds of operations that the members understand. By default one member is of the first release.</summary>
+    public IReadOnlySet<StateOperationKind> Kinds { get; init; } = OperationKinds.Current.Assumed;
+
     /// <summary>Thrown by the removal of a peer; with null it succeeds.</summary>
     public Exception? RemovalError { get; set; } =
         new ClusterException(ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
@@ -40,6 +43,8 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
         await BeforeCommit(cancellationToken);
         return await inner.CommitAsync(operations, cancellationToken);
     }
+
+    public ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) => new(Kinds.Contains(kind));
 
     public Task<ulong> ImportAsync(Stream input, StateImportOptions options, CancellationToken cancellationToken) =>
         inner.ImportAsync(input, options, cancellationToken);

@@ -51,7 +51,7 @@ public sealed class LoweringTests : IAsyncLifetime
     {
         Assert.False((await _peer.PinAsync(Request(2, Factors(1, 1)))).HasUserAllocations);
         var pin = await _peer.PinAsync(Request(1, Factors(1, 1) with { UserAllocations = [Id(2)] }));
-        var reallocator = new Reallocator(_peer.Consensus);
+        var reallocator = _peer.Get<Reallocator>();
         await reallocator.CommitAsync([new Reallocation(pin, Parse("23")) { LeavingPeers = [Id(2)] }], default);
         pin = await _peer.PinAsync(Request(1, Factors(1, 1) with { Name = "new" }));
         AssertStored("32", "2");

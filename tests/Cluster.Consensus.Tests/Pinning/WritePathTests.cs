@@ -3,14 +3,16 @@ using System.Reflection.Emit;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
-using Cluster.Consensus.Names;
 using Cluster.Consensus.Pinning;
-using Cluster.Consensus.PinningService;
 using Cluster.Consensus.Replication;
+using Cluster.Consensus.Users;
 
 namespace Cluster.Consensus.Tests.Pinning;
 
-/// <summary>A rule for users' writes holds only while no API commits past it. The compiled code shows every call.</summary>
+/// <summary>
+/// A rule for users' writes holds only while no API commits past it, and the rule of the majority only while no feature commits past the
+/// removal gate. The compiled code shows every call.
+/// </summary>
 public sealed class WritePathTests
 {
     private const BindingFlags Declared =
@@ -22,12 +24,31 @@ public sealed class WritePathTests
     private static readonly Type[] Types = [.. Modules.SelectMany(module => module.GetTypes())];
 
     [Fact]
-    public void Only_the_batch_of_user_writes_and_the_automatic_writers_commit()
+    public void Only_the_batch_of_user_writes_and_the_removal_gate_commit()
     {
         var commits = Types.Where(typeof(IConsensus).IsAssignableFrom).Select(type => type.GetMethod(nameof(IConsensus.CommitAsync))!);
-        Assert.Equal(
-            [nameof(NameWriter), nameof(PinExpirer), nameof(PinSettlingWorker), nameof(Reallocator), nameof(UserWriteBatch)],
-            FindCallers(commits));
+        Assert.Equal([nameof(RemovalGate), nameof(UserWriteBatch)], FindCallers(commits));
+    }
+
+    /// <summary>A batch lets every scope but that of background work remove pins, so a feature must not make one up.</summary>
+    [Fact]
+    public void A_feature_has_the_scope_of_a_caller_only_from_that_caller()
+    {
+        MethodBase[] sources =
+            [typeof(PinScope).GetProperty(nameof(PinScope.All))!.GetMethod!, typeof(PinScope).GetMethod(nameof(PinScope.FromCaller))!];
+        var callers = FindCallers(typeof(PinOperations).Module, sources).Select(method => GetOutermost(method.DeclaringType!).Name);
+
+        // Its methods get the caller from the gRPC service of users.
+        Assert.Equal([nameof(UserAdministration)], callers.Distinct());
+    }
+
+    [Fact]
+    public void Only_the_removal_gate_asks_the_majority_and_issues_permits()
+    {
+        var clocks = Types.Where(typeof(IExpiryClock).IsAssignableFrom);
+        Assert.Equal([nameof(RemovalGate)], FindCallers(clocks.Select(type => type.GetMethod(nameof(IExpiryClock.GetAgreedTimeAsync))!)));
+        var permit = Assert.Single(Types, type => type.IsClass && typeof(IRemovalPermit).IsAssignableFrom(type));
+        Assert.True(permit.IsNestedPrivate && permit.DeclaringType == typeof(RemovalGate));
     }
 
     [Fact]

@@ -165,7 +165,7 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     }
 
     private static PinSettlingWorker SettlerOf(CrdtTestPeer peer) =>
-        new(peer.Consensus, CreateSettlingPlanner(peer), Settings, new Random(1));
+        new(peer.Consensus, CreateSettlingPlanner(peer), Pinning.FakeMajority.CreateGate(peer.Consensus), Settings, new Random(1));
 
     private static SettlingPlanner CreateSettlingPlanner(CrdtTestPeer peer)
     {

@@ -156,6 +156,6 @@ public sealed class ClaimTests : IAsyncLifetime
     {
         var allocator = new MetricAllocator(_peer.Metrics, _peer.Consensus, _peer.Settings, _peer.Clock, new(1), NullLogger.Instance);
         var lowering = new LoweringPlanner(allocator, _ => _peer.Tracker, _peer.Clock, NullLogger.Instance);
-        return new PinSettlingWorker(_peer.Consensus, new(_peer.Planner, lowering), _peer.Settings, new Random(1)).RunOnceAsync(default);
+        return _peer.Create<PinSettlingWorker>(new SettlingPlanner(_peer.Planner, lowering)).RunOnceAsync(default);
     }
 }

@@ -17,9 +17,11 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     private readonly TestPeer _peer = new();
     private readonly Dictionary<Cid, PeerCopy> _copies = [];
 
-    private RequestAuditor Auditor => new(_peer.Consensus, _peer.Operations, this, NullLogger.Instance);
+    private RemovalGate Gate => new(_peer.Consensus, _peer.ExpiryClock, this, _peer.Clock);
 
-    private RequestExpirer Expirer => new(_peer.Consensus, _peer.Operations, this, _peer.ExpiryClock, _peer.Settings, _peer.Clock);
+    private RequestAuditor Auditor => new(_peer.Consensus, Gate, this, NullLogger.Instance);
+
+    private RequestExpirer Expirer => new(_peer.Consensus, Gate, this, _peer.Settings, _peer.Clock);
 
     private (long Pins, long Bytes) Usage => (_peer.State.Owners.GetUsage("alice").Pins, _peer.State.Owners.GetUsage("alice").Bytes);
 

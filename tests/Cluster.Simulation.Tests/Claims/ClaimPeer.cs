@@ -52,10 +52,12 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         Members = new KnownMembers(Replica, this);
         Majority = new MajorityClock(Replica, this, Members, metrics, network: null!, this);
         Requests = new PinningRequestOperations(Replica, Pins, planner);
-        Settler = new PinSettlingWorker(Replica, settling, Settings, new Random(number));
-        RequestExpirer = new RequestExpirer(Replica, Pins, this, this, Settings, this);
-        PinExpirer = new PinExpirer(Replica, unpins, new ClosestPeerSelector(Replica.Id, Replica), Settings, this, this, logger);
-        Auditor = new RequestAuditor(Replica, Pins, this, logger);
+        var gate = new RemovalGate(Replica, this, this, this);
+        Reallocator = new Reallocator(Replica, gate);
+        Settler = new PinSettlingWorker(Replica, settling, gate, Settings, new Random(number));
+        RequestExpirer = new RequestExpirer(Replica, gate, this, Settings, this);
+        PinExpirer = new PinExpirer(Replica, unpins, new ClosestPeerSelector(Replica.Id, Replica), Settings, this, gate, logger);
+        Auditor = new RequestAuditor(Replica, gate, this, logger);
     }
 
     /// <summary>How far its clock is ahead.</summary>
@@ -70,6 +72,8 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
     public PinRestorer Restorer { get; }
 
     public KnownMembers Members { get; }
+
+    public Reallocator Reallocator { get; }
 
     public PinSettlingWorker Settler { get; }
 

@@ -106,7 +106,7 @@ internal sealed class ClaimScenario
         {
             case Step.Repair when peer.Replica.State.Find(content) is { } pin:
                 var holders = _world.Peers.Select(each => each.LocalPeer).OrderBy(_ => _random.Next());
-                await new Reallocator(peer.Replica).CommitAsync([new(pin, [.. holders.Take(pin.Options.Replication.Maximum)])], default);
+                await peer.Reallocator.CommitAsync([new(pin, [.. holders.Take(pin.Options.Replication.Maximum)])], default);
                 break;
             case Step.Settle:
                 await SettleAsync(peer);

@@ -42,7 +42,8 @@ internal sealed class NameAnnouncer(
             return entries.Count == 0 ? Pace.Idle : Pace.IdleFor(TakeoverInterval);
         }
 
-        await writer.RemoveAsync(entries[false], cancellationToken);
+        if (entries.Contains(false))
+            await writer.RemoveUnusedAsync(cancellationToken);
         foreach (var unused in entries[false])
             _attempts.Remove(unused.RecordCid);
 

@@ -67,7 +67,7 @@ internal sealed class NameFollower(
             if (sites.FindById(site.Id) is not { } current || current.Follow != site.Follow)
                 return;
             if (sites.GetVersions(site.Id).FirstOrDefault()?.Cid != cid)
-                await publisher.AddVersionAsync(PinScope.All, current, cid, cancellationToken);
+                await publisher.AddVersionAsync(PinScope.Background, current, cid, cancellationToken);
             report = $"{site.Follow} points to {cid}";
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException && !cancellationToken.IsCancellationRequested)

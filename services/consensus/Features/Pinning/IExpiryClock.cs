@@ -3,6 +3,7 @@ using Cluster.Model;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>The time by which claims expire. One wrong clock, or one peer that is cut off, must not end pins for all.</summary>
+/// <remarks>Features get this time from the <see cref="RemovalGate"/>.</remarks>
 public interface IExpiryClock
 {
     /// <summary>

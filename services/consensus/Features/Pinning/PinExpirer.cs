@@ -11,11 +11,11 @@ namespace Cluster.Consensus.Pinning;
 /// <param name="responsibility">Selects the pins that this peer handles.</param>
 /// <param name="settings">Configuration.</param>
 /// <param name="timeProvider">Clock.</param>
-/// <param name="clock">The time that a majority has reached.</param>
+/// <param name="gate">Tells the time that a majority has reached, and commits the unpins.</param>
 /// <param name="logger">Facility <c>cluster</c>.</param>
 public sealed class PinExpirer(
     IConsensus consensus, UnpinPlanner unpins, ClosestPeerSelector responsibility, ClusterOptions settings, TimeProvider timeProvider,
-    IExpiryClock clock, ILogger logger) : IJobHandler
+    RemovalGate gate, ILogger logger) : IJobHandler
 {
     /// <summary>Operations from which on a commit is made within a step: a sharded pin has one for each shard.</summary>
     private const int MaxOperations = 1000;
@@ -39,7 +39,7 @@ public sealed class PinExpirer(
     /// <inheritdoc/>
     public async Task<JobProgress> StepAsync(JobKey job, JobProgress progress, CancellationToken cancellationToken)
     {
-        if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } now)
+        if (await gate.TryGetPermitAsync(cancellationToken) is not { Time: var now })
             return progress with { Cursor = default };
         var acts = await responsibility.DetermineClosestAsync(cancellationToken);
         IndexPage page;
@@ -74,7 +74,9 @@ public sealed class PinExpirer(
 
     private async Task<int> UnpinAsync(List<PlannedWrite> batch, GoTime now, CancellationToken cancellationToken)
     {
-        // Planning may have waited minutes for an IPFS daemon: a pin whose expiry was extended meanwhile is kept.
+        // Planning may have waited minutes for an IPFS daemon, so the majority is asked again. A pin with a later expiry is then kept.
+        if (batch.Count == 0 || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
+            return 0;
         batch.RemoveAll(plan => !IsExpired(plan.Pin.Cid, now));
         if (batch.Count == 0)
             return 0;
@@ -83,7 +85,8 @@ public sealed class PinExpirer(
         var isConditional = await consensus.SupportsAsync(StateOperationKind.Expire, cancellationToken);
         var operations = batch.SelectMany(plan =>
             isConditional && plan.Pin.Type == PinType.Data ? [StateOperation.Expire(plan.Pin.Cid, now)] : plan.Operations);
-        await consensus.CommitAsync([.. operations], cancellationToken);
+        if (!await permit.TryCommitAsync([.. operations], cancellationToken))
+            return 0;
         foreach (var plan in batch)
             ClusterLog.Expired(logger, plan.Pin.Cid, plan.Pin.Options.ExpireAt.ToString());
         return batch.Count;

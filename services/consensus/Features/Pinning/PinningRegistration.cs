@@ -42,6 +42,7 @@ internal static class PinningRegistration
         services.AddSingleton<ShardPlanner>();
         services.AddSingleton<UnpinPlanner>();
         services.AddSingleton<PinOperations>();
+        services.AddSingleton<RemovalGate>();
         services.AddSingleton<Reallocator>();
         services.AddSingleton(static provider =>
         {

@@ -5,10 +5,13 @@ using Cluster.Pinset.Records;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>The only way of new allocations into the pinset besides users' writes, which win against them. Thread-safe.</summary>
-public sealed class Reallocator(IConsensus consensus)
+public sealed class Reallocator(IConsensus consensus, RemovalGate gate)
 {
     /// <summary>Commits reallocations as one batch.</summary>
-    /// <returns>Those that the local pinset shows afterwards. One whose record has changed or is gone has no effect.</returns>
+    /// <returns>
+    /// Those that the local pinset shows afterwards. One whose record has changed or is gone has no effect, and neither has one that drops
+    /// a holder while no majority responds.
+    /// </returns>
     /// <exception cref="ClusterException">The batch cannot be committed, for example without a Raft leader.</exception>
     public async ValueTask<IReadOnlyList<Reallocation>> CommitAsync(
         IReadOnlyList<Reallocation> reallocations, CancellationToken cancellationToken)
@@ -16,16 +19,29 @@ public sealed class Reallocator(IConsensus consensus)
         if (reallocations.Count == 0)
             return [];
 
-        // Beside an older Raft member only plain pins can be written. Reading just before them leaves a race of one commit.
-        var isConditional = await consensus.SupportsAsync(StateOperationKind.Reallocate, cancellationToken);
-        if (!isConditional)
-            await consensus.SynchronizeAsync(cancellationToken);
-        var current = reallocations.Where(each => IsStored(each.Stored)).ToList();
-        var operations = current.ConvertAll(each => isConditional
-            ? StateOperation.Reallocate(AllocationChange.Create(each.Stored, each.Result))
-            : StateOperation.Put(each.Result));
-        await consensus.CommitAsync(operations, cancellationToken);
+        var current = await consensus.SupportsAsync(StateOperationKind.Reallocate, cancellationToken)
+            ? await CommitChangesAsync(reallocations, cancellationToken)
+            : await CommitPinsAsync(reallocations, cancellationToken);
         return current.FindAll(each => IsStored(each.Result));
+    }
+
+    private async Task<List<Reallocation>> CommitChangesAsync(IEnumerable<Reallocation> reallocations, CancellationToken cancellationToken)
+    {
+        var current = reallocations.Where(each => IsStored(each.Stored)).ToList();
+        var operations = current.ConvertAll(static each => StateOperation.Reallocate(AllocationChange.Create(each.Stored, each.Result)));
+        await gate.CommitAsync(operations, cancellationToken);
+        return current;
+    }
+
+    // Beside an older Raft member only plain pins can be written. Reading just before them leaves a race of one commit.
+    private async Task<List<Reallocation>> CommitPinsAsync(IEnumerable<Reallocation> reallocations, CancellationToken cancellationToken)
+    {
+        if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
+            return [];
+        await consensus.SynchronizeAsync(cancellationToken);
+        var current = reallocations.Where(each => IsStored(each.Stored)).ToList();
+        var operations = current.ConvertAll(static each => StateOperation.Put(each.Result));
+        return await permit.TryCommitAsync(operations, cancellationToken) ? current : [];
     }
 
     private bool IsStored(Pin pin) =>

@@ -9,12 +9,11 @@ using Ipld;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>
-/// Ends the requests that have expired, and the hidden ones whose successor has its copies or is gone. Both need the
-/// <see cref="IExpiryClock"/>, because a peer that is cut off may lack the change that extends them. Not thread-safe.
+/// Ends the requests that have expired, and the hidden ones whose successor has its copies or is gone. Both pass the
+/// <see cref="RemovalGate"/>, because a peer that is cut off may lack the change that extends them. Not thread-safe.
 /// </summary>
 public sealed class RequestExpirer(
-    IConsensus consensus, PinOperations pins, ICopyCensus census, IExpiryClock clock, ClusterOptions options, TimeProvider timeProvider)
-    : IWorker
+    IConsensus consensus, RemovalGate gate, ICopyCensus census, ClusterOptions options, TimeProvider timeProvider) : IWorker
 {
     private const int PageSize = 256;
 
@@ -60,11 +59,11 @@ public sealed class RequestExpirer(
     {
         while (Read(snapshot => ListExpired(snapshot, GoTime.Now(timeProvider))).Length > 0)
         {
-            if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } now)
+            if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
                 return false;
-            if (Read(snapshot => ListExpired(snapshot, now)) is not [_, ..] page)
+            var page = Read(snapshot => ListExpired(snapshot, permit.Time));
+            if (page.Length == 0 || !await permit.TryCommitAsync(RequestPlanner.PlanRemoval(page), cancellationToken))
                 return false;
-            await RemoveAsync(page, cancellationToken);
         }
 
         return true;
@@ -82,13 +81,14 @@ public sealed class RequestExpirer(
             var copies = await CountSuccessorsAsync(before, page, cancellationToken);
             if (!page.Any(request => HasEnded(before, request, copies)))
                 continue;
-            if (await clock.GetAgreedTimeAsync(cancellationToken) is null)
+            if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
                 return false;
 
             // The changes of the majority may have given a request another successor.
             var ended = Read(after => page.Select(request => after.Requests.FindRequest(request.Id))
                 .OfType<PinningRequest>().Where(request => request.IsHidden && HasEnded(after, request, copies)).ToArray());
-            await RemoveAsync(ended, cancellationToken);
+            if (!await permit.TryCommitAsync(RequestPlanner.PlanRemoval(ended), cancellationToken))
+                return false;
         }
 
         return true;
@@ -111,12 +111,6 @@ public sealed class RequestExpirer(
         Cid[] contents = [.. replaced.Select(snapshot.Requests.FindSuccessor).OfType<PinningRequest>().Select(request => request.Cid)];
         await census.TakeAsync(new CensusQuery { Cids = contents }, pin => new(copies.TryAdd(pin.Pin.Cid, pin.Count)), cancellationToken);
         return copies;
-    }
-
-    private async Task RemoveAsync(PinningRequest[] requests, CancellationToken cancellationToken)
-    {
-        if (requests.Length > 0)
-            await pins.WriteAsync(PinScope.All, requests[0].Cid, RequestPlanner.PlanRemoval(requests), cancellationToken);
     }
 
     private T Read<T>(Func<StateSnapshot, T> read)

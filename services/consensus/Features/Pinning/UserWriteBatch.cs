@@ -33,6 +33,7 @@ public sealed class UserWriteBatch
             return;
         }
 
+        ThrowIfRemovingUnasked(scope, write.Operations);
         ThrowIfDenied(write.Pin.Cid, write.Operations);
         _quotas.Reserve(charge);
         (_charges ??= []).Add(charge);
@@ -45,6 +46,7 @@ public sealed class UserWriteBatch
     {
         if (!scope.MayWritePinset && !OnlyRemovesRequests(operations))
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}only administrators write the pinset directly");
+        ThrowIfRemovingUnasked(scope, operations);
         ThrowIfDenied(content, operations);
         Stage(content, traceContext, operations, scope.Author);
     }
@@ -71,6 +73,15 @@ public sealed class UserWriteBatch
         }
 
         return true;
+    }
+
+    private void ThrowIfRemovingUnasked(PinScope scope, ReadOnlySpan<StateOperation> operations)
+    {
+        foreach (var operation in scope.IsBackground ? operations : [])
+        {
+            if (RemovalRule.TakesAway(operation, _consensus.State))
+                throw new InvalidOperationException($"background work can take {operation.Cid} away only through the removal gate");
+        }
     }
 
     /// <summary>Rejects a new claim on denied content. An administrator may still change its pin, and every user may unpin.</summary>

@@ -13,13 +13,13 @@ public sealed class ClusterJobWriter(IConsensus consensus, PinOperations operati
     {
         var now = timeProvider.GetUtcNow();
         var pin = new ClusterJob(type, peer) { Since = now, Until = now + duration }.ToPin();
-        return operations.WriteAsync(PinScope.All, pin.Cid, [StateOperation.Put(pin)], cancellationToken);
+        return operations.WriteAsync(PinScope.Background, pin.Cid, [StateOperation.Put(pin)], cancellationToken);
     }
 
     /// <summary>Removes a job if it exists.</summary>
     public async Task RemoveAsync(ClusterJobType type, PeerId peer, CancellationToken cancellationToken)
     {
         if (consensus.State.Jobs.All.FirstOrDefault(job => job.Type == type && job.Peer == peer) is { Cid: var cid })
-            await operations.WriteAsync(PinScope.All, cid, [StateOperation.Remove(cid)], cancellationToken);
+            await operations.WriteAsync(PinScope.Background, cid, [StateOperation.Remove(cid)], cancellationToken);
     }
 }

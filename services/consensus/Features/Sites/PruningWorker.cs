@@ -1,6 +1,5 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
-using Cluster.Consensus.Replication;
 using Cluster.Hosting.Workers;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
@@ -8,11 +7,10 @@ using Cluster.Pinset.SystemRecords;
 namespace Cluster.Consensus.Sites;
 
 /// <summary>
-/// Drops the versions that <see cref="VersionRule.ListSurplus"/> names. Like expiry it needs the <see cref="IExpiryClock"/>, because a peer
+/// Drops the versions that <see cref="VersionRule.ListSurplus"/> names. Like expiry it passes the <see cref="RemovalGate"/>, because a peer
 /// that is cut off may not know that the newer versions have failed, or that the site now keeps more. Not thread-safe.
 /// </summary>
-internal sealed class PruningWorker(
-    SiteStore sites, IConsensus consensus, IExpiryClock clock, MoveCoordinator coordinator, TimeProvider timeProvider) : IWorker
+internal sealed class PruningWorker(SiteStore sites, RemovalGate gate, MoveCoordinator coordinator, TimeProvider timeProvider) : IWorker
 {
     private const int PageSize = 256;
 
@@ -52,11 +50,10 @@ internal sealed class PruningWorker(
         if (due.Count == 0)
             return Pace.IdleFor(RetryDelay).NotBefore(MinDelay);
 
-        await consensus.StateMergedAsync(cancellationToken);
-        if (await clock.GetAgreedTimeAsync(cancellationToken) is not { } agreed)
+        if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
             return Pace.After(RetryDelay);
-        var now = DateTimeOffset.FromUnixTimeSeconds(agreed.UnixSeconds);
-        await sites.MaintainAsync(merged => SiteStore.PlanRemoval([.. ListStillDue(merged)]), cancellationToken);
+        var now = DateTimeOffset.FromUnixTimeSeconds(permit.Time.UnixSeconds);
+        await sites.MaintainAsync(permit, merged => SiteStore.PlanRemoval([.. ListStillDue(merged)]), cancellationToken);
         return Pace.IdleFor(RetryDelay).NotBefore(MinDelay);
 
         IEnumerable<SiteVersion> ListStillDue(SiteCatalog merged) =>

@@ -60,7 +60,7 @@ internal sealed class SitePublisher(
                     throw Rejected($"the version {version.Number} is being served: publish another one or roll back first");
 
                 // An owner may not write records directly. Its right to this one was checked with the site.
-                await sites.WriteAsync(scope.MayWritePinset ? scope : PinScope.All, SiteStore.PlanRemoval([version]));
+                await sites.WriteAsync(scope.ForCheckedRecord(), SiteStore.PlanRemoval([version]));
                 return version;
             },
             cancellationToken);

@@ -57,20 +57,13 @@ internal sealed class SiteStore(IConsensus consensus, PinOperations pins, PinPla
         }
     }
 
-    /// <summary>Commits the operations that a worker plans from the current catalog.</summary>
-    public async Task MaintainAsync(Func<SiteCatalog, StateOperation[]> plan, CancellationToken cancellationToken)
-    {
-        await _lock.WaitAsync(cancellationToken);
-        try
-        {
-            if (plan(Catalog) is [_, ..] operations)
-                await WriteAsync(PinScope.All, operations);
-        }
-        finally
-        {
-            _lock.Release();
-        }
-    }
+    /// <summary>Commits the operations that a worker plans from the current catalog. They may take nothing away.</summary>
+    public Task MaintainAsync(Func<SiteCatalog, StateOperation[]> plan, CancellationToken cancellationToken) =>
+        MaintainAsync(plan, operations => WriteAsync(PinScope.Background, operations), cancellationToken);
+
+    /// <summary>Commits the removals that a worker plans from the current catalog, unless its permit has become too old.</summary>
+    public Task MaintainAsync(IRemovalPermit permit, Func<SiteCatalog, StateOperation[]> plan, CancellationToken cancellationToken) =>
+        MaintainAsync(plan, operations => permit.TryCommitAsync(operations, CancellationToken.None), cancellationToken);
 
     /// <summary>Commits within a change. It cannot be cancelled, because the next change must see its result.</summary>
     public async Task WriteAsync(PinScope scope, params StateOperation[] operations) =>
@@ -91,6 +84,21 @@ internal sealed class SiteStore(IConsensus consensus, PinOperations pins, PinPla
     }
 
     public void Dispose() => _lock.Dispose();
+
+    private async Task MaintainAsync(
+        Func<SiteCatalog, StateOperation[]> plan, Func<StateOperation[], Task> commit, CancellationToken cancellationToken)
+    {
+        await _lock.WaitAsync(cancellationToken);
+        try
+        {
+            if (plan(Catalog) is [_, ..] operations)
+                await commit(operations);
+        }
+        finally
+        {
+            _lock.Release();
+        }
+    }
 
     private Site? Find(PinScope scope, string name)
     {

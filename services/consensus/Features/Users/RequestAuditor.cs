@@ -11,9 +11,12 @@ namespace Cluster.Consensus.Users;
 /// Measures the content that users have requested, and gives up the fetches that pass a quota or find nothing. Sizes are not replicated,
 /// so every peer that accepts writes measures for itself. Thread-safe.
 /// </summary>
-public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICopyCensus census, ILogger logger)
+public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopyCensus census, ILogger logger)
 {
     private const int PageSize = 256;
+
+    /// <summary>Whether the last attempt to give up fetches had to wait for other peers. That is logged once.</summary>
+    private volatile bool _isWaiting;
 
     public bool HasRequests(SizeQueue queue) => ReadPage(queue, after: default, size: 1).Length > 0;
 
@@ -74,9 +77,22 @@ public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICo
     private async Task GiveUpAsync(
         PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        // A peer whose pinset is stale would judge by old quotas and old requests.
-        await consensus.StateMergedAsync(cancellationToken);
-        var failed = FindFailures(requests, fetches, now);
+        if (FindFailures(requests, fetches, now).Count == 0)
+            return;
+
+        // A peer that was cut off would judge by old quotas and old requests, and any peer that is silent may have the whole content.
+        if (await gate.TryGetPermitAsync(cancellationToken) is not { } permit
+            || await permit.CountEverywhereAsync([.. requests.Select(request => request.Cid)], cancellationToken) is not { } counted)
+        {
+            if (!_isWaiting)
+                UsersLog.FailuresWait(logger);
+            _isWaiting = true;
+            return;
+        }
+
+        _isWaiting = false;
+        fetches = counted.ToDictionary(pin => pin.Key, pin => FetchState.FromCopies(pin.Value.Copies, consensus.IsTrusted));
+        var failed = FindFailures(requests, fetches, permit.Time.ToDateTimeOffset());
         if (failed.Count == 0)
             return;
 
@@ -88,8 +104,8 @@ public sealed class RequestAuditor(IConsensus consensus, PinOperations pins, ICo
             .. entries.Select(entry => isConditional ? StateOperation.FailRequest(entry) : StateOperation.Put(entry)),
             .. failed.Select(request => StateOperation.Settle(request.Cid)),
         ];
-        await pins.WriteAsync(PinScope.All, failed[0].Cid, operations, cancellationToken);
-        failed.ForEach(request => UsersLog.RequestFailed(logger, request.Owner, request.Cid, request.Failure));
+        if (await permit.TryCommitAsync(operations, cancellationToken))
+            failed.ForEach(request => UsersLog.RequestFailed(logger, request.Owner, request.Cid, request.Failure));
     }
 
     private List<PinningRequest> FindFailures(PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now)

@@ -1,6 +1,7 @@
 using Cluster.Consensus.CrdtReplication;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Consensus.Tests.Pinning;
 using Cluster.Model;
 using Cluster.Pinset.CrdtStore;
 using Crdt;
@@ -113,7 +114,7 @@ public sealed class AutomaticWriteTests
 
     private static async Task MoveAsync(CrdtTestPeer peer, int count)
     {
-        var reallocator = new Reallocator(peer.Consensus);
+        var reallocator = new Reallocator(peer.Consensus, FakeMajority.CreateGate(peer.Consensus));
         var pins = Enumerable.Range(0, count).Select(i => peer.State.Find(Cid(i))!);
         await reallocator.CommitAsync([.. pins.Select(pin => new Reallocation(pin, [Id(7), Id(8)]) { LeavingPeers = [Id(7)] })], default);
         Assert.Equal(count, (await reallocator.CommitAsync([.. pins.Select(pin => new Reallocation(pin, [Id(8)]))], default)).Count);

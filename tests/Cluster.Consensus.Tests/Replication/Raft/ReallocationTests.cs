@@ -1,5 +1,6 @@
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Consensus.Tests.Pinning;
 using Cluster.Pinset.Records;
 using static Cluster.Consensus.Tests.TestPeer;
 
@@ -22,7 +23,7 @@ public sealed class ReallocationTests
         var plan = Enumerable.Range(0, 3).Select(i => new Reallocation(mover.State.Find(Cid(i))!, [Id(8)])).ToArray();
         await user.CommitAsync([StateOperation.Remove(Cid(0)), StateOperation.Put(Request(1, new() { Name = "new" }))], default);
 
-        await new Reallocator(mover).CommitAsync(plan, default);
+        await new Reallocator(mover, FakeMajority.CreateGate(mover)).CommitAsync(plan, default);
         await user.SynchronizeAsync(default);
         Assert.Null(user.State.Find(Cid(0)));
         Assert.True(user.State.Find(Cid(1)) is { Options.Name: "new", Allocations: [] });

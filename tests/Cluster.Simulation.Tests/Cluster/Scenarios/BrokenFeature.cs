@@ -57,7 +57,7 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.ForgetsLostCopies => services.Wrap<ICopyReportSource>(inner => new ForgetfulReports(inner)),
             BrokenFeature.WritesSumAsClaim => services.ChangeConsensusOf<PinOperations>(LackHolds),
             BrokenFeature.RestoresPins => services.AddSingleton<IWorker, PinRestoringWorker>(),
-            BrokenFeature.OmitsBasedOn => services.ChangeConsensusOf<Reallocator>(TurnMovesIntoPins),
+            BrokenFeature.OmitsBasedOn => services.ChangeConsensusOf<RemovalGate>(TurnMovesIntoPins),
             _ => services,
         };
     }
@@ -77,8 +77,8 @@ internal static class BrokenFeatureRegistration
     {
         if (arguments is [IReadOnlyList<StateOperation> operations, ..])
         {
-            arguments[0] = operations
-                .Select(each => each.Change?.ApplyTo(inner.State.Find(each.Cid)) is { } moved ? StateOperation.Put(moved) : each).ToArray();
+            arguments[0] = operations.Select(each => each.Kind == StateOperationKind.Reallocate
+                && each.Change!.ApplyTo(inner.State.Find(each.Cid)) is { } moved ? StateOperation.Put(moved) : each).ToArray();
         }
 
         return method.Invoke(inner, arguments);

@@ -10,6 +10,12 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
 {
     /// <summary>After a <see cref="StopCheck"/>, the number of last copies for which another copy is still being verified.</summary>
     public long Verifying { get; init; }
+
+    /// <summary>
+    /// The peers that may have a copy and have not said which: known members, allocated and draining peers without a complete report.
+    /// It is empty after a count that has ended with the holders (<see cref="CensusQuery.StartsWithHolders"/>).
+    /// </summary>
+    public IReadOnlyList<PeerId> Unheard { get; init; } = [];
 }
 
 /// <summary>The part of one peer in a census.</summary>

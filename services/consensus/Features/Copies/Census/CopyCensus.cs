@@ -65,9 +65,10 @@ public sealed class CopyCensus(
         };
         var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer);
         var walk = new CensusWalk(counter, streams, query, knownMembers.GetStanding(quorum, answered), visit);
-        return cids is null
+        var summary = cids is null
             ? await walk.CountAllAsync(before, after, cancellationToken)
             : await walk.CountAsync(cids.Select(after.Find).OfType<Pin>());
+        return summary with { Unheard = ListUnheard(summary, quorum) };
 
         Task AskAsync(IEnumerable<PeerReport> peers) => Task.WhenAll(
             peers.Where(static report => report.Presence == PeerPresence.Unspecified)
@@ -114,6 +115,17 @@ public sealed class CopyCensus(
         // A peer that has sent no ping to this process was last seen before its start.
         var lastSeen = metrics.GetLastSeen();
         return (silent.Max(peer => lastSeen.GetValueOrDefault(peer, _startedAt)) + SilenceMargin).ToUnixTimeSeconds();
+    }
+
+    private PeerId[] ListUnheard(CensusSummary summary, Quorum quorum)
+    {
+        var draining = consensus.State.Jobs.GetPeers(ClusterJobType.Drain, timeProvider.GetUtcNow());
+        var heard = summary.Peers.Where(static peer => peer.Presence is PeerPresence.Present or PeerPresence.Legacy);
+        return
+        [
+            .. summary.Peers.Select(static peer => peer.Peer).Concat(quorum.Members).Concat(draining)
+                .Except(heard.Select(static peer => peer.Peer)).Where(peer => consensus.IsMember(peer) && _trust.CountsCopiesOf(peer)),
+        ];
     }
 
     private async Task OpenAsync(ReportStreams streams, PeerReport report, CensusQuery query, CancellationToken cancellationToken)

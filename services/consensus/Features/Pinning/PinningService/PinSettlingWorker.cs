@@ -9,9 +9,11 @@ namespace Cluster.Consensus.PinningService;
 
 /// <summary>
 /// Settles the pins whose stored write is not what their claims add up to: a request that needed more copies has ended, or changes of
-/// several peers have met. It removes a pin without claims and rewrites any other. It reads no clock.
+/// several peers have met. It removes a pin without claims and rewrites any other. It reads no clock. Without a majority it only makes
+/// pins stronger, and the others stay on its list.
 /// </summary>
-public sealed class PinSettlingWorker(IConsensus consensus, SettlingPlanner planner, ClusterOptions settings, Random random) : IWorker
+public sealed class PinSettlingWorker(
+    IConsensus consensus, SettlingPlanner planner, RemovalGate gate, ClusterOptions settings, Random random) : IWorker
 {
     private const int PageSize = 256;
 
@@ -63,8 +65,7 @@ public sealed class PinSettlingWorker(IConsensus consensus, SettlingPlanner plan
             operations.AddRange(planned.OfType<StateOperation>());
         }
 
-        if (operations.Count > 0)
-            await consensus.CommitAsync(operations, cancellationToken);
+        await gate.CommitAsync(operations, cancellationToken);
         _after = page.Length == PageSize ? page[^1].Cid : default;
         consensus.State.Requests.ResetUnsettled();
         return page.Length;
