@@ -20,12 +20,7 @@ public sealed partial class KuboClient
             if (JsonFields.Text(line.RootElement, "Error") is not { Length: > 0 } error)
                 continue;
             var block = KuboCidParser.Parse(JsonFields.Text(line.RootElement, "Hash"));
-            kept.Add((block, error.Split(' ') switch
-            {
-                ["pinned", "via", var root] => KuboCidParser.Parse(root),
-                ["pinned:", _] => block,
-                _ => null,
-            }));
+            kept.Add((block, KuboErrorClassifier.FindHoldingPin(error, block)));
         }
 
         return kept;
@@ -51,7 +46,7 @@ public sealed partial class KuboClient
         }
 
         // A complete run that found corrupt blocks ends with an error too.
-        if (response.LateError is { } error && !error.StartsWith("verify complete", StringComparison.Ordinal))
+        if (response.LateError is { } error && KuboErrorClassifier.Classify(error) != KuboErrorCause.CorruptBlocksFound)
             throw new InvalidKuboResponseException(error);
     }
 }

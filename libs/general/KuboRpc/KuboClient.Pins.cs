@@ -27,7 +27,7 @@ public sealed partial class KuboClient
     {
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var answer = await _transport.PostOrDefaultAsync(
-            $"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}", limit, static refusal => refusal.IsNotPinned);
+            $"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}", limit, IsNotPinned);
         if (answer is null)
             return KuboPinStatus.Unpinned;
 
@@ -102,7 +102,7 @@ public sealed partial class KuboClient
     {
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var answer = await _transport.PostOrDefaultAsync(
-            $"pin/ls?stream=true&arg={cid}&type={type}&names=true", limit, static refusal => refusal.IsNotPinned);
+            $"pin/ls?stream=true&arg={cid}&type={type}&names=true", limit, IsNotPinned);
         if (answer is null)
             return null;
         using var document = await answer.ReadDocumentAsync();
@@ -130,7 +130,7 @@ public sealed partial class KuboClient
             _observer.Pinned(request, outcome);
             return outcome;
         }
-        catch (KuboException refusal) when (direct && refusal.Message.EndsWith("already pinned recursively", StringComparison.Ordinal))
+        catch (KuboException refusal) when (direct && refusal.Cause == KuboErrorCause.PinnedRecursively)
         {
             return KuboPinOutcome.AlreadyPinned;
         }
@@ -160,7 +160,7 @@ public sealed partial class KuboClient
             using var answer = await _transport.PostAsync($"pin/rm?arg={cid}", limit);
             await answer.ReadBytesAsync(MaxShortAnswer);
         }
-        catch (KuboResponseException refusal) when (refusal.IsNotPinned || refusal.IsPinnedIndirectly)
+        catch (KuboResponseException refusal) when (refusal.Cause is KuboErrorCause.NotPinned or KuboErrorCause.PinnedIndirectly)
         {
             return false;
         }
@@ -208,9 +208,10 @@ public sealed partial class KuboClient
 
     /// <summary>Between the check and the update the source was unpinned or the target pinned.</summary>
     private static bool IsPinUpdateRace(KuboException failure) =>
-        failure is KuboResponseException { Status: HttpStatusCode.InternalServerError, DaemonMessage: { } message }
-        && (message.Contains("not recursively pinned already", StringComparison.Ordinal)
-            || message.Contains("already recursively pinned", StringComparison.Ordinal));
+        failure is KuboResponseException { Status: HttpStatusCode.InternalServerError }
+        && failure.Cause is KuboErrorCause.UpdateSourceNotPinned or KuboErrorCause.PinnedRecursively;
+
+    private static bool IsNotPinned(KuboResponseException refusal) => refusal.Cause == KuboErrorCause.NotPinned;
 
     private async Task AddPinAsync(Cid cid, int maxDepth, string name, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {

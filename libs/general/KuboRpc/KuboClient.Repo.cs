@@ -12,7 +12,11 @@ public readonly record struct RepoStat(ulong RepoSize, ulong StorageMax);
 /// <summary>One object that a garbage collection removed, or why it could not.</summary>
 /// <param name="Key">What was removed; null with an error.</param>
 /// <param name="Error">Empty, or why.</param>
-public readonly record struct RepoGcItem(Cid? Key, string Error);
+public readonly record struct RepoGcItem(Cid? Key, string Error)
+{
+    /// <summary>The block of a pin that the error names as missing or corrupt. Kubo removes nothing while there is one.</summary>
+    public Cid? UnreadableBlock => KuboErrorClassifier.FindUnreadableBlock(Error);
+}
 
 public sealed partial class KuboClient
 {

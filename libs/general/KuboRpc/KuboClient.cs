@@ -77,7 +77,7 @@ public sealed partial class KuboClient : IAsyncDisposable
         }
         catch (KuboResponseException refusal)
         {
-            return refusal is { IsUnknownCommand: false, DaemonMessage: { } message } ? message.Contains("shutting down", StringComparison.Ordinal) : null;
+            return refusal is { IsUnknownCommand: false, DaemonMessage: not null } ? refusal.Cause == KuboErrorCause.ShuttingDown : null;
         }
         catch (KuboTimeoutException)
         {

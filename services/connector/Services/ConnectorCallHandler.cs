@@ -61,10 +61,10 @@ internal sealed class ConnectorCallHandler(KuboClient client, PinKeeper pins, Ip
         }
         catch (KuboException e)
         {
-            var error = GrpcErrors.Item(e);
+            var result = GrpcErrors.ToResult(e);
             if (await health.IsAwayAsync(e, cancellationToken))
-                error.Code = (int)StatusCode.Unavailable;
-            return new ConnectorCallResult { Error = error };
+                result.Error.Code = (int)StatusCode.Unavailable;
+            return result;
         }
         finally
         {

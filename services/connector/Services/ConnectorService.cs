@@ -104,7 +104,7 @@ public sealed class ConnectorService(
             var resolved = await client.ResolveAsync(request.Path, limit.Token);
             return new ResolveResponse { Cid = resolved.Cid.ToByteString(), Path = resolved.Path };
         }
-        catch (KuboResponseException error) when (PathErrors.GetCode(error.DaemonMessage ?? "") is { } code)
+        catch (KuboResponseException error) when (GrpcErrors.GetPathCode(error.Cause) is { } code)
         {
             throw new RpcException(new Status(code, error.Message));
         }

@@ -12,9 +12,6 @@ namespace Cluster.Connector.Services;
 public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards, IHostApplicationLifetime application)
     : FileService.FileServiceBase
 {
-    // The texts for a name that a directory lacks, a path into a file, and a key or an index that other data lacks.
-    private static readonly string[] PathErrors = ["no link named", "wrong kind", "key not found", "invalid segment"];
-
     private static readonly Status IsDirectory =
         new(StatusCode.FailedPrecondition, "this is a directory: list it, name a file in it, or read it as an archive");
 
@@ -52,7 +49,7 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
                 var (cid, isDirectory, size, dagSize) = await kubo.StatFileAsync(request.Cid.ToCid(), request.Path, ended);
                 response = new() { Cid = cid.ToByteString(), Directory = isDirectory, Size = size, DagSize = dagSize };
             }
-            catch (KuboResponseException error) when (request.Path.Length == 0 && IsOtherData(error.DaemonMessage ?? ""))
+            catch (KuboResponseException error) when (request.Path.Length == 0 && error.Cause == KuboErrorCause.NotUnixFs)
             {
                 // The empty response says so.
             }
@@ -60,18 +57,13 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
         return response;
     }
 
-    // Kubo tells its errors apart by their texts only.
-    private static Status? ToStatus(string message, string path) => message switch
+    private static Status? ToStatus(KuboErrorCause cause, string path) => cause switch
     {
-        _ when Array.Exists(PathErrors, text => message.Contains(text, StringComparison.Ordinal)) =>
-            new(StatusCode.NotFound, $"the pin has no file or directory \"{path}\""),
-        "this dag node is a directory" => IsDirectory,
-        _ when IsOtherData(message) => new(StatusCode.FailedPrecondition, "this is neither a file nor a directory: read the pin as a CAR"),
+        KuboErrorCause.PathNotFound => new(StatusCode.NotFound, $"the pin has no file or directory \"{path}\""),
+        KuboErrorCause.IsDirectory => IsDirectory,
+        KuboErrorCause.NotUnixFs => new(StatusCode.FailedPrecondition, "this is neither a file nor a directory: read the pin as a CAR"),
         _ => null,
     };
-
-    private static bool IsOtherData(string message) =>
-        message.Contains("not unixfs node", StringComparison.Ordinal) || message.Contains("unknown node type", StringComparison.Ordinal);
 
     private async Task ReadShardedAsync(ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellationToken)
     {
@@ -102,7 +94,7 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
                 await read(ended);
                 return true;
             }
-            catch (KuboResponseException error) when (ToStatus(error.DaemonMessage ?? "", path) is { } status)
+            catch (KuboResponseException error) when (ToStatus(error.Cause, path) is { } status)
             {
                 throw new RpcException(status);
             }

@@ -21,6 +21,26 @@ internal static class GrpcErrors
         _ => StatusCode.Internal,
     };
 
+    /// <summary>Returns the status for an error of <c>resolve</c>; null if the path is not its cause.</summary>
+    public static StatusCode? GetPathCode(KuboErrorCause cause) => cause switch
+    {
+        KuboErrorCause.PathNotFound or KuboErrorCause.NameNotFound => StatusCode.NotFound,
+        KuboErrorCause.InvalidPath => StatusCode.InvalidArgument,
+        _ => null,
+    };
+
+    /// <summary>Returns the result of a batched call that the IPFS daemon has failed.</summary>
+    public static ConnectorCallResult ToResult(KuboException error) => new()
+    {
+        Error = new() { Code = (int)Code(error), Message = error.Message },
+        PinFailure = error.Cause switch
+        {
+            KuboErrorCause.DiskFull or KuboErrorCause.NoRoom => PinFailure.NoSpace,
+            KuboErrorCause.NoProgress => PinFailure.ContentNotFound,
+            _ => PinFailure.Unspecified,
+        },
+    };
+
     public static RpcException Rpc(Exception failure) =>
         failure as RpcException ?? new RpcException(new Status(Code(failure), failure.Message, failure));
 
@@ -37,9 +57,6 @@ internal static class GrpcErrors
             throw Rpc(error);
         }
     }
-
-    public static ItemError Item(Exception failure) =>
-        new() { Code = (int)Code(failure), Message = failure is RpcException rpc ? rpc.Status.Detail : failure.Message };
 
     public static RpcException BadArgument(string what) => new(new Status(StatusCode.InvalidArgument, what));
 }

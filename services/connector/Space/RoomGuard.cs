@@ -84,7 +84,7 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     /// <summary>Notes an error of the IPFS daemon if it says that its disk is full.</summary>
     public void Observe(Exception error)
     {
-        if (error is not (KuboResponseException or InvalidKuboResponseException) || !IsDiskFull(error.Message))
+        if (error is not KuboException { Cause: KuboErrorCause.DiskFull })
             return;
         lock (_lock)
         {
@@ -123,9 +123,6 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
             throw;
         }
     }
-
-    private static bool IsDiskFull(string error) => error.Contains("no space left on device", StringComparison.Ordinal)
-        || error.Contains("disk quota exceeded", StringComparison.Ordinal);
 
     private static ulong GetRoom(RepoStat stat) =>
         stat.StorageMax == 0 ? ulong.MaxValue : stat.StorageMax - Math.Min(stat.StorageMax, stat.RepoSize);

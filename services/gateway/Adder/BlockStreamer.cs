@@ -181,7 +181,5 @@ internal sealed class BlockStreamer : IAsyncDisposable
         throw new AddException(full is null ? AllFailed : $"{AllFailed}: the disk of the IPFS daemon is full: {full}");
     }
 
-    private static bool IsDiskFull(string reason) =>
-        reason.Contains("no space left on device", StringComparison.OrdinalIgnoreCase) || reason.Contains("ENOSPC", StringComparison.Ordinal) ||
-        reason.Contains("not enough space", StringComparison.OrdinalIgnoreCase) || reason.Contains("disk quota exceeded", StringComparison.OrdinalIgnoreCase);
+    private static bool IsDiskFull(string reason) => KuboErrorClassifier.Classify(reason) == KuboErrorCause.DiskFull;
 }

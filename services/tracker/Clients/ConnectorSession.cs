@@ -104,19 +104,23 @@ internal sealed class ConnectorSession : IRequestSink
     }
 
     // "context canceled" is all that v1.1.6 says when pin_timeout ends a fetch. It stays in the text, because scripts search for it.
-    private static string Explain(StatusCode code, string error) =>
-        code == StatusCode.DeadlineExceeded && error.EndsWith("context canceled", StringComparison.Ordinal)
+    private static string Explain(PinFailure cause, string error) =>
+        cause == PinFailure.ContentNotFound
             ? "the content was not found: no IPFS peer sent any of the missing blocks within pin_timeout (context canceled)"
             : error;
 
-    private static RequestResult CreateResult(ulong id, StatusCode code, string error) => new(id, Explain(code, error), code switch
+    private static RequestResult CreateResult(ulong id, StatusCode code, string error, PinFailure cause = PinFailure.Unspecified) =>
+        new(id, Explain(cause, error), GetKind(code, cause));
+
+    private static RequestFailureKind GetKind(StatusCode code, PinFailure cause) => code switch
     {
         StatusCode.Unavailable => RequestFailureKind.DaemonAway,
         StatusCode.Cancelled => RequestFailureKind.Returned,
         StatusCode.DeadlineExceeded => RequestFailureKind.NoProgress,
         StatusCode.Aborted => RequestFailureKind.NotBatched,
+        _ when cause == PinFailure.NoSpace => RequestFailureKind.NoSpace,
         _ => RequestFailureKind.Refused,
-    });
+    };
 
     /// <summary>Reports the results of a message together: each report is one commit of the index.</summary>
     private void ReportCompleted()
@@ -134,7 +138,7 @@ internal sealed class ConnectorSession : IRequestSink
         {
             EndSpan(result.Error?.Message);
             session._completed.Add(result.Error is { } error
-                ? CreateResult(id, (StatusCode)error.Code, error.Message)
+                ? CreateResult(id, (StatusCode)error.Code, error.Message, result.PinFailure)
                 : new RequestResult(id, null, default, result.Status?.Pin is DaemonPin.Recursive or DaemonPin.Direct));
         }
 

@@ -22,6 +22,7 @@ internal static class TrackedPinCodec
     private const byte CopyFlag = 128;
     private const byte UrgentCopyFlag = 1;
     private const byte LostCopyFlag = 2;
+    private const byte NoSpaceCopyFlag = 4;
     private const int CopyLength = 8 + 8 + 1;
     private const int FixedLength = 3 + 8 + 8;
 
@@ -49,7 +50,7 @@ internal static class TrackedPinCodec
             flags |= VerificationFlag;
         if (pin.NeededVersions.Count > 0)
             flags |= VersionsFlag;
-        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost)
+        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost || pin.LacksSpace)
             flags |= CopyFlag;
 
         var head = target.GetSpan(FixedLength);
@@ -89,7 +90,8 @@ internal static class TrackedPinCodec
             var copy = target.GetSpan(CopyLength);
             BinaryPrimitives.WriteInt64LittleEndian(copy, pin.Size);
             BinaryPrimitives.WriteInt64LittleEndian(copy[8..], pin.CheckedAt?.UtcTicks ?? 0);
-            copy[16] = (byte)((pin.IsCheckUrgent ? UrgentCopyFlag : 0) | (pin.MayBeLost ? LostCopyFlag : 0));
+            copy[16] = (byte)((pin.IsCheckUrgent ? UrgentCopyFlag : 0) | (pin.MayBeLost ? LostCopyFlag : 0)
+                | (pin.LacksSpace ? NoSpaceCopyFlag : 0));
             target.Advance(CopyLength);
         }
 
@@ -165,6 +167,7 @@ internal static class TrackedPinCodec
             CheckedAt = !copy.IsEmpty && Time(copy[8..]) is { UtcTicks: > 0 } checkedAt ? checkedAt : null,
             IsCheckUrgent = !copy.IsEmpty && (copy[16] & UrgentCopyFlag) != 0,
             MayBeLost = !copy.IsEmpty && (copy[16] & LostCopyFlag) != 0,
+            LacksSpace = !copy.IsEmpty && (copy[16] & NoSpaceCopyFlag) != 0,
             Error = error.IsEmpty ? string.Empty : Encoding.UTF8.GetString(error),
             Details = row[at..].ToArray(),
         };

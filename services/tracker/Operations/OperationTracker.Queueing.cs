@@ -71,7 +71,7 @@ public sealed partial class OperationTracker
     }
 
     private TrackedPin Full(TrackedPin row, TrackedPinState state, DateTimeOffset now) =>
-        row with { State = state, Error = QueueFullError, RetryAt = now + settings.Backoff(row.Attempts) };
+        row with { State = state, Error = QueueFullError, LacksSpace = false, RetryAt = now + settings.Backoff(row.Attempts) };
 
     private Operation NewOperation(OperationType kind, Cid cid, int attempts, bool priority, DateTimeOffset since, ulong source = 0) =>
         new(++_lastId, kind, cid, source) { Attempts = attempts, Priority = priority, Since = since };

@@ -20,6 +20,9 @@ public enum RequestFailureKind
 
     /// <summary>A pin that could only join a batch needs a request of its own.</summary>
     NotBatched,
+
+    /// <summary>The IPFS daemon has no room for the content.</summary>
+    NoSpace,
 }
 
 public sealed partial class OperationTracker
@@ -152,6 +155,7 @@ public sealed partial class OperationTracker
             Error = error,
             RetryAt = now + RetryDelay(operation, kind),
             IpfsUnavailable = kind == RequestFailureKind.DaemonAway,
+            LacksSpace = kind == RequestFailureKind.NoSpace,
         };
         // A remote item stays as it is, with the error (13.2).
         index.Replace(pin, operation.Kind == OperationType.Release ? failed : failed with { Since = now });

@@ -79,6 +79,7 @@ public sealed partial class OperationTracker
         Priority = false,
         RetryAt = pin is { State: TrackedPinState.Pinned, IsDamaged: false } ? pin.RetryAt : null,
         IpfsUnavailable = false,
+        LacksSpace = false,
         MayBeLost = false,
     };
 

@@ -297,7 +297,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             {
                 State = before.State, Since = before.Since, Attempts = before.Attempts, Priority = before.Priority,
                 Error = before.Error, RetryAt = before.RetryAt, IpfsUnavailable = before.IpfsUnavailable, Verification = before.Verification,
-                NeededVersions = before.RequiresVerification ? [] : row.NeededVersions,
+                NeededVersions = before.RequiresVerification ? [] : row.NeededVersions, LacksSpace = before.LacksSpace,
             });
             return;
         }

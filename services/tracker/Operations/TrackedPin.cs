@@ -28,6 +28,9 @@ public sealed record TrackedPin
     /// <summary>Whether the last attempt failed because the IPFS daemon did not respond.</summary>
     public bool IpfsUnavailable { get; init; }
 
+    /// <summary>Whether the last attempt failed because the IPFS daemon has no room for the content.</summary>
+    public bool LacksSpace { get; init; }
+
     /// <summary>Whether the IPFS daemon may still have a remote item or meta pin.</summary>
     public bool MayBePinned { get; init; }
 

@@ -25,6 +25,12 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         return new ConfirmCopiesResponse { IpfsPeerId = connector.DaemonId, Confirmations = { confirmations } };
     }
 
+    /// <inheritdoc/>
+    public override Task<GetLocalCopyResponse> GetLocalCopy(GetLocalCopyRequest request, ServerCallContext context) =>
+        Task.FromResult(tracker.View(request.Cid.ToCid()).Pin is { HasCopy: true } pin
+            ? new GetLocalCopyResponse { Pinned = true, Damaged = pin.IsDamaged }
+            : new GetLocalCopyResponse());
+
     /// <summary>Tells whether the IPFS daemon has a pin. An add pins its content before the tracker learns of it.</summary>
     private async Task<Confirmation> ProbeAsync(Cid cid, CancellationToken cancellationToken)
     {

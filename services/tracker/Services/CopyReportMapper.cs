@@ -34,7 +34,7 @@ public static class CopyReportMapper
             return null;
         if (pin.IsDamaged)
             (state, error) = (CopyState.Damaged, pin.Verification!.Damage);
-        return new ReportedCopy
+        var copy = new ReportedCopy
         {
             Cid = pin.Cid.ToByteString(),
             State = state,
@@ -51,6 +51,9 @@ public static class CopyReportMapper
             CheckedAt = pin.Verification?.StartedAt.ToMessage(),
             Verified = state is CopyState.Good or CopyState.Retained && now - pin.Verification?.StartedAt < scrubInterval,
         };
+        if (state == CopyState.Failed)
+            copy.LacksSpace = pin is { State: TrackedPinState.PinError, LacksSpace: true };
+        return copy;
     }
 
     /// <summary>

@@ -173,6 +173,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.ReportCopiesResponse { Header = new() { Presence = PeerPresence.Present, IpfsPeerId = "ipfs" } },
             new V1.ReportCopiesResponse { Complete = true },
             new V1.ScrubResponse { Copies = 7 },
+            new V1.GetLocalCopyResponse { Pinned = true },
             new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },
             new V1.QueueSizeResponse { PinQueued = 5 },
             new V1.PinStatusResponse { Pin = V1.DaemonPin.Recursive },

@@ -282,6 +282,7 @@ public sealed class PinIndexTests : IDisposable
             CheckedAt = random.Next(2) == 0 ? OperationTrackerFixture.Start.AddSeconds(random.Next(20)) : null,
             IsCheckUrgent = random.Next(2) == 0,
             MayBeLost = number % 3 == 0,
+            LacksSpace = number % 5 == 0,
             Priority = random.Next(2) == 0,
             Error = random.Next(3) == 0 ? string.Concat(Enumerable.Repeat("é☃ ", random.Next(1, 400))) : "",
             RetryAt = random.Next(3) == 0 ? OperationTrackerFixture.Start.AddSeconds(random.Next(2000)).AddTicks(number) : null,

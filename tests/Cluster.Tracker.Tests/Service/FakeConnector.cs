@@ -85,6 +85,9 @@ internal sealed class FakeConnector : Connector.ConnectorBase
         }
     }
 
+    /// <summary>Whether the failing pins fail for lack of space.</summary>
+    public bool IsFull { get; set; }
+
     public override async Task Calls(
         IAsyncStreamReader<ConnectorCallBatch> requestStream, IServerStreamWriter<ConnectorCallResultBatch> responseStream, ServerCallContext context)
     {
@@ -155,6 +158,12 @@ internal sealed class FakeConnector : Connector.ConnectorBase
         catch (RpcException e)
         {
             result.Error = new ItemError { Code = (int)e.StatusCode, Message = e.Status.Detail };
+            result.PinFailure = e.StatusCode switch
+            {
+                StatusCode.DeadlineExceeded => PinFailure.ContentNotFound,
+                StatusCode.Unknown when IsFull => PinFailure.NoSpace,
+                _ => PinFailure.Unspecified,
+            };
         }
         catch (OperationCanceledException)
         {

@@ -9,7 +9,10 @@ public abstract class KuboException(string message, Exception? inner = null) : E
     /// Whether the IPFS daemon is stopping, restarting or unreachable, or does not accept this client. Such an error says nothing about the request, which may succeed
     /// as soon as the IPFS daemon is back.
     /// </summary>
-    public virtual bool IsDaemonAway => false;
+    public virtual bool IsDaemonAway => Cause == KuboErrorCause.ShuttingDown;
+
+    /// <summary>The cause of the error.</summary>
+    public KuboErrorCause Cause { get; protected init; }
 }
 
 /// <summary>Thrown when the IPFS daemon responds with another status than 200.</summary>
@@ -23,6 +26,10 @@ public sealed class KuboResponseException : KuboException
     {
         Status = status;
         DaemonMessage = daemonMessage;
+
+        // A body that is not JSON may come from a proxy, so it says nothing about pins or paths.
+        var cause = KuboErrorClassifier.Classify(daemonMessage ?? body);
+        Cause = daemonMessage != null || cause == KuboErrorCause.DiskFull ? cause : KuboErrorCause.Other;
     }
 
     /// <summary>The HTTP status.</summary>
@@ -32,19 +39,10 @@ public sealed class KuboResponseException : KuboException
     public override bool IsDaemonAway =>
         Status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
             or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
-        || ShutdownErrors.Contains(DaemonMessage ?? "");
+        || base.IsDaemonAway;
 
     /// <summary>The <c>Message</c> of the JSON response, empty if it has none; null if the response is not a JSON object.</summary>
     public string? DaemonMessage { get; }
-
-    /// <summary>
-    /// Whether the CID is not pinned according to the IPFS daemon. The wording varies: <c>path 'X' is not pinned</c>, <c>not pinned or pinned
-    /// indirectly</c>, <c>X is not pinned</c>. So a part of it is searched for.
-    /// </summary>
-    public bool IsNotPinned => DaemonMessage != null && DaemonMessage.Contains("not pinned", StringComparison.Ordinal);
-
-    /// <summary>Whether the CID is pinned only as a part of another one, according to the IPFS daemon.</summary>
-    public bool IsPinnedIndirectly => DaemonMessage != null && DaemonMessage.Contains("is pinned indirectly", StringComparison.Ordinal);
 
     /// <summary>Whether the IPFS daemon does not support the command.</summary>
     public bool IsUnknownCommand => Status == HttpStatusCode.NotFound;
@@ -58,17 +56,26 @@ public sealed class KuboUnreachableException(string message, Exception? inner = 
 }
 
 /// <summary>Thrown when a response with status 200 was truncated, ended with an error, or has unexpected content.</summary>
-public sealed class InvalidKuboResponseException(string message, Exception? inner = null) : KuboException(message, inner)
+public sealed class InvalidKuboResponseException : KuboException
 {
     /// <summary>Message of a response that ends within a JSON value.</summary>
     internal const string Truncated = "unexpected EOF";
 
+    /// <summary>Creates the exception. The message may be, or quote, an error of the IPFS daemon.</summary>
+    public InvalidKuboResponseException(string message, Exception? inner = null)
+        : base(message, inner) => Cause = KuboErrorClassifier.Classify(message);
+
     /// <inheritdoc/>
-    public override bool IsDaemonAway => InnerException is IOException or HttpRequestException || Message == Truncated || ShutdownErrors.Contains(Message);
+    public override bool IsDaemonAway => InnerException is IOException or HttpRequestException || Message == Truncated || base.IsDaemonAway;
 }
 
 /// <summary>A call ended at its limit, or a pin made no progress for too long.</summary>
-public sealed class KuboTimeoutException(string message) : KuboException(message);
+public sealed class KuboTimeoutException : KuboException
+{
+    /// <summary>Creates the exception.</summary>
+    public KuboTimeoutException(string message, KuboErrorCause cause = KuboErrorCause.Other)
+        : base(message) => Cause = cause;
+}
 
 /// <summary>A content path that cannot be resolved: <c>invalid path "...": ...</c>.</summary>
 public sealed class ContentPathException(string path, string why) : KuboException($"invalid path \"{path}\": {why}");
@@ -77,8 +84,13 @@ public sealed class ContentPathException(string path, string why) : KuboExceptio
 public sealed class ConfigKeyException(string message) : KuboException(message);
 
 /// <summary>Thrown when content is not fetched because the repository of the IPFS daemon has no room for it.</summary>
-public sealed class NoRoomException(ulong needed, ulong room)
-    : KuboException($"no space left: the content needs {needed} more bytes, and {room} are free. Free space or raise Datastore.StorageMax of the IPFS daemon");
+public sealed class NoRoomException : KuboException
+{
+    /// <summary>Creates the exception from the missing bytes of the content and the free bytes of the repository.</summary>
+    public NoRoomException(ulong needed, ulong room)
+        : base($"no space left: the content needs {needed} more bytes, and {room} are free. "
+            + "Free space or raise Datastore.StorageMax of the IPFS daemon") => Cause = KuboErrorCause.NoRoom;
+}
 
 /// <summary>Thrown when a pin that may only join a batch needs a request of its own.</summary>
 public sealed class NotBatchedException() : KuboException("the pin needs a request of its own");

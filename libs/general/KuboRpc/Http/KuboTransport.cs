@@ -38,7 +38,8 @@ internal sealed class KuboTransport : IDisposable
 
     public RequestTimeout Limit(TimeSpan limit, CancellationToken caller) => new(limit, RequestTimeout.DeadlineExceeded, _time, caller);
 
-    public RequestTimeout PinLimit(TimeSpan limit, CancellationToken caller) => new(limit, RequestTimeout.Canceled, _time, caller);
+    public RequestTimeout PinLimit(TimeSpan limit, CancellationToken caller) =>
+        new(limit, RequestTimeout.Canceled, _time, caller) { Cause = KuboErrorCause.NoProgress };
 
     /// <summary>Sends a request without a body. Repeats it once if the IPFS daemon had closed the pooled connection.</summary>
     public Task<KuboResponse> PostAsync(string target, RequestTimeout limit) => PostOrDefaultAsync(target, limit, null)!;
@@ -107,7 +108,7 @@ internal sealed class KuboTransport : IDisposable
     {
         KuboException => failure,
         OperationCanceledException when limit.Caller.IsCancellationRequested => new OperationCanceledException(RequestTimeout.Canceled, failure, limit.Caller),
-        _ when limit.Expired => new KuboTimeoutException(limit.Reason),
+        _ when limit.Expired => new KuboTimeoutException(limit.Reason, limit.Cause),
         InvalidDataException => new InvalidKuboResponseException("the daemon's answer cannot be decompressed: " + failure.Message, failure),
         IOException or HttpRequestException => new InvalidKuboResponseException(ConnectionErrorMessages.Describe(failure, _address), failure),
         _ => failure,
@@ -199,7 +200,7 @@ internal sealed class KuboTransport : IDisposable
             if (limit.Caller.IsCancellationRequested)
                 throw new OperationCanceledException(post + RequestTimeout.Canceled, failure, limit.Caller);
             if (limit.Expired)
-                throw new KuboTimeoutException(post + limit.Reason);
+                throw new KuboTimeoutException(post + limit.Reason, limit.Cause);
             if (failure is not (HttpRequestException or IOException or SocketException or OperationCanceledException { InnerException: TimeoutException }))
                 throw;
             var cause = ConnectionErrorMessages.Describe(failure, _address);

@@ -30,6 +30,9 @@ internal sealed class RequestTimeout : IDisposable
 
     public string Reason { get; }
 
+    /// <summary>The cause that the call fails with at its limit.</summary>
+    public KuboErrorCause Cause { get; init; }
+
     public CancellationToken Token => _linked.Token;
 
     /// <summary>Whether the limit, and not the caller, ended the call.</summary>

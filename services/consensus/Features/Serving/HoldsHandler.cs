@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Serving;
 /// were complete, so no peer reads from it before this check. Thread-safe.
 /// </summary>
 internal sealed class HoldsHandler(
-    PeerId localPeer, IConsensus consensus, V1.ScrubService.ScrubServiceClient tracker, V1.Connector.ConnectorClient connector)
+    PeerId localPeer, IConsensus consensus, V1.CopyService.CopyServiceClient tracker, V1.Connector.ConnectorClient connector)
 {
     private const string NotTrusted = "it does not trust this peer";
 
@@ -43,10 +43,11 @@ internal sealed class HoldsHandler(
 
     private async Task<V1.HolderState> CheckAsync(Cid cid, CancellationToken cancellationToken)
     {
-        var copy = await tracker.ScrubAsync(new() { Cid = cid.ToByteString() }, cancellationToken: cancellationToken);
-        if (copy.Damaged > 0)
+        var copy = await tracker.GetLocalCopyAsync(new() { Cid = cid.ToByteString() }, cancellationToken: cancellationToken);
+        if (copy.Damaged)
             return V1.HolderState.Damaged;
-        if (copy.Copies > 0 && consensus.State.Find(cid) is { MaxDepth: not 0 } pin && !pin.IsRemoteFor(localPeer))
+        var isRecursiveHolder = consensus.State.Find(cid) is { MaxDepth: not 0 } pin && !pin.IsRemoteFor(localPeer);
+        if (copy.Pinned && isRecursiveHolder)
             return V1.HolderState.Whole;
 
         // An upload pins its root before the tracker hears of it, and a retained copy may be that of an earlier direct pin.

@@ -18,7 +18,7 @@ internal sealed class RepairCopies(RepairWorld world) : ICopyCensus, IMovePeers,
         var copies = holders.Select(machine => new PeerCopy(machine.Id, GetState(machine))
         {
             Size = PinBytes,
-            Error = machine.IsFull ? "no space left" : string.Empty,
+            LacksSpace = machine.IsFull,
             IsReliable = machine.Has(pin.Cid) && !leaving.Contains(machine.Id),
         }).ToList();
         var (good, needed) = (world.Machines.Count(machine => machine.Has(pin.Cid)), pin.Options.Replication.Minimum);

@@ -105,6 +105,8 @@ public sealed class CopyCounter
             IsReliable = holder.IsReliable,
             IsLegacy = holder.Report.Presence == PeerPresence.Legacy,
             Error = holder.Report.Current?.Error ?? holder.Report.Error,
+            LacksSpace = holder.Report.Current is { State: CopyState.Failed } failed
+                && (failed.HasLacksSpace ? failed.LacksSpace : failed.Error.Contains("no space left", StringComparison.Ordinal)),
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.Report.Current?.Size ?? 0,
             FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? 0),

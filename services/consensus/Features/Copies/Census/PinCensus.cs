@@ -23,6 +23,9 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
     /// <summary>The reason why the copy is not good.</summary>
     public string Error { get; init; } = string.Empty;
 
+    /// <summary>Whether the copy has failed because the peer has no room for it.</summary>
+    public bool LacksSpace { get; init; }
+
     /// <summary>Time of the last change of the state, by that peer's clock; null if it was not reported.</summary>
     public DateTimeOffset? Since { get; init; }
 

@@ -3,7 +3,6 @@ using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
-using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
@@ -26,29 +25,25 @@ public sealed class MoveSurvey(
     public Task<V1.MoveReport> SurveyDrainAsync(PeerId peer, CancellationToken cancellationToken)
     {
         var job = placement.FindJob(ClusterJobType.Drain, peer);
-        var since = job?.Since ?? timeProvider.GetUtcNow();
+        var drain = CreateDrainRule(peer, job);
         var options = new StopCheckOptions
         {
-            NeedsHash = NeedsHash,
+            NeedsHash = drain.NeedsHash,
             RequestsHashes = job is not null,
-            NeedsReleaseDelay = pin => !IsLater(pin, since),
-            Waited = timeProvider.GetUtcNow() - since,
+            NeedsReleaseDelay = pin => !drain.IsLater(pin),
+            Waited = timeProvider.GetUtcNow() - drain.Since,
             HashTimeout = HashTimeout,
         };
-        return SurveyDrainAsync(new CensusQuery { Leaving = [peer] }, options, since, cancellationToken);
-
-        // A drain stays in force after its machine is gone. The pins that are added then need no hash for its sake.
-        bool NeedsHash(PinCensus pin) => pin.Pin.IsOnAllPeers
-            ? !(IsLater(pin.Pin, since) && pin.GetCopy(peer).State == CopyState.Absent)
-            : !pin.Count.IsOnLeaving && !IsLater(pin.Pin, since);
+        return WalkDrainAsync(drain, new CensusQuery { Leaving = [peer] }, options, cancellationToken);
     }
 
     /// <summary>Reports only the moves of a drain, for a departure that checks the remaining copies afterwards.</summary>
-    public Task<V1.MoveReport> SurveyDepartureAsync(PeerId peer, CancellationToken cancellationToken) => SurveyDrainAsync(
-        new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false },
-        new StopCheckOptions { NeedsHash = static _ => false },
-        placement.FindJob(ClusterJobType.Drain, peer)?.Since ?? timeProvider.GetUtcNow(),
-        cancellationToken);
+    public Task<V1.MoveReport> SurveyDepartureAsync(PeerId peer, CancellationToken cancellationToken)
+    {
+        var drain = CreateDrainRule(peer, placement.FindJob(ClusterJobType.Drain, peer));
+        var query = new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false };
+        return WalkDrainAsync(drain, query, new StopCheckOptions { NeedsHash = static _ => false }, cancellationToken);
+    }
 
     /// <summary>Reports the moves that a repair would make now, and the copies that are still missing.</summary>
     public async Task<V1.MoveReport> SurveyRepairAsync(CancellationToken cancellationToken)
@@ -56,8 +51,8 @@ public sealed class MoveSurvey(
         var view = placement.CreateView() with { Repairs = true };
         var isInForce = placement.FindJob(ClusterJobType.Repair) is not null;
         var report = new MoveReportBuilder(census, isInForce);
-        var query = new CensusQuery { Filter = static count => count.HasFault || count.Good < count.Needed };
-        await WalkAsync(query, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
+        var faultyPins = new CensusQuery { Filter = static count => count.HasFault || count.Good < count.Needed };
+        await WalkAsync(faultyPins, report, pin => MoveStatus.FromRepair(pin, view), cancellationToken);
         return await report.BuildAsync(isInForce, cancellationToken);
     }
 
@@ -74,19 +69,7 @@ public sealed class MoveSurvey(
                 report.Add(move.Write.Stored, new MoveStatus(MoveStage.Queued, move), move.Size);
         }
 
-        byte[] cursor = [];
-        do
-        {
-            IndexPage page;
-            using (var snapshot = consensus.State.CreateSnapshot())
-            using (var moving = snapshot.Moving(cursor))
-                page = IndexPage.Read(moving, static _ => true);
-            foreach (var pin in (await census.CountAsync(page.Cids, cancellationToken)).Values)
-                report.Add(pin, MoveStatus.FromMove(pin, view));
-            cursor = page.Cursor;
-        }
-        while (cursor.Length > 0);
-
+        await AddMovesInProgressAsync(report, view, cancellationToken);
         var result = await report.BuildAsync(isInForce, cancellationToken);
         result.Peers.Add(pass.Usage.Select(usage => new V1.MoveReport.Types.Usage
         {
@@ -108,43 +91,47 @@ public sealed class MoveSurvey(
         return await report.BuildAsync(isOpen: false, cancellationToken);
     }
 
-    private static bool IsLater(Pin pin, DateTimeOffset since) => pin.Timestamp.UnixSeconds > since.ToUnixTimeSeconds();
+    /// <summary>Without a job, the survey tells what a drain that began now would have to do.</summary>
+    private DrainRule CreateDrainRule(PeerId peer, ClusterJob? job) => new(peer, job?.Since ?? timeProvider.GetUtcNow());
 
-    private async Task<V1.MoveReport> SurveyDrainAsync(
-        CensusQuery query, StopCheckOptions options, DateTimeOffset since, CancellationToken cancellationToken)
+    private async Task<V1.MoveReport> WalkDrainAsync(
+        DrainRule drain, CensusQuery query, StopCheckOptions options, CancellationToken cancellationToken)
     {
-        var peer = query.Leaving.Single();
         var present = placement.CreateView();
-        var view = present with { Draining = [.. present.Draining, peer] };
-        var isSilent = !metrics.IsServing(peer);
-        var report = new MoveReportBuilder(census, present.Draining.Contains(peer));
+        var drained = present with { Draining = [.. present.Draining, drain.Peer] };
+        var isSilent = !metrics.IsServing(drain.Peer);
+        var report = new MoveReportBuilder(census, isInForce: present.Draining.Contains(drain.Peer));
         var summary = await stopChecks.Create(options).WalkAsync(query, Visit, cancellationToken);
 
         // A peer that lags may retain copies that it has not reported.
-        var isLagging = summary.Peers.Any(each => each.Peer == peer && each.Presence == PeerPresence.Lagging);
+        var isLagging = summary.Peers.Any(each => each.Peer == drain.Peer && each.Presence == PeerPresence.Lagging);
         return await report.BuildAsync(isOpen: isLagging, cancellationToken);
 
         ValueTask<bool> Visit(PinCensus pin, StopRisk risk)
         {
-            report.Add(pin, GetStatus(pin, risk), isLastCopy: risk == StopRisk.LastCopy);
+            report.Add(pin, drain.GetStatus(pin, risk, isSilent, drained), isLastCopy: risk == StopRisk.LastCopy);
             return new(true);
         }
+    }
 
-        MoveStatus GetStatus(PinCensus pin, StopRisk risk)
+    private async Task AddMovesInProgressAsync(MoveReportBuilder report, PlacementView view, CancellationToken cancellationToken)
+    {
+        byte[] cursor = [];
+        do
         {
-            if (risk == StopRisk.LastCopy && isSilent && pin.Count is { Good: 0, Health: not PinHealth.Pending })
-                return MoveStatus.FromSilence(peer);
-
-            // The peer has not told whether it retains this pin. While it is up, that is a matter of time, and a later pin of other peers
-            // does not hold the drain up: under steady ingest there would always be one.
-            if (risk == StopRisk.LastCopy && !pin.Count.IsOnLeaving)
-                return IsLater(pin.Pin, since) && !isSilent ? MoveStatus.Completed : new(MoveStage.Releasing);
-
-            // For the same reason, a later pin on all peers needs only one other copy.
-            if (risk == StopRisk.None && pin.Pin.IsOnAllPeers && IsLater(pin.Pin, since))
-                return MoveStatus.Completed;
-            return MoveStatus.FromDrain(pin, risk, peer, view);
+            var page = ReadMovingPins(cursor);
+            foreach (var pin in (await census.CountAsync(page.Cids, cancellationToken)).Values)
+                report.Add(pin, MoveStatus.FromMove(pin, view));
+            cursor = page.Cursor;
         }
+        while (cursor.Length > 0);
+    }
+
+    private IndexPage ReadMovingPins(byte[] cursor)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        using var moving = snapshot.Moving(cursor);
+        return IndexPage.Read(moving, static _ => true);
     }
 
     private Task<CensusSummary> WalkAsync(

@@ -10,6 +10,8 @@ internal static class CopyFacts
     /// <summary>Bound for sizes that other peers report, so that sums do not overflow.</summary>
     private const ulong MaxSize = 1UL << 48;
 
+    public static PeerId[] GetAllocatedPeers(this Pin pin) => [.. pin.Allocations ?? []];
+
     public static PeerId[] GetStayingPeers(this Pin pin) => [.. (pin.Allocations ?? []).Except(pin.LeavingPeers)];
 
     public static PeerCopy GetCopy(this PinCensus pin, PeerId peer) =>

@@ -38,6 +38,9 @@ public sealed record PlacementView(PeerMetrics Metrics)
     public bool CanReceive(PeerId peer) =>
         Metrics.Has(peer) && IsEligible(peer) && !Draining.Contains(peer) && !InMaintenance.Contains(peer);
 
+    /// <summary>Returns whether some member has a good copy of a pin, from which new holders can fetch.</summary>
+    public bool HasGoodCopy(PinCensus pin) => pin.Copies.Any(copy => copy.IsGood() && !IsRemoved(copy.Peer));
+
     /// <summary>Returns whether <see cref="RelianceRule"/> accepts a copy of a pin.</summary>
     public bool CanRelyOn(PinCensus pin, PeerCopy copy) => RelianceRule.Accepts(new CopyEvidence(copy.State)
     {

@@ -17,9 +17,9 @@ public static class ReplicaPlanner
     public static Move? Plan(PinCensus census, PlacementView view)
     {
         var (minimum, maximum) = census.Pin.Options.Replication;
-        if (minimum <= 0 || maximum < minimum)
-            return null;
-        if (!view.Repairs && !IsMoving(census.Pin, view))
+        var hasChosenHolders = minimum > 0 && maximum >= minimum;
+        var mayMove = view.Repairs || IsMoving(census.Pin, view);
+        if (!hasChosenHolders || !mayMove)
             return null;
 
         // Pings outlive a partition by some seconds, and answers return before them when it heals. So both must show a majority.
@@ -29,49 +29,45 @@ public static class ReplicaPlanner
 
     /// <summary>Returns the first write that leaves a pin on exactly the given peers.</summary>
     public static Reallocation PlanMove(Pin pin, IReadOnlyCollection<PeerId> targets) =>
-        new(pin, [.. (pin.Allocations ?? []).Union(targets)]) { LeavingPeers = [.. (pin.Allocations ?? []).Except(targets)] };
+        new(pin, [.. pin.GetAllocatedPeers().Union(targets)]) { LeavingPeers = [.. pin.GetAllocatedPeers().Except(targets)] };
 
     /// <summary>Returns the second write; null while a holder that stays has not confirmed its copy.</summary>
     public static Reallocation? PlanFinish(Pin pin, Func<PeerId, bool> hasConfirmed)
     {
         var staying = pin.GetStayingPeers();
-        var isSafe = staying.Length >= Math.Max(1, pin.Options.Replication.Minimum) && staying.All(hasConfirmed);
-        return pin.LeavingPeers.Count > 0 && isSafe ? new Reallocation(pin, staying) : null;
+        var hasEnoughHolders = staying.Length >= Math.Max(1, pin.Options.Replication.Minimum);
+        var mayFinish = pin.LeavingPeers.Count > 0 && hasEnoughHolders && staying.All(hasConfirmed);
+        return mayFinish ? new Reallocation(pin, staying) : null;
     }
 
     /// <summary>Returns whether a move of the pin has begun or a drain asks for one. Such a pin is planned even without repairs.</summary>
     private static bool IsMoving(Pin pin, PlacementView view) =>
         pin.LeavingPeers.Count > 0 || pin.GetStayingPeers().Any(view.Draining.Contains);
 
-    /// <summary>Returns whether some member has a good copy from which new holders can fetch.</summary>
-    private static bool HasGoodCopy(PinCensus census, PlacementView view) =>
-        census.Copies.Any(copy => copy.IsGood() && !view.IsRemoved(copy.Peer));
-
+    /// <summary>
+    /// Plans for a peer with a majority. A former holder that does not stay is named as leaving, and goes with the second write. One that
+    /// failed to fetch thus stays in the record while others try, so that the same peers are not chosen in endless turns.
+    /// </summary>
     private static Move? PlanReplacement(PinCensus census, PlacementView view)
     {
         var pin = census.Pin;
-        var (minimum, maximum) = pin.Options.Replication;
+        var minimum = pin.Options.Replication.Minimum;
         var holders = pin.GetStayingPeers();
-        var lost = FindLost(census, holders, view);
+        var lost = LostHolderRule.FindLost(census, holders, view);
         var sound = holders.Except(lost).Except(view.Draining).ToArray();
-        var isMoving = IsMoving(pin, view);
-        if (!isMoving && sound.Length >= minimum && !holders.Any(view.IsRemoved))
+        var needsMove = IsMoving(pin, view) || sound.Length < minimum || holders.Any(view.IsRemoved);
+        if (!needsMove)
             return null;
 
-        // A move keeps the number of holders. A pin that has fallen below its minimum is allocated like a new one, up to its maximum.
-        var wanted = isMoving ? Math.Clamp(holders.Length, minimum, maximum) : sound.Length < minimum ? maximum : sound.Length;
-        var reason = lost.Length > 0 || holders.Length < minimum ? MoveReason.Repair : MoveReason.Drain;
-        List<PeerId> staying = [.. sound, .. ChooseReceivers(pin, sound, wanted - sound.Length, view, reason)];
-        KeepFormerHolders(staying, wanted, census, lost, view);
+        var wanted = CountWantedHolders(pin, sound, view);
+        var lacksHolders = lost.Length > 0 || holders.Length < minimum;
+        var reason = lacksHolders ? MoveReason.Repair : MoveReason.Drain;
+        var receivers = ChooseReceivers(pin, sound, wanted - sound.Length, view, reason);
+        var staying = FillWithFormerHolders([.. sound, .. receivers], wanted, census, lost, view);
 
-        // The other former holders are named as leaving, and go with the second write. One that failed to fetch thus stays in the record
-        // while others try, so that the same peers are not chosen in endless turns. Only a holder that is gone is dropped at once.
-        var hasReliableCopy = census.Copies.Any(copy => view.CanRelyOn(census, copy));
-        var dropped = (pin.Allocations ?? []).Except(staying).Where(peer => hasReliableCopy && IsGone(peer));
-        PeerId[] allocations = [.. (pin.Allocations ?? []).Except(dropped).Union(staying)];
-        return CreateMove(census, view, allocations, [.. allocations.Except(staying)], reason);
-
-        bool IsGone(PeerId peer) => view.IsRemoved(peer) || (lost.Contains(peer) && census.GetCopy(peer).State == CopyState.Absent);
+        var dropped = FindDroppable(census, lost, view).Except(staying);
+        PeerId[] allocations = [.. pin.GetAllocatedPeers().Except(dropped).Union(staying)];
+        return CreateMove(census, view, allocations, leaving: [.. allocations.Except(staying)], reason);
     }
 
     /// <summary>
@@ -82,26 +78,28 @@ public static class ReplicaPlanner
     {
         // Without a source, a minority would try to fetch everything that the rest of the cluster holds. Half of the members still try,
         // because a cluster of two has no other way to get content back from the IPFS network.
-        if (!view.Repairs || (standing == Standing.Minority && !HasGoodCopy(census, view)))
+        var isWorthFetching = standing != Standing.Minority || view.HasGoodCopy(census);
+        if (!view.Repairs || !isWorthFetching)
             return null;
+
         var pin = census.Pin;
-        PeerId[] allocated = [.. pin.Allocations ?? []];
-        PeerId[] sound = [.. allocated.Except(FindLost(census, allocated, view))];
-        var receivers = ChooseReceivers(pin, sound, pin.Options.Replication.Minimum - sound.Length, view, MoveReason.Repair);
-        return CreateMove(census, view, [.. allocated, .. receivers], [.. pin.LeavingPeers, .. receivers], MoveReason.Repair);
+        var allocated = pin.GetAllocatedPeers();
+        PeerId[] sound = [.. allocated.Except(LostHolderRule.FindLost(census, allocated, view))];
+        var missingCopies = pin.Options.Replication.Minimum - sound.Length;
+        var receivers = ChooseReceivers(pin, sound, missingCopies, view, MoveReason.Repair);
+        return CreateMove(census, view, [.. allocated, .. receivers], leaving: [.. pin.LeavingPeers, .. receivers], MoveReason.Repair);
     }
 
-    /// <summary>Returns the holders that were removed or have been faulty for too long. A maintenance alone replaces no holder.</summary>
-    private static PeerId[] FindLost(PinCensus census, PeerId[] holders, PlacementView view)
+    /// <summary>Returns the number of holders that the pin is to have after the move.</summary>
+    private static int CountWantedHolders(Pin pin, PeerId[] sound, PlacementView view)
     {
-        var hasGoodCopy = HasGoodCopy(census, view);
-        var lost = Array.FindAll(holders, peer => view.IsRemoved(peer) || IsLost(census.GetCopy(peer)));
-        return lost.All(peer => view.InMaintenance.Contains(peer) && !view.IsRemoved(peer)) ? [] : lost;
+        // A move keeps the number of holders.
+        var (minimum, maximum) = pin.Options.Replication;
+        if (IsMoving(pin, view))
+            return Math.Clamp(pin.GetStayingPeers().Length, minimum, maximum);
 
-        // Content that no peer has would fail on the next holder too, unless the disk was the cause.
-        bool IsLost(PeerCopy copy) => copy.IsFaulty()
-            && (copy.State != CopyState.Failed || hasGoodCopy || copy.Error.Contains("no space left", StringComparison.Ordinal))
-            && view.IsOverdue(census.Pin.Cid, copy);
+        // A pin that has fallen below its minimum is allocated like a new one, up to its maximum.
+        return sound.Length < minimum ? maximum : sound.Length;
     }
 
     /// <summary>Chooses new holders. A repair takes any copy that it can get, but a drain needs copies that count.</summary>
@@ -109,39 +107,54 @@ public static class ReplicaPlanner
     {
         return count > 0 ? [.. Allocator.Choose(pin.Cid, holders, count, view.Metrics, IsCandidate)] : [];
 
-        bool IsCandidate(PeerId peer) =>
-            !pin.IsAllocatedTo(peer) && view.CanReceive(peer) && (reason == MoveReason.Repair || view.IsReliable(peer));
+        bool IsCandidate(PeerId peer) => !pin.IsAllocatedTo(peer) && view.CanReceive(peer) && IsUseful(peer);
+
+        bool IsUseful(PeerId peer) => reason == MoveReason.Repair || view.IsReliable(peer);
     }
 
-    /// <summary>Fills the places for which no new holder was found with former ones.</summary>
-    private static void KeepFormerHolders(List<PeerId> staying, int wanted, PinCensus census, PeerId[] lost, PlacementView view)
+    /// <summary>Returns the chosen holders, and former ones in the places for which no new holder was found.</summary>
+    private static PeerId[] FillWithFormerHolders(PeerId[] chosen, int wanted, PinCensus census, PeerId[] lost, PlacementView view)
     {
         var pin = census.Pin;
-        PeerId[] allocated = [.. pin.Allocations ?? []];
+        var allocated = pin.GetAllocatedPeers();
         var members = Array.FindAll(allocated, peer => !view.IsRemoved(peer));
 
         // A move that finds no room is turned back to the holders with good copies.
-        FillUpTo(wanted, members.Except(view.Draining).Where(peer => census.GetCopy(peer).IsGood()));
+        var withGoodCopies = members.Except(view.Draining).Where(peer => census.GetCopy(peer).IsGood());
+        var staying = FillUp(chosen, wanted, withGoodCopies);
 
         // Below the minimum even faulty holders stay, because they may recover. A removed one stays if it may have the only copy.
-        var lastResort = HasGoodCopy(census, view) ? members : allocated;
-        FillUpTo(pin.Options.Replication.Minimum, lastResort.OrderBy(peer => pin.LeavingPeers.Contains(peer)).ThenBy(IsLost));
+        var lastResort = view.HasGoodCopy(census) ? members : allocated;
+        var bestFirst = lastResort.OrderBy(peer => pin.LeavingPeers.Contains(peer)).ThenBy(peer => lost.Contains(peer));
+        return FillUp(staying, pin.Options.Replication.Minimum, bestFirst);
+    }
 
-        void FillUpTo(int count, IEnumerable<PeerId> peers) => staying.AddRange([.. peers.Except(staying).Take(count - staying.Count)]);
+    private static PeerId[] FillUp(PeerId[] peers, int count, IEnumerable<PeerId> candidates) =>
+        [.. peers, .. candidates.Except(peers).Take(count - peers.Length)];
 
-        bool IsLost(PeerId peer) => lost.Contains(peer);
+    /// <summary>Returns the holders that need not wait for the second write: they are gone, and another peer has a reliable copy.</summary>
+    private static PeerId[] FindDroppable(PinCensus census, PeerId[] lost, PlacementView view)
+    {
+        var hasReliableCopy = census.Copies.Any(copy => view.CanRelyOn(census, copy));
+        return hasReliableCopy ? Array.FindAll(census.Pin.GetAllocatedPeers(), peer => view.IsRemoved(peer) || IsDead(peer)) : [];
+
+        bool IsDead(PeerId peer) => lost.Contains(peer) && census.GetCopy(peer).State == CopyState.Absent;
     }
 
     /// <summary>Returns the move to the given allocations; null if the pin has them already.</summary>
     private static Move? CreateMove(PinCensus census, PlacementView view, PeerId[] allocations, PeerId[] leaving, MoveReason reason)
     {
         var pin = census.Pin;
-        var isUnchanged = allocations.ToHashSet().SetEquals(pin.Allocations ?? []) && leaving.ToHashSet().SetEquals(pin.LeavingPeers);
+        var isUnchanged = AreSamePeers(allocations, pin.GetAllocatedPeers()) && AreSamePeers(leaving, pin.LeavingPeers);
         if (isUnchanged || allocations.Length == 0)
             return null;
+
+        var hasUncountedCopy = census.Copies.Any(static copy => copy.State == CopyState.Unknown);
         return new Move(new Reallocation(pin, allocations) { LeavingPeers = leaving }, reason, census.GetSize())
         {
-            HasSource = HasGoodCopy(census, view) || census.Copies.Any(static copy => copy.State == CopyState.Unknown),
+            HasSource = view.HasGoodCopy(census) || hasUncountedCopy,
         };
     }
+
+    private static bool AreSamePeers(PeerId[] first, IEnumerable<PeerId> second) => first.ToHashSet().SetEquals(second);
 }

@@ -1,0 +1,57 @@
+using Cluster.Consensus.Census;
+using Cluster.Model;
+using Libp2p;
+
+namespace Cluster.Consensus.Placement;
+
+/// <summary>
+/// Decides what the drain of one peer still needs for each pin. Under steady ingest there is always a pin whose copies are not ready, so
+/// a pin that was made after the drain began holds it up only if the drained peer matters to that pin. Does no I/O.
+/// </summary>
+/// <param name="Peer">The drained peer.</param>
+/// <param name="Since">The start of the drain.</param>
+internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
+{
+    /// <summary>Returns whether a pin was made after the drain began.</summary>
+    public bool IsLater(Pin pin) => pin.Timestamp.UnixSeconds > Since.ToUnixTimeSeconds();
+
+    /// <summary>Returns whether the drain waits until another peer has hashed its copy of a pin.</summary>
+    public bool NeedsHash(PinCensus pin)
+    {
+        // A drain stays in force after its machine is gone. The pins that are added then need no hash for its sake.
+        if (pin.Pin.IsOnAllPeers)
+        {
+            var wasAddedWithoutPeer = IsLater(pin.Pin) && pin.GetCopy(Peer).State == CopyState.Absent;
+            return !wasAddedWithoutPeer;
+        }
+
+        // The move of a pin has its new copies hashed itself.
+        var isMoved = pin.Count.IsOnLeaving;
+        return !isMoved && !IsLater(pin.Pin);
+    }
+
+    /// <summary>Returns how far the drain is with a pin.</summary>
+    /// <param name="pin">The pin with its copies.</param>
+    /// <param name="risk">The harm that the pin would take if the peer stopped now.</param>
+    /// <param name="isSilent">Whether the drained peer sends no pings, or its IPFS daemon is down.</param>
+    /// <param name="view">The peers, with the drained one among those that are to hold nothing.</param>
+    public MoveStatus GetStatus(PinCensus pin, StopRisk risk, bool isSilent, PlacementView view)
+    {
+        var mayHaveLastCopy = risk == StopRisk.LastCopy;
+        var hasLostAllCopies = pin.Count is { Good: 0, Health: not PinHealth.Pending };
+        if (mayHaveLastCopy && isSilent && hasLostAllCopies)
+            return MoveStatus.FromSilence(Peer);
+
+        // The peer has not told whether it retains this pin of other peers. While it is up, that is only a matter of time.
+        var mayRetainUnreported = mayHaveLastCopy && !pin.Count.IsOnLeaving;
+        if (mayRetainUnreported)
+            return IsLater(pin.Pin) && !isSilent ? MoveStatus.Completed : new(MoveStage.Releasing);
+
+        // A later pin on all peers needs only one other copy.
+        var hasOtherCopy = risk == StopRisk.None;
+        if (pin.Pin.IsOnAllPeers && IsLater(pin.Pin) && hasOtherCopy)
+            return MoveStatus.Completed;
+
+        return MoveStatus.FromDrain(pin, risk, Peer, view);
+    }
+}
