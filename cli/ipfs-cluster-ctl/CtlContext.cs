@@ -60,7 +60,7 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
             }
             catch (ClusterApiException e)
             {
-                await session.PrintErrorAsync(invocation, e.Error, writesContent);
+                await session.PrintErrorAsync(invocation, e, writesContent);
                 return e.Error.Code == 0 ? ExitCodes.Failure : ExitCodes.PeerError;
             }
             catch (InvalidRequestException e)
@@ -108,11 +108,11 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
         return exitCode;
     }
 
-    private async Task PrintErrorAsync(Invocation invocation, ApiError error, bool writesContent)
+    private async Task PrintErrorAsync(Invocation invocation, ClusterApiException failure, bool writesContent)
     {
-        var output = invocation.Output;
+        var (output, error) = (invocation.Output, failure.Error);
         if (writesContent || GetTableWidth(invocation) is not null)
-            await FailAsync(invocation, string.Empty, PeerErrors.Describe(error), ExitCodes.Failure);
+            await FailAsync(invocation, string.Empty, PeerErrors.Describe(failure), ExitCodes.Failure);
         else if (json)
             await JsonOutput.WriteAsync(output, error, ApiJsonWriter.Write);
         else
@@ -120,7 +120,7 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
 
         // A script may read both outputs as one JSON document, which worked for the errors that a peer sends.
         await output.FlushAsync(CancellationToken.None);
-        if ((!json || error.Code == 0) && PeerErrors.Advise(error) is { } advice)
+        if ((!json || error.Code == 0) && PeerErrors.Advise(failure) is { } advice)
             await invocation.Error.WriteAsync(advice + "\n");
     }
 }

@@ -63,11 +63,18 @@ internal sealed class Libp2pTransport(NetworkSecret? secret) : IAsyncDisposable
         }
         catch (Libp2p.DialException e)
         {
-            throw new RestClient.ConnectException(FormatError(peer, e), e);
+            var hasAnswered = e.Attempts.Any(static attempt =>
+                attempt.Failure is DialFailure.OtherPeer or DialFailure.OtherNetwork
+                    or DialFailure.NoCommonProtocol or DialFailure.HandshakeFailed);
+            throw new RestClient.ConnectException(FormatError(peer, e), e)
+            {
+                Failure = hasAnswered ? RequestFailure.NotNegotiated : RequestFailure.NotConnected,
+            };
         }
         catch (ProtocolNotSupportedException e)
         {
-            throw new RestClient.ConnectException($"failed to negotiate protocol: protocols not supported: [{Protocol}]", e);
+            throw new RestClient.ConnectException($"failed to negotiate protocol: protocols not supported: [{Protocol}]", e)
+                { Failure = RequestFailure.NotNegotiated };
         }
     });
 

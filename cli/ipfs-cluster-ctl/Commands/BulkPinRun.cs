@@ -97,7 +97,8 @@ internal sealed class BulkPinRun(Invocation invocation, CtlContext context, int 
                 break;
             default:
                 _failed++;
-                _late += result.Error.Reason is "TOO_FEW_COPIES" or "COPIES_REMAIN" && result.Error.Status == "DEADLINE_EXCEEDED" ? 1 : 0;
+                var hasWaited = ErrorCauses.Parse(result.Error.Reason) is ErrorCause.TooFewCopies or ErrorCause.CopiesRemain;
+                _late += hasWaited && result.Error.Status == "DEADLINE_EXCEEDED" ? 1 : 0;
                 _bar.Clear();
                 await invocation.Error.WriteAsync($"line {item.Line}: {TerminalText.Escape($"{item.Target}: {result.Error.Message}")}\n");
                 break;

@@ -33,8 +33,8 @@ internal sealed class PeerNames(IReadOnlyList<PeerName> peers)
         }
         catch (ClusterApiException error)
         {
-            var text = $"a name was given instead of an ID, and the names cannot be read: {PeerErrors.Describe(error.Error)}.";
-            throw new CommandException(Operation, $"{text} {PeerErrors.Advise(error.Error)}".TrimEnd());
+            var text = $"a name was given instead of an ID, and the names cannot be read: {PeerErrors.Describe(error)}.";
+            throw new CommandException(Operation, $"{text} {PeerErrors.Advise(error)}".TrimEnd());
         }
     }
 

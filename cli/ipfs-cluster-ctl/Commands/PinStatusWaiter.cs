@@ -50,7 +50,7 @@ internal static class PinStatusWaiter
         }
         catch (ClusterApiException e)
         {
-            throw new CommandException(doing, $"{PeerErrors.Describe(e.Error)}. {PeerErrors.Advise(e.Error)}".TrimEnd());
+            throw new CommandException(doing, $"{PeerErrors.Describe(e)}. {PeerErrors.Advise(e)}".TrimEnd());
         }
     }
 

@@ -53,7 +53,7 @@ internal static class PeerTables
             total += Math.Max(0, freed ?? 0);
             rows.Add([name, $"{removed}", FormatBytes(freed), FormatBytes(used)]);
             if (keys.Select(key => key.Error).Prepend(result.Error).FirstOrDefault(error => error.Length > 0) is { } failure)
-                errors.Add(TerminalText.Escape($"{name} failed: {PeerErrors.Describe(new ApiError(0, failure))}") + "\n");
+                errors.Add(TerminalText.Escape($"{name} failed: {PeerErrors.Describe(failure)}") + "\n");
         }
 
         var table = new Table(width, new("PEER"), Number("BLOCKS"), Number("FREED"), Number("USED"));

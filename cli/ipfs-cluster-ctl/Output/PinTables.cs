@@ -75,7 +75,7 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
         await output.WriteAsync($"{FormatFields(GetFields(status.Cid, status.Name, count))}\n{table.Format(rows)}");
         foreach (var failed in holders.Where(holder => holder.Error.Length > 0).GroupBy(holder => holder.Error, holder => holder.Peer))
         {
-            var cause = TerminalText.Escape(PeerErrors.Describe(new ApiError(0, failed.Key)));
+            var cause = TerminalText.Escape(PeerErrors.Describe(failed.Key));
             await output.WriteAsync($"\n{string.Join(", ", failed)}: {cause}\n");
         }
     }

@@ -136,7 +136,7 @@ internal static class DaemonCommand
         {
             // The repeated word is in v1.1.6's message.
             if (!GoAddressParser.TryParseMultiaddr(item.Trim(), out _, out var error))
-                throw new StartupException($"error parsing bootstrap multiaddress ({item})", error);
+                throw new StartupException($"error parsing bootstrap multiaddress ({item})", error) { Cause = StartupCause.InvalidPeerAddress };
         }
 
         return list;

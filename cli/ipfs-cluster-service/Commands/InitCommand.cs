@@ -92,7 +92,7 @@ internal static class InitCommand
         {
             var text = item.Trim();
             if (!GoAddressParser.TryParseMultiaddr(text, out var address, out var error))
-                throw new StartupException("parsing peer multiaddress", $"{text}: {error}");
+                throw new StartupException("parsing peer multiaddress", $"{text}: {error}") { Cause = StartupCause.InvalidPeerAddress };
             peers.Add(address);
         }
 
@@ -101,7 +101,6 @@ internal static class InitCommand
 
     private static async Task<ReadOnlyMemory<byte>> ReadSecretAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
-        const string prefix = "error loading cluster secret from config: ";
         await invocation.Output.WriteAsync("Enter cluster secret (32-byte hex string): ");
         await invocation.Output.FlushAsync(cancellationToken);
         var text = (await invocation.Channels.Input.ReadLineAsync(cancellationToken) ?? "").Trim();
@@ -114,8 +113,7 @@ internal static class InitCommand
         }
         catch (ConfigurationException error)
         {
-            var cause = error.Message.StartsWith(prefix, StringComparison.Ordinal) ? error.Message[prefix.Length..] : error.Message;
-            throw new StartupException("parsing user-provided secret", cause, error);
+            throw new StartupException("parsing user-provided secret", error.GetBaseException().Message, error);
         }
     }
 
@@ -150,7 +148,7 @@ internal static class InitCommand
         }
 
         if (peers.Any(static peer => peer.PeerId is null))
-            throw new StartupException("getting AddrInfos from peer multiaddresses", "invalid p2p multiaddr");
+            throw new StartupException("getting AddrInfos from peer multiaddresses", "invalid p2p multiaddr") { Cause = StartupCause.InvalidPeerAddress };
         var peerstore = configuration.Cluster.PeerstorePath;
         var lines = string.Concat(peers.Select(static peer => peer + "\n"));
         Try("writing the peerstore", peerstore, () => ConfigurationFolder.WritePublic(peerstore, lines));
@@ -166,11 +164,7 @@ internal static class InitCommand
         }
         catch (ConfigurationException error)
         {
-            const string prefix = "error ";
-            // The message has its own beginning.
-            var text = error.Message.StartsWith(prefix, StringComparison.Ordinal) ? error.Message[prefix.Length..] : error.Message;
-            var colon = text.IndexOf(": ", StringComparison.Ordinal);
-            throw new StartupException(text[..colon], text[(colon + 2)..], error);
+            throw new StartupException("applying environment variables to the identity", (error.InnerException ?? error).Message, error);
         }
     }
 

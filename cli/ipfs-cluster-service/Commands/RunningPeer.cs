@@ -37,7 +37,7 @@ internal sealed class RunningPeer : IDisposable
         }
         else if (!Directory.Exists(endpoints.SocketFolder))
         {
-            throw new StartupException(purpose, $"no peer is running in {run.Folder.Root}");
+            throw new StartupException(purpose, $"no peer is running in {run.Folder.Root}") { Cause = StartupCause.PeerNotRunning };
         }
 
         return new RunningPeer(endpoints, token, ServiceTls.FromEnvironment(environment.GetValueOrDefault), consul);

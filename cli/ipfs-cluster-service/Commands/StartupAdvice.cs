@@ -11,19 +11,18 @@ internal static class StartupAdvice
     {
         if (File.Exists(folder.Root))
             return $"{folder.Root} is a file. --config takes the directory that holds service.json.";
-        var isStopped = error.Reason.StartsWith("no peer is running", StringComparison.Ordinal);
-        if ((isStopped || error.Operation == "loading configurations") && !ConfigurationFolder.MayExist(folder.Configuration))
+        return error.Cause switch
         {
-            return $"there is no peer in {folder.Root}. Create one with \"ipfs-cluster-service daemon --init --with-ipfs\", "
-                + "or name its directory with --config.";
-        }
-
-        if (isStopped)
-            return "start it with \"ipfs-cluster-service daemon\", or name the directory of another peer with --config.";
-        if (error.Reason.Contains("someone else has the lock", StringComparison.Ordinal))
-            return "a peer is running in this directory. Stop it first; for a second peer, name another directory with --config.";
-        return error.Operation.Contains("multiaddress", StringComparison.Ordinal)
-            ? "the address of a peer has the form /ip4/10.0.0.1/tcp/9096/p2p/ID. \"ipfs-cluster-ctl id\" on that peer prints it."
-            : null;
+            StartupCause.PeerNotRunning or StartupCause.ConfigurationNotLoaded when !ConfigurationFolder.MayExist(folder.Configuration) =>
+                $"there is no peer in {folder.Root}. Create one with \"ipfs-cluster-service daemon --init --with-ipfs\", "
+                + "or name its directory with --config.",
+            StartupCause.PeerNotRunning =>
+                "start it with \"ipfs-cluster-service daemon\", or name the directory of another peer with --config.",
+            StartupCause.DirectoryLocked =>
+                "a peer is running in this directory. Stop it first; for a second peer, name another directory with --config.",
+            StartupCause.InvalidPeerAddress =>
+                "the address of a peer has the form /ip4/10.0.0.1/tcp/9096/p2p/ID. \"ipfs-cluster-ctl id\" on that peer prints it.",
+            _ => null,
+        };
     }
 }

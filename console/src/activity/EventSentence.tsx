@@ -62,7 +62,7 @@ export function EventSentence({ event }: { event: Event }) {
           {sentence}
           {event.similarCount > 0 && text.activity.similar(event.similarCount)}
         </p>
-        {event.reason && <Cause error={event.reason} />}
+        {event.reason && <Cause error={event.reason} cause={event.errorCause} />}
       </div>
     </div>
   );

@@ -5,13 +5,16 @@ export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string = text.connection.none(location.host),
+    /** The name of the cause, such as RATE_LIMITED. */
+    readonly reason = '',
   ) {
     super(message);
   }
 
   static fromBody(status: number, body: string) {
     try {
-      return new ApiError(status, String(JSON.parse(body).message ?? body));
+      const { message, details } = JSON.parse(body);
+      return new ApiError(status, String(message ?? body), String(details?.[0]?.reason ?? ''));
     } catch {
       // A reverse proxy responds with a page of its own.
       return new ApiError(status, text.connection.status(status));
@@ -20,4 +23,5 @@ export class ApiError extends Error {
 }
 
 export const hasStatus = (error: unknown, ...statuses: number[]) => error instanceof ApiError && statuses.includes(error.status);
+export const hasCause = (error: unknown, cause: string) => error instanceof ApiError && error.reason === cause;
 export const toError = (error: unknown) => (error instanceof Error ? error : new Error(String(error)));

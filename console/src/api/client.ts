@@ -1,4 +1,4 @@
-import { ApiError, hasStatus } from './ApiError';
+import { ApiError, hasCause } from './ApiError';
 import type { Methods } from './schema';
 import { reject, token } from './session';
 
@@ -33,7 +33,7 @@ async function post<M extends Method>(method: M, request: RequestOf<M>, cancel?:
     try {
       return await send(`/api/v1/${method}`, init);
     } catch (error) {
-      if (!hasStatus(error, 429) || !String(error).includes('too many requests') || retries === MAX_RATE_RETRIES) throw error;
+      if (!hasCause(error, 'RATE_LIMITED') || retries === MAX_RATE_RETRIES) throw error;
       await new Promise((resolve) => setTimeout(resolve, 1000));
     }
   }

@@ -29,12 +29,12 @@ const Peers = ({ title, ids }: { title: string; ids: string[] }) => (
 
 function Facts({ peer, details }: { peer: Peer; details: GetPeerResponse }) {
   const words = text.peers.facts;
-  const error = peer.error || details.error;
+  const { error, errorCause } = peer.error ? peer : details;
   return (
     <dl class="facts">
       {error && (
         <Fact title={words.error}>
-          <Cause error={error} />
+          <Cause error={error} cause={errorCause} />
         </Fact>
       )}
       <Values title={words.id} values={[peer.id]} />

@@ -15,9 +15,9 @@ const STATES: Record<PinCopyState, [Tone, keyof typeof text.copyStates]> = {
 };
 
 /** Returns the tone and the word for a copy, and the status by which the command line knows it. */
-export function describeCopy({ state, error }: PinCopy) {
+export function describeCopy({ state, errorCause }: PinCopy) {
   const [tone, usual] = STATES[state];
-  const status = usual === 'pin_error' && error.includes('should be pinned but it is not') ? 'unexpectedly_unpinned' : usual;
+  const status = usual === 'pin_error' && errorCause === 'COPY_LOST' ? 'unexpectedly_unpinned' : usual;
   return { tone, status, word: text.copyStates[status] };
 }
 

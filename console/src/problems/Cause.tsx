@@ -1,17 +1,17 @@
 import { text } from '../text';
 import { UserText } from '../ui/UserText';
 
-const EXPLANATIONS: [RegExp, string][] = [
-  [/failed to dial/, text.causes.unreachable],
-  [/context canceled/, text.causes.stalled],
-  [/no decoder|unrecognized object type|could not choose a decoder/, text.causes.format],
-  [/no space left/, text.causes.diskFull],
-  [/should be pinned but it is not/, text.causes.missing],
-];
+const EXPLANATIONS: Partial<Record<string, string>> = {
+  PEER_UNREACHABLE: text.causes.unreachable,
+  FETCH_STALLED: text.causes.stalled,
+  UNSUPPORTED_FORMAT: text.causes.format,
+  DISK_FULL: text.causes.diskFull,
+  COPY_LOST: text.causes.missing,
+};
 
-/** An error in plain words if it is a known one. The request to the IPFS daemon that it quotes is shown on hover only. */
-export function Cause({ error }: { error: string }) {
-  const explanation = EXPLANATIONS.find(([pattern]) => pattern.test(error))?.[1];
+/** An error in plain words if its cause is known. The request to the IPFS daemon that it quotes is shown on hover only. */
+export function Cause({ error, cause }: { error: string; cause: string }) {
+  const explanation = EXPLANATIONS[cause];
   const reported = error.replace(/^IPFS error \(\S*\)\. Code: \d+\. Message: /, '').replaceAll('\n', ' ');
   return (
     <>

@@ -61,7 +61,7 @@ export function FailedCopies() {
                   title: text.columns.status,
                   cell: ({ status }) => <span title={status}>{text.problems.statuses[status] ?? status}</span>,
                 },
-                { title: text.columns.cause, kind: 'wide', cell: ({ cause }) => <Cause error={cause} /> },
+                { title: text.columns.cause, kind: 'wide', cell: (group) => <Cause error={group.cause} cause={group.errorCause} /> },
                 { title: text.columns.since, cell: ({ firstTime }) => <Time value={firstTime} /> },
                 { title: text.columns.actions, kind: 'actions', cell: (group) => <Actions group={group} /> },
               ]}

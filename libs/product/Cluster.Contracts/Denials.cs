@@ -2,7 +2,7 @@ using Grpc.Core;
 
 namespace Cluster.Contracts;
 
-/// <summary>The texts that begin a PERMISSION_DENIED about the caller. Without them the status is about another peer.</summary>
+/// <summary>The texts of a PERMISSION_DENIED about the caller. Older gateways recognize it by the beginnings, which must stay.</summary>
 public static class Denials
 {
     /// <summary>Start of the text if the role of the caller does not allow a call.</summary>
@@ -14,12 +14,12 @@ public static class Denials
     /// <summary>End of the text if the limit is one of bytes, against which the versions of a user's sites count too.</summary>
     public const string BytesAdvice = "remove pins, drop old versions if you own a site ('sites drop'), or ask an administrator for more";
 
-    /// <summary>Returns whether a status is a denial of either kind.</summary>
-    public static bool IsDenial(Status status) => Is(status, Forbidden) || IsQuotaExceeded(status);
+    /// <summary>Returns whether the text of a status is a denial. Prefer <see cref="ErrorCauses.GetCause(Exception)"/>.</summary>
+    public static bool IsDenial(Status status) => Recognize(status).IsDenial();
 
-    /// <summary>Returns whether a status is about a limit of the caller.</summary>
-    public static bool IsQuotaExceeded(Status status) => Is(status, QuotaExceeded);
+    /// <summary>Returns whether the text of a status is about a limit. Prefer <see cref="ErrorCauses.GetCause(Exception)"/>.</summary>
+    public static bool IsQuotaExceeded(Status status) => Recognize(status) == ErrorCause.QuotaExceeded;
 
-    private static bool Is(Status status, string start) =>
-        status.StatusCode == StatusCode.PermissionDenied && status.Detail.StartsWith(start, StringComparison.Ordinal);
+    private static ErrorCause Recognize(Status status) =>
+        status.StatusCode == StatusCode.PermissionDenied ? OlderPeerErrors.Recognize(status.Detail) : ErrorCause.Unspecified;
 }

@@ -29,6 +29,9 @@ public sealed class StartupException : Exception
     /// <summary>Why.</summary>
     public string Reason { get; }
 
+    /// <summary>The cause, from which the advice follows.</summary>
+    public StartupCause Cause { get; init; }
+
     /// <summary>Whether the cause is damaged data; see <see cref="DamageExitCode"/>.</summary>
     public bool IsDamage { get; init; }
 }

@@ -1,9 +1,10 @@
+using Cluster.Contracts;
 using Cluster.Model;
 
 namespace Cluster.RestClient;
 
 /// <summary>Thrown when a request fails. The code is that of the peer's error, or 0 if there was no response.</summary>
-public sealed class ClusterApiException : Exception
+public sealed class ClusterApiException : Exception, IHasErrorCause
 {
     public ClusterApiException(ApiError error)
         : base(error?.Message) => Error = error!;
@@ -27,6 +28,12 @@ public sealed class ClusterApiException : Exception
     }
 
     public ApiError Error { get; }
+
+    /// <summary>The cause of the peer's error.</summary>
+    public ErrorCause Cause { get; init; }
+
+    /// <summary>The reason why no peer has responded.</summary>
+    public RequestFailure Failure { get; init; }
 }
 
 /// <summary>Something about this request is wrong before it is sent; the text is for the user.</summary>

@@ -56,8 +56,9 @@ public sealed partial class ClusterClient
         };
     }
 
-    private static ApiError ExplainUnknownCall(HttpRequest request, ApiError error) =>
-        error is { Code: 404, Message: "not found" } && request.Target.StartsWith(ApiJson.PathPrefix, StringComparison.Ordinal)
+    private static ApiError ExplainUnknownCall(HttpRequest request, ApiError error, ErrorCause cause) =>
+        error.Code == 404 && (cause == ErrorCause.UnknownMethod || OlderPeerErrors.IsUnknownRoute(error.Message))
+        && request.Target.StartsWith(ApiJson.PathPrefix, StringComparison.Ordinal)
             ? new ApiError(404, "not found: the version of this peer lacks the command; use --host with an upgraded peer")
             : error;
 
@@ -65,10 +66,22 @@ public sealed partial class ClusterClient
         where T : IMessage, new() => line.ValueKind switch
         {
             JsonValueKind.Object when line.TryGetProperty("result", out var result) => ParseMessage<T>(result),
-            JsonValueKind.Object when line.TryGetProperty("error", out var error) =>
-                throw new ClusterApiException(ApiJsonReader.ReadApiError(error)),
+            JsonValueKind.Object when line.TryGetProperty("error", out var error) => throw ReadStreamError(error),
             _ => throw new FormatException("a line of the response has neither a result nor an error"),
         };
+
+    private static ClusterApiException ReadStreamError(JsonElement json)
+    {
+        var error = ApiJsonReader.ReadApiError(json);
+
+        // The first detail is the ErrorInfo. Older peers name only the status code in it.
+        var named = json is { ValueKind: JsonValueKind.Object } && json.TryGetProperty("details", out var details)
+            && details.ValueKind == JsonValueKind.Array && details.GetArrayLength() > 0
+            && details[0].ValueKind == JsonValueKind.Object && details[0].TryGetProperty("reason", out var reason)
+                ? ErrorCauses.Parse(reason.ToString())
+                : ErrorCause.Unspecified;
+        return new(error) { Cause = ErrorCauses.Resolve(named.ToName(), error.Message) };
+    }
 
     private static T ParseMessage<T>(JsonElement json)
         where T : IMessage, new()

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using Cluster.Contracts;
 using Cluster.Model;
 using Ipld;
 using Libp2p;
@@ -144,7 +145,7 @@ public sealed partial class ClusterClient
             if (response.Status is 202 or 204)
                 return default!;
             if (response.Status >= 400)
-                throw ErrorOf(request, response.Status, body);
+                throw ErrorOf(request, response, body);
             try
             {
                 using var json = GoJsonSyntax.Parse(body);
@@ -152,7 +153,7 @@ public sealed partial class ClusterClient
             }
             catch (FormatException e)
             {
-                throw new ClusterApiException(new ApiError(response.Status, e.Message), e);
+                throw new ClusterApiException(new ApiError(response.Status, e.Message), e) { Failure = GetFailure(response) };
             }
         }, cancel);
     }
@@ -183,12 +184,15 @@ public sealed partial class ClusterClient
                     using var json = GoJsonSyntax.Parse(documents.Current);
                     // The form of an error where trailers are dropped.
                     if (json.RootElement.ValueKind == JsonValueKind.String)
-                        throw new ClusterApiException(new ApiError(500, json.RootElement.GetString()!));
+                        throw CreateStreamError(json.RootElement.GetString()!, causeName: null);
                     item = read(json.RootElement);
                 }
                 catch (Exception e) when (e is IOException or FormatException or OperationCanceledException && !cancel.IsCancellationRequested)
                 {
-                    throw new ClusterApiException(new ApiError(500, e is OperationCanceledException ? "context deadline exceeded" : e.Message), e);
+                    throw new ClusterApiException(new ApiError(500, e is OperationCanceledException ? "context deadline exceeded" : e.Message), e)
+                    {
+                        Failure = GetFailure(response),
+                    };
                 }
 
                 yield return item;
@@ -196,7 +200,7 @@ public sealed partial class ClusterClient
 
             var errors = response.Body.Trailers.Where(t => t.Name.Equals("X-Stream-Error", StringComparison.OrdinalIgnoreCase) && t.Value.Length > 0);
             if (string.Join("; ", errors.Select(t => t.Value)) is { Length: > 0 } error)
-                throw new ClusterApiException(new ApiError(500, error));
+                throw CreateStreamError(error, response.Body.Trailers.Find(t => t.Name.Equals(ErrorCauses.Header, StringComparison.OrdinalIgnoreCase)).Value);
         }
     }
 
@@ -208,7 +212,7 @@ public sealed partial class ClusterClient
             if (answer.Status < 400)
                 return answer;
             await using (answer)
-                throw ErrorOf(request, answer.Status, await BodyAsync(endpoint, request, answer, token));
+                throw ErrorOf(request, answer, await BodyAsync(endpoint, request, answer, token));
         }, cancel);
 
     private async Task<T> TryEndpointsAsync<T>(HttpRequest request, Func<RestEndpoint, CancellationToken, Task<T>> attempt, CancellationToken cancel)
@@ -236,7 +240,7 @@ public sealed partial class ClusterClient
                 _options.Log?.Invoke(true, $"reached maximum number of retries without success, retries: {_endpoints.Count}");
                 var message = $"{request.Verb} \"{UrlOf(_endpoints[i], request)}\": "
                     + "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
-                throw new ClusterApiException(new ApiError(0, message), e);
+                throw new ClusterApiException(new ApiError(0, message), e) { Failure = RequestFailure.TimedOut };
             }
         }
     }
@@ -252,7 +256,10 @@ public sealed partial class ClusterClient
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
         {
-            throw new ClusterApiException(new ApiError(0, $"{request.Verb} \"{UrlOf(endpoint, request)}\": {e.Message}"), e);
+            throw new ClusterApiException(new ApiError(0, $"{request.Verb} \"{UrlOf(endpoint, request)}\": {e.Message}"), e)
+            {
+                Failure = (e as ConnectException)?.Failure ?? RequestFailure.None,
+            };
         }
     }
 
@@ -269,8 +276,10 @@ public sealed partial class ClusterClient
     }
 
     // The body decides: its code counts, not the status line's. What is no JSON is shown as it is.
-    private static ClusterApiException ErrorOf(HttpRequest request, int status, byte[] body)
+    private static ClusterApiException ErrorOf(HttpRequest request, HttpResponse response, byte[] body)
     {
+        var status = response.Status;
+
         // Servers send these before any handler runs, without an explanation. The options of a pin travel in the request line.
         if (status is 414 or 431)
         {
@@ -283,12 +292,32 @@ public sealed partial class ClusterClient
         try
         {
             using var json = GoJsonSyntax.Parse(body);
-            return new ClusterApiException(KeepFormerCode(request, ExplainUnknownCall(request, ApiJsonReader.ReadApiError(json.RootElement))));
+            var error = ApiJsonReader.ReadApiError(json.RootElement);
+            var cause = ErrorCauses.Resolve(response.Header(ErrorCauses.Header), error.Message);
+            return new ClusterApiException(KeepFormerCode(request, ExplainUnknownCall(request, error, cause)))
+            {
+                Cause = cause,
+                Failure = error is { Code: 0, Message: "" } ? RequestFailure.OtherServer : RequestFailure.None,
+            };
         }
         catch (FormatException)
         {
-            return new ClusterApiException(new ApiError(status, Encoding.UTF8.GetString(body)));
+            return new ClusterApiException(new ApiError(status, Encoding.UTF8.GetString(body)))
+            {
+                // A reverse proxy before the API reports its own errors as pages too, but with other statuses.
+                Failure = status == 404 ? RequestFailure.OtherServer : RequestFailure.None,
+            };
         }
+    }
+
+    private static RequestFailure GetFailure(HttpResponse unreadable) =>
+        unreadable.Header("Content-Type").StartsWith("text/html", StringComparison.OrdinalIgnoreCase) ? RequestFailure.OtherServer : RequestFailure.None;
+
+    /// <summary>Returns the error of a stream, whose status 200 was sent before it failed. v1.1.6 has no denials, and reports all with 500.</summary>
+    private static ClusterApiException CreateStreamError(string message, string? causeName)
+    {
+        var cause = ErrorCauses.Resolve(causeName, message);
+        return new(new ApiError(cause.IsDenial() ? 403 : 500, message)) { Cause = cause };
     }
 
     // v1.1.6 rejects these writes with 500, and the scripts that read the output of ipfs-cluster-ctl know that code.

@@ -19,6 +19,9 @@ public sealed class ConnectException : IOException
     {
     }
 
+    /// <summary>The step of connecting that has failed.</summary>
+    public RequestFailure Failure { get; init; } = RequestFailure.NotConnected;
+
     internal static ConnectException FromSocketException(string network, string address, SocketException e) =>
         new($"dial {network} {address}: {GetGoMessage(network, e)}", e);
 

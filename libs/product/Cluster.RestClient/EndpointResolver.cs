@@ -169,11 +169,9 @@ public static class EndpointResolver
         catch (Exception e) when (e is AuthenticationException or IOException)
         {
             await encrypted.DisposeAsync();
-            throw new ConnectException(
-                recorded.Start.StartsWith("HTTP/", StringComparison.Ordinal)
-                    ? "http: server gave HTTP response to HTTPS client"
-                    : "tls: failed to verify certificate: " + e.Message,
-                e);
+            throw recorded.Start.StartsWith("HTTP/", StringComparison.Ordinal)
+                ? new ConnectException("http: server gave HTTP response to HTTPS client", e) { Failure = RequestFailure.NoTls }
+                : new ConnectException("tls: failed to verify certificate: " + e.Message, e) { Failure = RequestFailure.BadCertificate };
         }
     }
 

@@ -90,6 +90,7 @@ internal static class HttpSender
         head.Append("\r\nUser-Agent: ipfs-cluster-ctl/1.1.6\r\n");
         // A proxy that drops trailers removes the first header only. The peer then reports errors in another way.
         head.Append("TE: trailers\r\nX-Expects-Trailers: 1\r\n");
+        head.Append(Contracts.ErrorCauses.RequestHeader).Append(": 1\r\n");
         if (endpoint.ProxyAuthorization is not null)
             head.Append("Proxy-Authorization: ").Append(endpoint.ProxyAuthorization).Append("\r\n");
         foreach (var (name, value) in request.Headers)

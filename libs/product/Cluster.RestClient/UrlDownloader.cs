@@ -15,12 +15,12 @@ public static class UrlDownloader
         }
         catch (IOException e)
         {
-            throw new IOException($"Get \"{url.OriginalString}\": {e.Message}", e);
+            throw new ConnectException($"Get \"{url.OriginalString}\": {e.Message}", e) { Failure = RequestFailure.DownloadFailed };
         }
 
         if (response.Status is >= 200 and < 300)
             return new ResponseStream(response);
         await response.DisposeAsync();
-        throw new IOException($"got non-2XX status code {response.Status}: {url.OriginalString}");
+        throw new ConnectException($"got non-2XX status code {response.Status}: {url.OriginalString}") { Failure = RequestFailure.DownloadFailed };
     }
 }

@@ -1,3 +1,5 @@
+using Cluster.Contracts;
+
 namespace Cluster.Consensus;
 
 /// <summary>Why a request cannot be fulfilled; each kind is one gRPC status.</summary>
@@ -35,7 +37,7 @@ public enum ClusterErrorKind
 }
 
 /// <summary>A refusal or failure with the text that users get.</summary>
-public sealed class ClusterException : Exception
+public sealed class ClusterException : Exception, IHasErrorCause
 {
     /// <summary>An internal error.</summary>
     public ClusterException()
@@ -49,7 +51,7 @@ public sealed class ClusterException : Exception
     {
     }
 
-    /// <summary>An internal error with its cause.</summary>
+    /// <summary>An internal error with the exception behind it.</summary>
     public ClusterException(string message, Exception innerException)
         : this(ClusterErrorKind.Internal, message, innerException)
     {
@@ -57,11 +59,23 @@ public sealed class ClusterException : Exception
 
     /// <summary>An error of a kind.</summary>
     public ClusterException(ClusterErrorKind kind, string message, Exception? innerException = null)
-        : base(message, innerException) => Kind = kind;
+        : this(kind, kind == ClusterErrorKind.Denied ? ErrorCause.Forbidden : ErrorCause.Unspecified, message, innerException)
+    {
+    }
+
+    /// <summary>An error of a kind, with a cause by which programs tell it from others of that kind.</summary>
+    public ClusterException(ClusterErrorKind kind, ErrorCause cause, string message, Exception? innerException = null)
+        : base(message, innerException) => (Kind, Cause) = (kind, cause);
 
     /// <summary>Kind of the error.</summary>
     public ClusterErrorKind Kind { get; }
 
+    /// <inheritdoc/>
+    public ErrorCause Cause { get; }
+
     /// <summary>Why another peer gave no response, if that is the cause.</summary>
     public PeerCalls.PeerError? PeerError { get; init; }
+
+    /// <summary>Returns the error for a CID that is not in the pinset, or not among the caller's pins.</summary>
+    public static ClusterException NotPinned() => new(ClusterErrorKind.NotFound, ErrorCause.NotPinned, Model.PinValidation.NotInPinset);
 }

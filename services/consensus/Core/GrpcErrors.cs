@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Storage;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
@@ -56,13 +57,15 @@ internal static class GrpcErrors
             StatusCode.Unimplemented => ClusterErrorKind.Unimplemented,
             _ => ClusterErrorKind.Internal,
         };
-        return kind is { } known ? new ClusterException(known, text, failure) : new OperationCanceledException(text, failure);
+        return kind is { } known
+            ? new ClusterException(known, failure.GetCause(), text, failure)
+            : new OperationCanceledException(text, failure);
     }
 
     internal static V1.ItemError ItemOf(Exception failure, ILogger logger)
     {
         var status = StatusOf(failure, logger);
-        return new V1.ItemError { Code = (int)status.StatusCode, Message = status.Detail };
+        return new V1.ItemError { Code = (int)status.StatusCode, Message = status.Detail, Cause = failure.GetCause().ToName() };
     }
 
     /// <summary>

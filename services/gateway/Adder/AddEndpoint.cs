@@ -21,10 +21,15 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     private async ValueTask HandleAsync(RequestContext exchange)
     {
         string? contentType = exchange.RequestHeaders.ContentType;
-        if (!MultipartReader.TryGetBoundary(contentType, out string boundary, out string error) ||
-            !AddParameters.TryParse(exchange.Query, GoTime.Now(peer.Time), out AddParameters parameters, out error))
+        if (!MultipartReader.TryGetBoundary(contentType, out string boundary, out string error))
         {
             await exchange.SendErrorAsync(400, error).ConfigureAwait(false);
+            return;
+        }
+
+        if (!AddParameters.TryParse(exchange.Query, GoTime.Now(peer.Time), out AddParameters parameters, out error))
+        {
+            await exchange.SendErrorAsync(400, ErrorCause.InvalidAddOption, error).ConfigureAwait(false);
             return;
         }
 
@@ -61,13 +66,14 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 foreach (Cid root in importer.Roots) GatewayLog.Added(logger, root);
                 return null;
             }
-            catch (RpcException error) when (!exchange.HasStarted && Denials.IsDenial(error.Status))
+            catch (RpcException error) when (!exchange.HasStarted && error.GetCause().IsDenial())
             {
                 // The server sends it with the status of a denied pin.
                 throw;
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested && GetErrorMessage(error) is { } message)
             {
+                exchange.SetCause(GetCause(error));
                 return new ApiError(GetStatus(exchange, error), message);
             }
             catch (LimitException error) when (exchange.HasStarted)
@@ -84,6 +90,14 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         RpcException rpc => RestErrors.GetStatus(exchange, rpc),
         AddException { IsMistake: false } => 500,
         _ => 400,
+    };
+
+    private static ErrorCause GetCause(Exception error) => error switch
+    {
+        ImportException { Kind: ImportErrorKind.InvalidOption } => ErrorCause.InvalidAddOption,
+        ImportException { Kind: ImportErrorKind.NotACarFile } => ErrorCause.NotACarFile,
+        CarException { IsTruncated: true } => ErrorCause.UploadTruncated,
+        _ => error.GetCause(),
     };
 
     /// <summary>Returns the error text for an invalid upload or a cluster error; null for unexpected exceptions.</summary>

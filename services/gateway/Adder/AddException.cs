@@ -1,7 +1,9 @@
+using Cluster.Contracts;
+
 namespace Cluster.Gateway.Adder;
 
 /// <summary>The reason why files could not be added, as the client receives it.</summary>
-public sealed class AddException : Exception
+public sealed class AddException : Exception, IHasErrorCause
 {
     /// <summary>Creates an error with its text.</summary>
     public AddException(string message)
@@ -22,4 +24,7 @@ public sealed class AddException : Exception
 
     /// <summary>Whether the upload itself is at fault, so that sending it again cannot help.</summary>
     public bool IsMistake { get; init; }
+
+    /// <inheritdoc/>
+    public ErrorCause Cause { get; init; }
 }

@@ -24,7 +24,7 @@ internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDi
         if (Reserve(bytes) > remainingBytes)
         {
             var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: {Denials.BytesAdvice}";
-            throw new RpcException(new Status(StatusCode.PermissionDenied, text));
+            throw new Status(StatusCode.PermissionDenied, text).ToException(ErrorCause.QuotaExceeded);
         }
     }
 

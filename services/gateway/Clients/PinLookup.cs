@@ -62,7 +62,7 @@ internal static class PinLookup
         {
             return (await peer.CallAsync(new Call { Unpin = new() { Cid = cid } }, cancellationToken)).Pin;
         }
-        catch (RpcException error) when (error.Status.Detail == PinValidation.NotInPinset)
+        catch (RpcException error) when (error.GetCause() == ErrorCause.NotPinned)
         {
             throw await peer.ExplainNotFoundAsync(cid, cancellationToken);
         }
@@ -76,7 +76,8 @@ internal static class PinLookup
             : CreateNotFound();
 
     /// <summary>Returns the error by which clients recognize a CID that is not in the pinset.</summary>
-    public static RpcException CreateNotFound(string advice = "") => new(new(StatusCode.NotFound, PinValidation.NotInPinset + advice));
+    public static RpcException CreateNotFound(string advice = "") =>
+        new Status(StatusCode.NotFound, PinValidation.NotInPinset + advice).ToException(ErrorCause.NotPinned);
 
     private static async Task<bool> WasRemovedAsync(ServiceClients peer, ByteString cid, CancellationToken cancellationToken)
     {

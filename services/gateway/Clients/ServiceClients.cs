@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Hosting;
@@ -172,7 +173,7 @@ public sealed class ServiceClients
             {
                 CallResult result = await _calls.CallAsync(call, timeout.Token).ConfigureAwait(false);
                 if (result.ResultCase == CallResult.ResultOneofCase.Error)
-                    throw new RpcException(new Status((StatusCode)result.Error.Code, result.Error.Message));
+                    throw result.Error.ToException();
                 return result;
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -37,9 +37,14 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
         {
             (context.User, CurrentCaller.Value) = (caller.User, caller);
             if (!Allows(caller.Role, permission))
+            {
+                context.SetCause(ErrorCause.Forbidden);
                 return (403, $"{Denials.Forbidden}the role {caller.Role.ToString().ToLowerInvariant()} does not allow this request");
+            }
+
             if (!grant.Rate.TryTake())
             {
+                context.SetCause(ErrorCause.RateLimited);
                 context.ResponseHeaders.RetryAfter = "1";
                 return (429, $"too many requests: {caller.User} may send {grant.Rate.PerSecond} a second");
             }

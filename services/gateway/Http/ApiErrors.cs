@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Contracts;
 
 namespace Cluster.Gateway.Http;
 
@@ -10,6 +11,9 @@ public abstract class ApiErrors
 
     /// <summary>Writes the JSON object of an error, also of the server's own (401, 404, 500).</summary>
     public abstract void Write(IBufferWriter<byte> output, int status, string message);
+
+    /// <summary>Writes the JSON object of an error with its cause, if the API has a place for that.</summary>
+    public virtual void Write(IBufferWriter<byte> output, int status, string message, ErrorCause cause) => Write(output, status, message);
 
     /// <summary>Sets an error as headers of a response without a body, if the protocol requires that.</summary>
     public virtual bool TrySendAsHeaders(RequestContext context, int status, string message) => false;

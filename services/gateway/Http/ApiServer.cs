@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Cluster.Contracts;
 using Cluster.Hosting.Telemetry;
 using Cluster.Hosting.Workers;
 using Microsoft.AspNetCore.Connections;
@@ -201,6 +202,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             }
             catch (Exception error) when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } response)
             {
+                context.SetCause(error.GetCause());
                 await context.Errors.SendAsync(context, response.Status, response.Message).ConfigureAwait(false);
             }
         }
@@ -241,7 +243,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         if (!exchange.TryReadTarget()) return RefuseAsync(exchange, 400, "400 Bad Request");
         if (IsHeadTooLarge(exchange)) return RefuseAsync(exchange, 431, "431 Request Header Fields Too Large");
         if (options.Handler is { } handler) return handler(exchange);
-        bool isPublicApi = exchange.Path.StartsWith(Contracts.ApiJson.PathPrefix, StringComparison.Ordinal);
+        bool isPublicApi = exchange.Path.StartsWith(ApiJson.PathPrefix, StringComparison.Ordinal);
         exchange.ExtraHeaders = isPublicApi ? publicApiHeaders : options.ExtraHeaders;
         IHeaderDictionary request = exchange.RequestHeaders;
         if (request.Expect.Count > 0 && !string.Equals(request.Expect, "100-continue", StringComparison.OrdinalIgnoreCase))
@@ -290,7 +292,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
                 exchange.SendEmpty(405, json: false);
                 return ValueTask.CompletedTask;
             default:
-                return exchange.SendErrorAsync(404, "not found");
+                return exchange.SendErrorAsync(404, ErrorCause.UnknownMethod, "not found");
         }
     }
 

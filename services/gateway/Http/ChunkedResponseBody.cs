@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
+using Cluster.Contracts;
 
 namespace Cluster.Gateway.Http;
 
@@ -64,6 +65,7 @@ public sealed class ChunkedResponseBody : IDisposable
             return;
         }
 
+        if (error.Length > 0 && context.ReportsCause) trailers = [.. trailers, new(ErrorCauses.Header, context.Cause.ToName())];
         if (HasPending) WriteChunk();
         if (!plain)
         {

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Cluster.Model;
 using Microsoft.AspNetCore.Http;
@@ -41,7 +42,7 @@ internal static class Relays
         if (!context.HasStarted)
         {
             context.ResponseHeaders.Remove("Trailer");
-            await context.SendErrorAsync(500, error);
+            await context.SendErrorAsync(context.Cause.IsDenial() ? 403 : 500, error);
             return;
         }
 

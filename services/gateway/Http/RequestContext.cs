@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Net;
+using Cluster.Contracts;
 using Cluster.Model;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -123,6 +124,7 @@ public sealed partial class RequestContext(ApiErrors errors)
         Parameters = default;
         User = null;
         Error = null;
+        Cause = ErrorCause.Unspecified;
         BytesWritten = 0;
     }
 
@@ -175,13 +177,20 @@ public sealed partial class RequestContext(ApiErrors errors)
         return SendAsync(document);
     }
 
+    /// <summary>Sends an error object, and its cause to clients that can read it.</summary>
+    public ValueTask SendErrorAsync(int status, ErrorCause cause, string message)
+    {
+        SetCause(cause);
+        return SendErrorAsync(status, message);
+    }
+
     /// <summary>Sends an error object.</summary>
     public ValueTask SendErrorAsync(int status, string message)
     {
         Error = message;
         if (Errors.TrySendAsHeaders(this, status, message)) return ValueTask.CompletedTask;
         PooledBufferWriter bytes = Scratch;
-        Errors.Write(bytes, status, message);
+        Errors.Write(bytes, status, message, Cause);
         return AnswerJsonAsync(status, bytes);
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Cluster.Contracts;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
@@ -93,6 +94,7 @@ internal sealed class DagImportCommand(IpfsRpcClient daemon, StoredBlockAdder ad
         }
         catch (Exception error) when (error is RpcException or AddException && !exchange.Aborted.IsCancellationRequested)
         {
+            exchange.SetCause(error.GetCause());
             return error is RpcException rpc ? RestErrors.MessageFor(rpc) : error.Message;
         }
     }

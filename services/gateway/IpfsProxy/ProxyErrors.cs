@@ -12,7 +12,7 @@ internal sealed class ProxyErrors : ApiErrors
     public override (int Status, string Message)? Map(Exception exception) => exception switch
     {
         ProxyException error => (error.Status, error.Message),
-        RpcException error => (Denials.IsDenial(error.Status) ? 403 : 500, RestErrors.MessageFor(error)),
+        RpcException error => (error.GetCause().IsDenial() ? 403 : 500, RestErrors.MessageFor(error)),
         _ => null,
     };
 

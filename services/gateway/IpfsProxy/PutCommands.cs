@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
+using Cluster.Contracts;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
@@ -122,6 +123,7 @@ internal sealed class PutCommands(IpfsRpcClient daemon, StoredBlockAdder adder)
         }
         catch (Exception error) when (error is RpcException or AddException && !exchange.Aborted.IsCancellationRequested)
         {
+            exchange.SetCause(error.GetCause());
             return error is RpcException rpc ? RestErrors.MessageFor(rpc) : error.Message;
         }
     }

@@ -23,8 +23,8 @@ internal sealed class PinningServiceErrors : ApiErrors
     private static int GetStatus(RpcException error) => error.StatusCode switch
     {
         _ when ServiceClients.IsConnectionError(error) => 503,
-        _ when Denials.IsQuotaExceeded(error.Status) => 409,
-        _ when Denials.IsDenial(error.Status) => 403,
+        _ when error.GetCause() == ErrorCause.QuotaExceeded => 409,
+        _ when error.GetCause().IsDenial() => 403,
         StatusCode.InvalidArgument or StatusCode.FailedPrecondition => 400,
         StatusCode.Unavailable => 503,
         StatusCode.NotFound => 404,

@@ -99,7 +99,7 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             }
             catch (Exception) when (ended.IsCancellationRequested)
             {
-                throw ApiStatus.Create(StatusCode.Unavailable, "SHUTTING_DOWN", "the peer is shutting down");
+                throw ApiStatus.Create(StatusCode.Unavailable, ErrorCause.ShuttingDown, "the peer is shutting down");
             }
             catch (LimitException error)
             {
@@ -111,12 +111,12 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             }
             catch (IOException error)
             {
-                throw ApiStatus.Create(StatusCode.Aborted, "REQUEST_BROKEN", $"could not read the request: {error.Message}");
+                throw ApiStatus.Create(StatusCode.Aborted, ErrorCause.RequestBroken, $"could not read the request: {error.Message}");
             }
             catch (Exception error)
             {
                 GatewayLog.HandlerFailed(logger, "call", context.Method, error);
-                throw ApiStatus.Create(StatusCode.Internal, "INTERNAL", error.Message);
+                throw ApiStatus.Create(StatusCode.Internal, ErrorCause.Unspecified, error.Message);
             }
             finally
             {

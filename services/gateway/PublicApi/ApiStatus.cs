@@ -15,26 +15,25 @@ internal static class ApiStatus
     /// <summary>The trailer that holds a <c>google.rpc.Status</c>.</summary>
     public const string DetailsTrailer = "grpc-status-details-bin";
 
-    private const string TooLarge = "REQUEST_TOO_LARGE";
-
     // Clients accept 8 KB of trailers, which hold the text up to three times, encoded.
     private const int MaxMessageLength = 400;
 
-    /// <summary>Creates an error whose <c>ErrorInfo</c> has this reason, a constant in capitals.</summary>
-    public static RpcException Create(StatusCode code, string reason, string message, params IMessage[] details)
+    /// <summary>Creates an error. The reason in its <c>ErrorInfo</c> is the name of the cause, or else that of the code.</summary>
+    public static RpcException Create(StatusCode code, ErrorCause cause, string message, params IMessage[] details)
     {
+        var reason = cause == ErrorCause.Unspecified ? GetName(code) : cause.ToName();
         var status = new Google.Rpc.Status { Code = (int)code, Message = Shorten(message) };
         status.Details.Add(Any.Pack(new ErrorInfo { Reason = reason, Domain = "ipfscluster" }));
         status.Details.AddRange(details.Select(detail => Any.Pack(detail)));
-        return new RpcException(new(code, status.Message), [new Metadata.Entry(DetailsTrailer, status.ToByteArray())]);
+        return new RpcException(new(code, status.Message), [new(DetailsTrailer, status.ToByteArray()), new(ErrorCauses.Header, reason)]);
     }
 
     /// <summary>Creates the error for a wrong field of a request.</summary>
-    public static RpcException InvalidArgument(string field, string description)
+    public static RpcException InvalidArgument(string field, string description, ErrorCause cause = ErrorCause.Unspecified)
     {
         var violation = new BadRequest.Types.FieldViolation { Field = Shorten(field), Description = Shorten(description) };
         var details = new BadRequest { FieldViolations = { violation } };
-        return Create(StatusCode.InvalidArgument, "INVALID_ARGUMENT", $"{field}: {description}", details);
+        return Create(StatusCode.InvalidArgument, cause, $"{field}: {description}", details);
     }
 
     /// <summary>Gives the error of another service its details.</summary>
@@ -42,18 +41,18 @@ internal static class ApiStatus
     {
         if (error.Trailers.Get(DetailsTrailer) is not null)
             return error;
+        var cause = error.GetCause();
         if (!ServiceClients.IsConnectionError(error))
-            return Create(error.StatusCode, GetName(error.StatusCode), ErrorWording.Simplify(RestErrors.MessageFor(error)));
+            return Create(error.StatusCode, cause, ErrorWording.Simplify(cause, RestErrors.MessageFor(error)));
         var retry = new RetryInfo { RetryDelay = new Duration { Seconds = 1 } };
-        return Create(StatusCode.Unavailable, "SERVICE_RESTARTING", RestErrors.MessageFor(error), retry);
+        return Create(StatusCode.Unavailable, ErrorCause.ServiceRestarting, RestErrors.MessageFor(error), retry);
     }
 
     /// <summary>Returns the reason of an error that has details.</summary>
-    public static string GetReason(RpcException error) =>
-        Google.Rpc.Status.Parser.ParseFrom(error.Trailers.GetValueBytes(DetailsTrailer)).Details[0].Unpack<ErrorInfo>().Reason;
+    public static string GetReason(RpcException error) => error.Trailers.GetValue(ErrorCauses.Header)!;
 
     /// <summary>Converts an error of the HTTP server, such as a failed authentication.</summary>
-    public static RpcException FromHttp(int status, string message)
+    public static RpcException FromHttp(int status, string message, ErrorCause cause = ErrorCause.Unspecified)
     {
         var code = status switch
         {
@@ -66,11 +65,11 @@ internal static class ApiStatus
             408 or 504 => StatusCode.DeadlineExceeded,
             _ => StatusCode.Internal,
         };
-        return Create(code, status == 413 ? TooLarge : GetName(code), message);
+        return Create(code, status == 413 ? ErrorCause.RequestTooLarge : cause, message);
     }
 
     /// <summary>Returns the HTTP status of an error. A request that is too large must not get 429, which invites a retry.</summary>
-    public static int ToHttp(RpcException error) => GetReason(WithDetails(error)) == TooLarge ? 413 : ToHttp(error.StatusCode);
+    public static int ToHttp(RpcException error) => error.GetCause() == ErrorCause.RequestTooLarge ? 413 : ToHttp(error.StatusCode);
 
     public static int ToHttp(StatusCode code) => code switch
     {

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Content;
@@ -83,7 +84,8 @@ internal sealed class GrpcRoutes : IServiceMethodProvider<GrpcRoutes>, IEndpoint
 
             // Protobuf skips the fields of a newer client. If one is a filter, the client would get too much and not know.
             return method.HasFilters && !request.Equals(parser.WithDiscardUnknownFields(true).ParseFrom(payload))
-                ? throw ApiStatus.InvalidArgument("request", "it has a field that this peer does not know; upgrade the peer")
+                ? throw ApiStatus.InvalidArgument(
+                    "request", "it has a field that this peer does not know; upgrade the peer", ErrorCause.UnknownField)
                 : request;
         }
         catch (InvalidProtocolBufferException error)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Contracts;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -28,7 +29,9 @@ internal static class JsonErrorLocator
         type.Fields.InDeclarationOrder().FirstOrDefault(field => field.Name == name || field.JsonName == name);
 
     public static RpcException CreateUnknownField(MessageDescriptor type, string path) => ApiStatus.InvalidArgument(
-        path, $"unknown field; known are: {string.Join(", ", type.Fields.InDeclarationOrder().Select(field => field.JsonName))}");
+        path,
+        $"unknown field; known are: {string.Join(", ", type.Fields.InDeclarationOrder().Select(field => field.JsonName))}",
+        ErrorCause.UnknownField);
 
     private static RpcException? LocateInMessage(MessageDescriptor type, JsonElement value, string path)
     {

@@ -76,6 +76,7 @@ internal sealed class JsonResponseWriter(RequestContext context, MethodDescripto
     public async Task FailAsync(RpcException error)
     {
         var status = ApiStatus.ToHttp(error);
+        context.SetCause(error.GetCause());
         var document = context.Scratch;
         PublicApiErrors.Write(document, status, error);
         var json = Encoding.UTF8.GetString(document.Written);

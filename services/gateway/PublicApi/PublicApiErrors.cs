@@ -32,13 +32,16 @@ internal sealed class PublicApiErrors(bool isGrpc) : ApiErrors
             : null;
 
     public override void Write(IBufferWriter<byte> output, int status, string message) =>
-        Write(output, status, ApiStatus.FromHttp(status, message));
+        Write(output, status, message, ErrorCause.Unspecified);
+
+    public override void Write(IBufferWriter<byte> output, int status, string message, ErrorCause cause) =>
+        Write(output, status, ApiStatus.FromHttp(status, message, cause));
 
     public override bool TrySendAsHeaders(RequestContext context, int status, string message)
     {
         if (!isGrpc)
             return false;
-        var error = ApiStatus.FromHttp(status, message);
+        var error = ApiStatus.FromHttp(status, message, context.Cause);
         var headers = context.ResponseHeaders;
         headers.ContentType = "application/grpc";
         headers.GrpcStatus = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Grpc.Core;
@@ -49,6 +50,7 @@ internal static class NdjsonResponse
             }
             catch (RpcException error) when (!exchange.Aborted.IsCancellationRequested && body is { Sent: > 0 } or { HasPending: true })
             {
+                exchange.SetCause(error.GetCause());
                 failures.Add(RestErrors.MessageFor(error));
             }
 

@@ -10,9 +10,6 @@ namespace Cluster.Gateway.Rest;
 /// <summary>Converts errors of the services to HTTP responses.</summary>
 public sealed class RestErrors : ApiErrors
 {
-    /// <summary>Text by which clients recognise a CID that is not in the pinset.</summary>
-    public const string NotPinned = "pin is not part of the pinset";
-
     /// <inheritdoc/>
     public override (int Status, string Message)? Map(Exception exception) =>
         exception is RpcException error ? (GetStatus(error), MessageFor(error)) : null;
@@ -21,7 +18,7 @@ public sealed class RestErrors : ApiErrors
     public override ValueTask SendAsync(RequestContext context, int status, string message)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return context.SendErrorAsync(AsksForTooManyCopies(context, message) ? 409 : status, message);
+        return context.SendErrorAsync(AsksForTooManyCopies(context, context.Cause) ? 409 : status, message);
     }
 
     /// <inheritdoc/>
@@ -37,19 +34,19 @@ public sealed class RestErrors : ApiErrors
 
     /// <summary>Returns the status for the error of a service in a request.</summary>
     internal static int GetStatus(RequestContext context, RpcException error) =>
-        AsksForTooManyCopies(context, error.Status.Detail) ? 409 : GetStatus(error);
+        AsksForTooManyCopies(context, error.GetCause()) ? 409 : GetStatus(error);
 
     // Clients take a 404 for "not pinned", so a path that leads nowhere is a 400.
     private static int GetStatus(RpcException error) => error.StatusCode switch
     {
-        _ when error.Status.Detail.StartsWith(NotPinned, StringComparison.Ordinal) => 404,
-        _ when Denials.IsDenial(error.Status) => 403,
+        _ when error.GetCause() == ErrorCause.NotPinned => 404,
+        _ when error.GetCause().IsDenial() => 403,
         StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.OutOfRange or StatusCode.NotFound => 400,
         _ => 500,
     };
 
     /// <summary>A lack of peers is the client's mistake only if it has chosen the number of copies.</summary>
-    private static bool AsksForTooManyCopies(RequestContext context, string message) =>
-        message.StartsWith(ErrorWording.NotEnoughPeers, StringComparison.Ordinal)
+    private static bool AsksForTooManyCopies(RequestContext context, ErrorCause cause) =>
+        cause == ErrorCause.NotEnoughPeers
         && (context.Query.Get("replication") is not ("" or "0") || context.Query.Get("replication-min") is not ("" or "0"));
 }

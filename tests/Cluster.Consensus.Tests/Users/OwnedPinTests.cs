@@ -56,6 +56,13 @@ public sealed class OwnedPinTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_user_is_denied_a_file_that_is_stored_in_shards()
+    {
+        await _peer.ForceAsync(TestPeer.Request(1) with { Type = PinType.Meta, Reference = TestPeer.Cid(2), MaxDepth = 0 });
+        await AssertFailsAsync(ClusterErrorKind.Denied, "ask an administrator", Alice.PinAsync(_peer, 1));
+    }
+
+    [Fact]
     public async Task The_pins_of_others_do_not_exist_for_a_user()
     {
         await Alice.PinAsync(_peer, 1);

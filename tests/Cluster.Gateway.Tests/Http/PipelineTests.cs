@@ -66,13 +66,13 @@ public sealed class PipelineTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("rest", StatusCode.NotFound, RestErrors.NotPinned, 404)]
+    [InlineData("rest", StatusCode.NotFound, Model.PinValidation.NotInPinset, 404)]
     [InlineData("rest", StatusCode.InvalidArgument, "wrong", 400)]
     [InlineData("rest", StatusCode.FailedPrecondition, "not now", 400)]
     [InlineData("rest", StatusCode.NotFound, "no link named a", 400)]
     [InlineData("rest", StatusCode.ResourceExhausted, "not enough peers for the default", 500)]
     [InlineData("rest", StatusCode.Internal, "broken", 500)]
-    [InlineData("proxy", StatusCode.NotFound, RestErrors.NotPinned, 500)]
+    [InlineData("proxy", StatusCode.NotFound, Model.PinValidation.NotInPinset, 500)]
     [InlineData("pinning", StatusCode.NotFound, "missing", 404)]
     [InlineData("pinning", StatusCode.InvalidArgument, "wrong", 400)]
     [InlineData("pinning", StatusCode.Internal, "broken", 500)]
@@ -83,6 +83,20 @@ public sealed class PipelineTests : IAsyncLifetime, IDisposable
         Assert.Equal(status, response.Status);
         Assert.Contains($":\"{text}\"", response.Body, StringComparison.Ordinal);
         Assert.EndsWith(api == "proxy" ? "}" : "}\n", response.Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("rest", Contracts.ErrorCause.NotPinned, 404)]
+    [InlineData("rest", Contracts.ErrorCause.QuotaExceeded, 403)]
+    [InlineData("rest", Contracts.ErrorCause.NotEnoughPeers, 409)]
+    [InlineData("proxy", Contracts.ErrorCause.QuotaExceeded, 403)]
+    [InlineData("pinning", Contracts.ErrorCause.CidDenied, 403)]
+    [InlineData("pinning", Contracts.ErrorCause.QuotaExceeded, 409)]
+    public async Task The_status_follows_from_the_cause_whatever_the_text(string api, Contracts.ErrorCause cause, int status)
+    {
+        var error = Contracts.ErrorCauses.ToException(new Status(StatusCode.Internal, "reworded"), cause);
+        await StartAsync(api, new Route("GET", "/new", Permission.Admin, _ => throw error));
+        Assert.Equal(status, (await SendAsync("GET", "/new?replication=2", "ann")).Status);
     }
 
     [Theory]

@@ -58,6 +58,22 @@ public sealed class RelayTests
         Assert.Contains("not enough peers", status == 200 ? response.Trailers[0].Value : response.Body, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("replication=2", "NOT_ENOUGH_PEERS")]
+    [InlineData("chunker=nonsense", "INVALID_ADD_OPTION")]
+    public async Task Only_a_client_that_asks_gets_the_cause_of_a_failed_add(string query, string cause)
+    {
+        const string Asks = Contracts.ErrorCauses.RequestHeader + ": 1";
+        await using var peer = await FakePeer.StartAsync();
+
+        var plain = peer.Request("POST", $"/add?{query}", Upload, Multipart);
+        var streamed = peer.Request("POST", $"/add?{query}", Upload, Multipart, Asks);
+        var buffered = peer.Request("POST", $"/add?{query}", Upload, Multipart, $"{Asks}\r\nVia: 1.1 proxy");
+
+        Assert.Equal([Assert.Single(plain.Trailers), new(Contracts.ErrorCauses.Header, cause)], streamed.Trailers);
+        Assert.Equal(cause, buffered[Contracts.ErrorCauses.Header]);
+    }
+
     [Fact]
     public async Task A_held_response_may_be_larger_than_its_memory()
     {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 
 const PACKAGE = 'ipfscluster.api.v1';
+const CAUSES = 'ipfscluster/errors/v1/causes.proto';
 const TABLE = 'protos/ipfscluster/api/v1/methods.json';
 const ROLES = {
   Authenticated: 'all',
@@ -21,8 +22,7 @@ const typeOf = (field) => (field.typeName ? shortName(field.typeName) : field.ty
 export function readContract(image) {
   const [services, types, table] = [[], new Map(), JSON.parse(readFileSync(TABLE, 'utf8'))];
   for (const file of image.file.filter((each) => each.package === PACKAGE)) {
-    const comments = new Map(file.sourceCodeInfo.location.map((at) => [String(at.path), at.leadingComments ?? '']));
-    const comment = (...path) => (comments.get(String(path)) ?? '').trim().replace(/\s+/g, ' ');
+    const comment = readComments(file);
     const addEnum = (type, prefix, path) => {
       const values = type.value.map(({ name }, i) => ({ name, comment: comment(...path, AT.member, i) }));
       types.set(prefix + type.name, { comment: comment(...path), values });
@@ -42,7 +42,19 @@ export function readContract(image) {
       services.push({ name: service.name, file: file.name, comment: comment(AT.service, i), methods });
     });
   }
-  return { services: services.sort((a, b) => (a.name < b.name ? -1 : 1)), types: new Map([...types].sort()) };
+  return { services: services.sort((a, b) => (a.name < b.name ? -1 : 1)), types: new Map([...types].sort()), causes: readCauses(image) };
+}
+
+function readComments(file) {
+  const comments = new Map(file.sourceCodeInfo.location.map((at) => [String(at.path), at.leadingComments ?? '']));
+  return (...path) => (comments.get(String(path)) ?? '').trim().replace(/\s+/g, ' ');
+}
+
+function readCauses(image) {
+  const file = image.file.find((each) => each.name === CAUSES);
+  const comment = readComments(file);
+  const toCause = ({ name }, i) => ({ name: name.replace('ERROR_CAUSE_', ''), comment: comment(AT.enum, 0, AT.member, i) });
+  return file.enumType[0].value.map(toCause).slice(1);
 }
 
 function readField(field, message, comment) {

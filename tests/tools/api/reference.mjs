@@ -15,7 +15,13 @@ Beside it, \`openapi-pinning.json\` describes the Pinning Service API and \`open
 In JSON, names are in camel case (\`pageToken\`), 64-bit integers are strings, bytes are base64, a Timestamp is RFC 3339 and a Duration is
 written \`"1.5s"\`. Fields that are neither in the path nor in the body go into the query.`;
 
-export function formatReference({ services, types }) {
+const CAUSES = `## Causes of errors
+
+The first detail of every error is a \`google.rpc.ErrorInfo\` with the domain \`ipfscluster\`. Its \`reason\` is one of these causes, or the
+name of the status code if none applies. Let programs decide by the cause, because a message may be reworded. Later releases may add
+causes. ([proto](../../protos/ipfscluster/errors/v1/causes.proto))`;
+
+export function formatReference({ services, types, causes }) {
   const typeLink = (name) => (types.has(name) ? link(name) : name.replace('google.protobuf.', ''));
   const fieldRow = ({ name, type, shape, comment }) => [`\`${name}\``, (shape && `${shape} of `) + typeLink(type), escapeText(comment)];
   const formatMethod = (method) => [
@@ -45,6 +51,8 @@ export function formatReference({ services, types }) {
       `${escapeText(comment)} ([proto](../../protos/${file}))`,
       methods.map(formatMethod),
     ]),
+    CAUSES,
+    table(['Cause', 'Meaning'], causes.map(({ name, comment }) => [`\`${name}\``, escapeText(comment)])),
     '## Types',
     [...types].filter(([name]) => linked.has(name)).map(formatType),
   ];

@@ -23,6 +23,9 @@ public sealed class CarException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>Whether the CAR ends in the middle of a section.</summary>
+    public bool IsTruncated { get; init; }
 }
 
 /// <summary>Reads a CAR as it arrives: header, then blocks one by one, each checked against its CID.</summary>
@@ -155,7 +158,7 @@ public sealed class CarReader : IDisposable
         var ahead = _inputEnd - _inputStart;
         _inputEnd = _inputStart + (int)Math.Min((ulong)ahead, size);
         _left = (long)size - (_inputEnd - _inputStart);
-        var header = await ReadSectionAsync(cancellationToken).ConfigureAwait(false) ?? throw new CarException(Truncated);
+        var header = await ReadSectionAsync(cancellationToken).ConfigureAwait(false) ?? throw new CarException(Truncated) { IsTruncated = true };
         var version = ParseHeader(header.Span);
         if (version != 1)
         {
@@ -226,7 +229,7 @@ public sealed class CarReader : IDisposable
         {
             if (_inputStart == _inputEnd && !await FillInputAsync(cancellationToken).ConfigureAwait(false))
             {
-                return i == 0 ? null : throw new CarException(Truncated);
+                return i == 0 ? null : throw new CarException(Truncated) { IsTruncated = true };
             }
 
             var b = _input[_inputStart++];
@@ -250,7 +253,7 @@ public sealed class CarReader : IDisposable
         {
             if (_inputStart == _inputEnd && !await FillInputAsync(cancellationToken).ConfigureAwait(false))
             {
-                throw new CarException(Truncated);
+                throw new CarException(Truncated) { IsTruncated = true };
             }
 
             var take = Math.Min(length - filled, _inputEnd - _inputStart);

@@ -83,4 +83,9 @@ public sealed class ImportException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>What the error is about.</summary>
+    public ImportErrorKind Kind { get; init; }
+
+    internal static ImportException InvalidOption(string message) => new(message) { Kind = ImportErrorKind.InvalidOption };
 }

@@ -20,7 +20,7 @@ internal static class ChunkerSpecification
             "size" => ParseSize(parts),
             "rabin" => ParseRabin(parts),
             "buzhash" => source => new BuzhashChunker(source),
-            _ => throw new ImportException("unrecognized chunker option: " + specification),
+            _ => throw ImportException.InvalidOption("unrecognized chunker option: " + specification),
         };
     }
 
@@ -28,13 +28,13 @@ internal static class ChunkerSpecification
     {
         if (parts.Length != 2)
         {
-            throw new ImportException("incorrect chunker string format (expected size-{size})");
+            throw ImportException.InvalidOption("incorrect chunker string format (expected size-{size})");
         }
 
         var size = ParseInteger(parts[1]);
         if (size <= 0)
         {
-            throw new ImportException("chunker size must be greater than 0");
+            throw ImportException.InvalidOption("chunker size must be greater than 0");
         }
 
         ThrowIf(size > Chunker.MaxChunkSize, TooLarge);
@@ -61,7 +61,7 @@ internal static class ChunkerSpecification
                 ThrowIf(max > Chunker.MaxChunkSize, TooLarge);
                 return source => new RabinChunker(source, min, average, max);
             default:
-                throw new ImportException("incorrect format (expected 'rabin' 'rabin-[avg]' or 'rabin-[min]-[avg]-[max]'");
+                throw ImportException.InvalidOption("incorrect format (expected 'rabin' 'rabin-[avg]' or 'rabin-[min]-[avg]-[max]'");
         }
     }
 
@@ -78,19 +78,19 @@ internal static class ChunkerSpecification
         var digits = text.StartsWith('-') || text.StartsWith('+') ? text.AsSpan(1) : text;
         if (digits.IsEmpty || digits.ContainsAnyExceptInRange('0', '9'))
         {
-            throw new ImportException($"strconv.Atoi: parsing {GoQuote.Text(text)}: invalid syntax");
+            throw ImportException.InvalidOption($"strconv.Atoi: parsing {GoQuote.Text(text)}: invalid syntax");
         }
 
         return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
             ? value
-            : throw new ImportException($"strconv.Atoi: parsing {GoQuote.Text(text)}: value out of range");
+            : throw ImportException.InvalidOption($"strconv.Atoi: parsing {GoQuote.Text(text)}: value out of range");
     }
 
     private static void ThrowIf(bool condition, string message)
     {
         if (condition)
         {
-            throw new ImportException(message);
+            throw ImportException.InvalidOption(message);
         }
     }
 }

@@ -26,10 +26,10 @@ public sealed record DagShape
     internal void Validate()
     {
         if (MaxFileLinks is < 2 or > MaxWidth)
-            throw new ImportException($"max-file-links must be between 2 and {MaxWidth}");
+            throw ImportException.InvalidOption($"max-file-links must be between 2 and {MaxWidth}");
         if (MaxDirectoryLinks < 0)
-            throw new ImportException("max-directory-links must not be negative");
+            throw ImportException.InvalidOption("max-directory-links must not be negative");
         if (HamtFanout is < 8 or > 1024 || !BitOperations.IsPow2(HamtFanout))
-            throw new ImportException("max-hamt-fanout must be a power of 2 between 8 and 1024");
+            throw ImportException.InvalidOption("max-hamt-fanout must be a power of 2 between 8 and 1024");
     }
 }

@@ -74,7 +74,7 @@ public sealed class Importer(ImportOptions options, IBlockSink blocks, IImportOu
 
         return entries.Node is { Directory: null, Part: { Kind: ImportPartKind.File } part }
             ? await new CarImporter(sink, output, _roots, options.OnSectionBytes).AddAsync(entries.Name, part.Content, cancellationToken).ConfigureAwait(false)
-            : throw new ImportException("expected CAR file is not of type file");
+            : throw new ImportException("expected CAR file is not of type file") { Kind = ImportErrorKind.NotACarFile };
     }
 }
 

@@ -23,13 +23,13 @@ internal sealed class UnixFsImporter
     {
         if (options.CidVersion is not (0 or 1))
         {
-            throw new ImportException(FormattableString.Invariant($"bad CID Version: unknown CID version: {options.CidVersion}"));
+            throw ImportException.InvalidOption(FormattableString.Invariant($"bad CID Version: unknown CID version: {options.CidVersion}"));
         }
 
         var hash = options.HashFunction.Length == 0 ? "sha2-256" : options.HashFunction.ToLowerInvariant();
         if (!MultihashCode.TryGetCode(hash, out var code))
         {
-            throw new ImportException("hash function name not known");
+            throw ImportException.InvalidOption("hash function name not known");
         }
 
         options.Shape.Validate();

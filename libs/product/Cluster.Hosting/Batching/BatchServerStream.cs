@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using Cluster.Contracts;
-using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
@@ -203,7 +202,7 @@ internal sealed class BatchServerStream<TCall, TCallBatch, TResult, TResultBatch
 
     private TResult CreateError(ulong id, RpcException e)
     {
-        var error = _adapter.CreateError(new ItemError { Code = (int)e.StatusCode, Message = e.Status.Detail });
+        var error = _adapter.CreateError(e.ToItemError());
         _adapter.SetId(error, id);
         return error;
     }

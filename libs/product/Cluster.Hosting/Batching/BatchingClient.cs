@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Contracts;
 using Cluster.Hosting.Telemetry;
 using Google.Protobuf;
 using Grpc.Core;
@@ -74,7 +75,7 @@ public sealed class BatchingClient<TCall, TCallBatch, TResult, TResultBatch> : I
         await using var registration = cancellationToken.UnsafeRegister(static (state, token) => ((AwaitedCall)state!).Cancel(token), pending);
         var result = await pending.Result;
         return _adapter.GetError(result) is { } error
-            ? throw new RpcException(new Status((StatusCode)error.Code, error.Message))
+            ? throw error.ToException()
             : result;
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Server;
 using Cluster.Hosting.Telemetry;
@@ -137,7 +138,7 @@ internal sealed class CallDispatcher<TCall, TCallBatch, TResult, TResultBatch> :
         }
         catch (RpcException e)
         {
-            result = CreateError(e.StatusCode, e.Status.Detail);
+            result = _adapter.CreateError(e.ToItemError());
         }
         catch (Exception e)
         {

@@ -69,7 +69,7 @@ public static class ConfigurationFile
         catch (ConfigurationSourceException error)
         {
             log(new ConfigurationLogLine("ERROR", "config", $"error fetching {error.Url}: {error.Reason}"));
-            throw new StartupException("loading configurations", error.Message, error);
+            throw CreateLoadError(error.Message, error);
         }
         catch (ConfigurationException error)
         {
@@ -77,9 +77,9 @@ public static class ConfigurationFile
                 log(line);
             // v1.1.6 does not name the file that is no valid JSON.
             var path = Path.Combine(folder, Name);
-            var isLocal = !isFetched && error.Log.Any(static line => line.Message.StartsWith("error parsing JSON", StringComparison.Ordinal));
+            var isLocal = !isFetched && error.IsInvalidJson;
             var position = GoJsonSyntax.GetErrorPosition(text) is var (row, column) ? $", line {row}, column {column}" : string.Empty;
-            throw new StartupException("loading configurations", isLocal ? $"{error.Message} ({path}{position})" : error.Message, error);
+            throw CreateLoadError(isLocal ? $"{error.Message} ({path}{position})" : error.Message, error);
         }
 
         async Task<LoadedConfiguration> LoadFromSourceAsync(string url)
@@ -166,7 +166,10 @@ public static class ConfigurationFile
         {
             var reason = Reason(path, error);
             log(new ConfigurationLogLine("ERROR", "config", "error reading the configuration file: " + reason));
-            throw new StartupException("loading configurations", reason, error);
+            throw CreateLoadError(reason, error);
         }
     }
+
+    internal static StartupException CreateLoadError(string reason, Exception? error = null) =>
+        new("loading configurations", reason, error) { Cause = StartupCause.ConfigurationNotLoaded };
 }

@@ -39,7 +39,7 @@ public sealed class ExecutionLock : IDisposable
         catch (IOException error) when (file is not null)
         {
             file.Dispose();
-            throw LockError(path, $"lock {path}: someone else has the lock", error);
+            throw LockError(path, $"lock {path}: someone else has the lock", error, StartupCause.DirectoryLocked);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -55,9 +55,12 @@ public sealed class ExecutionLock : IDisposable
         file.Dispose();
     }
 
-    private static StartupException LockError(string path, string cause, Exception error) => new(
+    private static StartupException LockError(string path, string reason, Exception error, StartupCause cause = StartupCause.Other) => new(
         "obtaining execution lock",
-        $"{cause}. If no other ipfs-cluster-service process is running, remove {path}, or make sure that the config folder is writable for the user "
+        $"{reason}. If no other ipfs-cluster-service process is running, remove {path}, or make sure that the config folder is writable for the user "
         + "running ipfs-cluster-service.",
-        error);
+        error)
+    {
+        Cause = cause,
+    };
 }

@@ -16,7 +16,6 @@ public static class IdentityLoader
 
     private const string IdVariable = "CLUSTER_ID";
     private const string PrivateKeyVariable = "CLUSTER_PRIVATEKEY";
-    private const string Operation = "loading configurations";
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
@@ -96,16 +95,16 @@ public static class IdentityLoader
         }
         catch (ConfigurationException e)
         {
-            throw new StartupException(Operation, e.Message, e);
+            throw ConfigurationFile.CreateLoadError(e.Message, e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StartupException(Operation, ConfigurationFile.Reason(path, e), e);
+            throw ConfigurationFile.CreateLoadError(ConfigurationFile.Reason(path, e), e);
         }
     }
 
     private static StartupException CreateMissingError(string path) =>
-        new(Operation, $"{path} does not exist: create it with \"ipfs-cluster-service init\", or set {IdVariable} and {PrivateKeyVariable}");
+        ConfigurationFile.CreateLoadError($"{path} does not exist: create it with \"ipfs-cluster-service init\", or set {IdVariable} and {PrivateKeyVariable}");
 
     private static Identity? Migrate(string configurationPath, string path, Action<string> notice)
     {

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Logging;
@@ -68,7 +69,7 @@ internal sealed class ExceptionInterceptor(ILogger<ExceptionInterceptor> logger,
     private RpcException Status(Exception error, ServerCallContext context)
     {
         if (translator is not null && error is not RpcException)
-            error = new RpcException(translator.Translate(error));
+            error = translator.Translate(error).ToException(error.GetCause());
         switch (error)
         {
             case RpcException rpc:

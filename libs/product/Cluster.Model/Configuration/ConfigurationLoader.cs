@@ -120,7 +120,7 @@ public static class ConfigurationLoader
         throw BadJson($"json: cannot unmarshal {kind} into Go value of type config.jsonConfig");
 
         static ConfigurationException BadJson(string reason) =>
-            new(reason) { Log = [new("ERROR", "config", "error parsing JSON: " + reason)] };
+            new(reason) { Log = [new("ERROR", "config", "error parsing JSON: " + reason)], IsInvalidJson = true };
     }
 
     /// <summary>Returns a member of the top level. Names are case-insensitive, and the last duplicate counts.</summary>
@@ -240,18 +240,18 @@ public static class ConfigurationLoader
             }
             catch (ConfigurationException e)
             {
-                throw new ConfigurationException(e.Message, e) { Log = [.. context.Log, .. GetLogLines(T.Schema, e.Message)] };
+                throw new ConfigurationException(e.Message, e) { Log = [.. context.Log, .. GetLogLines(T.Schema, e)] };
             }
         }
     }
 
     // Lines that v1.1.6 logs for an invalid section before the error.
-    private static IEnumerable<ConfigurationLogLine> GetLogLines(Schema schema, string message)
+    private static IEnumerable<ConfigurationLogLine> GetLogLines(Schema schema, ConfigurationException error)
     {
-        var wrongKind = message.StartsWith("json: ", StringComparison.Ordinal);
+        var wrongKind = error.MistypedPath is not null;
         if (schema.Name == "cluster")
             return wrongKind ? [new("ERROR", "cluster", "Error unmarshaling cluster config")] : [];
-        ConfigurationLogLine line = new("ERROR", "config", message.TrimEnd('\n'));
+        ConfigurationLogLine line = new("ERROR", "config", error.Message.TrimEnd('\n'));
         return wrongKind && schema.GoType == "common.jsonConfig"
             ? [new("ERROR", schema.Name, schema.Name + ": error unmarshaling config"), line]
             : [line];

@@ -20,8 +20,8 @@ public static class PinValidation
             return BadPin;
         if (pin.Options.Replication.Validate() is { } error)
             return error;
-        if (!pin.Options.ExpireAt.IsZero && pin.Options.ExpireAt < now)
-            return "pin.ExpireAt set before current time";
+        if (CheckExpiry(pin.Options, now) is { } expired)
+            return expired;
         if (existing is null)
             return null;
         if (existing.Type != pin.Type)
@@ -30,7 +30,7 @@ public static class PinValidation
                 + $"New: {pin.Type.ToText()}. Was: {existing.Type.ToText()}";
         }
 
-        if (PinDepth.ToMode(existing.MaxDepth) == PinMode.Recursive && pin.Options.Mode != PinMode.Recursive)
+        if (WeakensRecursivePin(pin, existing))
         {
             return "cannot repin a CID which is already pinned in recursive mode (new pin is pinned as "
                 + $"{pin.Options.Mode.ToText()}). Unpin it first.";
@@ -38,6 +38,14 @@ public static class PinValidation
 
         return CheckType(pin);
     }
+
+    /// <summary>Checks that the options do not expire in the past.</summary>
+    public static string? CheckExpiry(PinOptions options, GoTime now) =>
+        !options.ExpireAt.IsZero && options.ExpireAt < now ? "pin.ExpireAt set before current time" : null;
+
+    /// <summary>Returns whether a pin would replace a recursive one of its own type with a direct one.</summary>
+    public static bool WeakensRecursivePin(Pin pin, Pin? existing) => existing is not null && existing.Type == pin.Type
+        && PinDepth.ToMode(existing.MaxDepth) == PinMode.Recursive && pin.Options.Mode != PinMode.Recursive;
 
     /// <summary>Checks the requirements of the pin's type.</summary>
     public static string? CheckType(Pin pin)

@@ -1,3 +1,5 @@
+using Cluster.Contracts;
+
 namespace Cluster.Consensus.Allocation;
 
 /// <summary>Thrown when a CID cannot be allocated. The message is v1.1.6's, as REST clients receive it.</summary>
@@ -16,4 +18,7 @@ public sealed class AllocationException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>The cause that clients get.</summary>
+    public ErrorCause Cause { get; init; }
 }

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Ipld;
 using Libp2p;
 
@@ -79,5 +80,8 @@ public static class Allocator
         !request.Excluded.Contains(peer) && request.Eligible?.Invoke(peer) != false;
 
     private static AllocationException NotEnoughPeers(int needed, int wanted, int available) => new(
-        $"not enough peers to allocate CID. Needed at least: {needed}. Wanted at most: {wanted}. Available candidates: {available}. See logs for more info.");
+        $"not enough peers to allocate CID. Needed at least: {needed}. Wanted at most: {wanted}. Available candidates: {available}. See logs for more info.")
+    {
+        Cause = ErrorCause.NotEnoughPeers,
+    };
 }

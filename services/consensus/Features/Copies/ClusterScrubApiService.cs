@@ -20,7 +20,8 @@ public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensu
     {
         var scrub = request.Scrub ?? new V1.ScrubRequest();
         var pin = scrub.Cid.IsEmpty ? null : consensus.State.Find(scrub.Cid.ToCid())
-            ?? throw new RpcException(new(StatusCode.NotFound, $"{scrub.Cid.ToCid()} is not part of the pinset"));
+            ?? throw new ClusterException(
+                ClusterErrorKind.NotFound, ErrorCause.NotPinned, $"{scrub.Cid.ToCid()} is not part of the pinset");
         IReadOnlyList<PeerId> peers = !request.Peer.IsEmpty ? [request.Peer.ToPeerId()]
             : pin?.Allocations is { Count: > 0 } allocations ? allocations
             : await consensus.PeersAsync(context.CancellationToken);

@@ -31,8 +31,11 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             JournalKind.Confirmed => entry.Owner == (Owner ?? string.Empty) ? ReadObservation(entry, state) : null,
             _ => Owner is null || entry.Owner == Owner ? ReadChange(entry) : null,
         };
-        if (message is not null)
-            (message.Id, message.EventTime) = (entry.Position.ToString(), entry.Time.ToTimestamp());
+        if (message is null)
+            return null;
+        (message.Id, message.EventTime) = (entry.Position.ToString(), entry.Time.ToTimestamp());
+        if (message.Reason.Length > 0)
+            message.ErrorCause = OlderPeerErrors.RecognizeStatus(message.Reason).ToName();
         return message;
     }
 

@@ -34,7 +34,7 @@ public sealed class MetricAllocator(
         catch (AllocationException e)
         {
             ClusterLog.NotEnoughCandidates(logger, pin.Cid.IsDefined ? pin.Cid.ToString() : "b", e.Message + Describe(request));
-            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Message + DescribeFullPeers(request), e);
+            throw new ClusterException(ClusterErrorKind.ResourceExhausted, e.Cause, e.Message + DescribeFullPeers(request), e);
         }
     }
 

@@ -35,7 +35,9 @@ public sealed class OwnedPinPlanner
         var pending = _quotas.FindPending(owner, requested.Cid);
         var existing = _state.Find(requested.Cid);
         var old = pending ?? (MayHaveRequests(requested.Cid, existing) ? FindNewest(owner, requested.Cid) : null);
-        var source = requested.Options.PinUpdate.IsDefined ? FindNewest(owner, requested.Options.PinUpdate) ?? throw NotFound() : null;
+        var source = requested.Options.PinUpdate.IsDefined
+            ? FindNewest(owner, requested.Options.PinUpdate) ?? throw ClusterException.NotPinned()
+            : null;
         var user = GetUser(owner);
         var pin = Check(user, source is null ? requested : requested with { Options = GetUpdatedOptions(source, requested.Options) });
         if (uploadedBytes is not null && old is { Failure.Length: 0 })
@@ -101,8 +103,6 @@ public sealed class OwnedPinPlanner
     private static ClusterException? FindFull(User user, OwnerUsage usage) =>
         QuotaGuard.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true);
 
-    private static ClusterException NotFound() => new(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
-
     private static ClusterException Forbidden(string text) => new(ClusterErrorKind.Denied, Denials.Forbidden + text);
 
     private static PinOptions GetUpdatedOptions(PinningRequest source, PinOptions given) => source.ToOwnedPin(null).Options with
@@ -137,7 +137,7 @@ public sealed class OwnedPinPlanner
         StateOperation[] further)
     {
         if (existing is { Type: not PinType.Data })
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this CID cannot be pinned as a whole: ask an administrator");
+            throw new ClusterException(ClusterErrorKind.Denied, "this CID cannot be pinned as a whole: ask an administrator");
 
         // What the user keeps already is paid for. The new request carries its size on, for peers that see only this one.
         var paid = MayHaveRequests(request.Cid, existing) ? _state.Owners.GetCharge(user.Name, request.Cid) : default;
@@ -175,8 +175,8 @@ public sealed class OwnedPinPlanner
     private Pin Check(User user, Pin requested)
     {
         var pin = Confine(user, requested);
-        if (PinValidation.Check(pin, null, GoTime.Now(_planner.TimeProvider)) is { } wrong)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
+        if (PinRejection.Find(pin, null, GoTime.Now(_planner.TimeProvider)) is { } wrong)
+            throw wrong.ToException();
         return PinProtobuf.Size(pin) <= MaxRequestBytes
             ? pin
             : throw Forbidden($"with the role pin, name, metadata and origins may have {MaxRequestBytes} bytes");
@@ -192,8 +192,8 @@ public sealed class OwnedPinPlanner
         {
             if (Math.Min(wanted.Minimum, wanted.Maximum) < 0 || Math.Max(wanted.Minimum, wanted.Maximum) > max)
             {
-                throw new ClusterException(
-                    ClusterErrorKind.Denied, $"{Denials.QuotaExceeded}the highest replication factor of {user.Name} is {max}");
+                var text = $"{Denials.QuotaExceeded}the highest replication factor of {user.Name} is {max}";
+                throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.QuotaExceeded, text);
             }
 
             defaults = defaults.IsAllPeers ? new(1, max) : new(Math.Min(defaults.Minimum, max), Math.Min(defaults.Maximum, max));
@@ -208,7 +208,7 @@ public sealed class OwnedPinPlanner
         var owned = sites.Sites.Where(site => site.Owner == owner);
         return owned.FirstOrDefault(site => sites.GetVersions(site.Id).Any(version => version.Cid == cid)) is { } kept
             ? new(ClusterErrorKind.FailedPrecondition, $"this CID is a version of the site {kept.Name}: remove it with 'sites drop'")
-            : NotFound();
+            : ClusterException.NotPinned();
     }
 
     private User GetUser(string name) => _state.Access.Current.Users.GetValueOrDefault(name) ?? throw Forbidden($"there is no user {name}");

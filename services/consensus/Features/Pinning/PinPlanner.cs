@@ -1,4 +1,5 @@
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
@@ -118,8 +119,8 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var now = GoTime.Now(clock);
 
         // A direct pin stays the administrator's choice while requests make it recursive.
-        if (Check(pin, existing?.Basis?.Own ?? existing, now) is { } wrong)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
+        if (PinRejection.Find(pin, existing?.Basis?.Own ?? existing, now) is { } wrong)
+            throw wrong.ToException();
         pin = pin with { Timestamp = now, Basis = null };
         // Trackers keep the old version while a pin that names it is unfinished, which this one may still be.
         if (existing is { Options.PinUpdate.IsDefined: true } && !pin.Options.PinUpdate.IsDefined)
@@ -158,9 +159,9 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var existing = requested.Cid.IsDefined ? state.Find(requested.Cid) : null;
         var pin = WithDefaults(requested);
         var now = GoTime.Now(clock);
-        var wrong = pin.Cid.IsDefined ? Check(pin, existing, now) : CheckWithoutCid(pin, now);
+        var wrong = pin.Cid.IsDefined ? PinRejection.Find(pin, existing, now) : PinRejection.FindInOptions(pin.Options, now);
         if (wrong is not null)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, wrong);
+            throw wrong.ToException();
         return pin.Options.Replication.Minimum < 0 ? everybody() : allocator.Allocate(pin, existing, excluded ?? NoPeers, size);
     }
 
@@ -173,7 +174,9 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
     {
         ThrowIfFollower();
         var pin = WithDefaults(requested);
-        return CheckWithoutCid(pin, GoTime.Now(clock)) is { } wrong ? throw new ClusterException(ClusterErrorKind.InvalidArgument, wrong) : pin.Options;
+        return PinRejection.FindInOptions(pin.Options, GoTime.Now(clock)) is { } wrong
+            ? throw wrong.ToException(ClusterErrorKind.InvalidArgument)
+            : pin.Options;
     }
 
     /// <summary>Refuses a write when this peer follows only.</summary>
@@ -189,7 +192,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         var options = requested.Options;
         // An update that was made already can be repeated after its source has left the pinset.
         var shown = state.Find(options.PinUpdate) ?? (target?.Options.PinUpdate == options.PinUpdate ? target : null)
-            ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+            ?? throw ClusterException.NotPinned();
         if (shown.Type != PinType.Data)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, "this pin type cannot be updated");
         var source = ClaimRule.GetOwn(shown) ?? shown with { Basis = null };
@@ -209,7 +212,7 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         if (pin.MaxDepth == 0 && (target?.Basis?.Own ?? target) is { Type: PinType.Data, MaxDepth: not 0 and var depth })
             pin = pin with { MaxDepth = depth, Options = pin.Options with { Mode = PinMode.Recursive } };
         if (target is not null && target.Type != pin.Type)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, Check(pin, target, now) ?? "this pin type cannot be updated");
+            throw (PinRejection.Find(pin, target, now) ?? new(ErrorCause.Unspecified, "this pin type cannot be updated")).ToException();
         if (requests.Count > 0)
             return PlaceBesideRequests(pin, target, requests);
 
@@ -235,9 +238,6 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         ExpireAt = given.HasExpiry && given.ExpireAt > now ? given.ExpireAt : source.ExpireAt,
     };
 
-    private static string? Check(Pin pin, Pin? existing, GoTime now) =>
-        ShardRule.FindConflict(pin, existing) ?? PinValidation.Check(pin, existing, now);
-
     private void LogPinning(Pin pin)
     {
         if (logger.IsEnabled(LogLevel.Information) && pin.Type != PinType.Meta)
@@ -250,12 +250,5 @@ public sealed class PinPlanner(PinStore state, IPinAllocator allocator, ClusterO
         if (factors != pin.Options.Replication)
             pin = pin with { Options = pin.Options with { Replication = factors } };
         return factors.IsAllPeers && pin.Allocations is not { Count: 0 } ? pin with { Allocations = [] } : pin;
-    }
-
-    private static string? CheckWithoutCid(Pin pin, GoTime now)
-    {
-        if (pin.Options.Replication.Validate() is { } wrong)
-            return wrong;
-        return !pin.Options.ExpireAt.IsZero && pin.Options.ExpireAt < now ? "pin.ExpireAt set before current time" : null;
     }
 }

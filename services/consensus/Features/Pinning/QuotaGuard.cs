@@ -88,7 +88,7 @@ internal sealed class QuotaGuard(PinStore state)
     }
 
     private static ClusterException CreateError(string text, string advice = "remove pins, or ask an administrator for more") =>
-        new(ClusterErrorKind.Denied, $"{Denials.QuotaExceeded}{text}: {advice}");
+        new(ClusterErrorKind.Denied, ErrorCause.QuotaExceeded, $"{Denials.QuotaExceeded}{text}: {advice}");
 
     private bool Exists(PinningRequestId id)
     {

@@ -92,7 +92,10 @@ public sealed class UserWriteBatch
         foreach (var (kind, cid, _) in operations)
         {
             if (cid == content && (kind == StateOperationKind.Hold || (kind == StateOperationKind.Pin && !_consensus.State.Contains(cid))))
-                throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}an administrator has denied the CID {cid}");
+            {
+                var text = $"{Denials.Forbidden}an administrator has denied the CID {cid}";
+                throw new ClusterException(ClusterErrorKind.Denied, ErrorCause.CidDenied, text);
+            }
         }
     }
 

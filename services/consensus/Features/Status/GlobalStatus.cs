@@ -43,7 +43,7 @@ public sealed class GlobalStatus(
             await RecoverShardsAsync(sharded.Reference, local, cancellationToken);
         var status = await GetAsync(cid, local, recover: true, cancellationToken);
         if (local && !status.InPinset && status.Peers.All(p => p.Status == V1.TrackerStatus.Unpinned))
-            throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+            throw ClusterException.NotPinned();
         return status;
     }
 

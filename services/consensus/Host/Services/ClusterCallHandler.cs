@@ -141,7 +141,7 @@ internal sealed class ClusterCallHandler(
     private static V1.CallResult CreateAllocation(ulong id, Pin? found) => new()
     {
         Id = id,
-        Pin = (found ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset)).ToMessage(),
+        Pin = (found ?? throw ClusterException.NotPinned()).ToMessage(),
     };
 
     private async Task<V1.CallResult> StatusAsync(PinScope scope, V1.Call call, CancellationToken cancellationToken)

@@ -153,7 +153,7 @@ public class ClusterService(
             ? operations.FindClaimAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)
             : operations.FindAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken);
         var pin = await finding
-            ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+            ?? throw ClusterException.NotPinned();
         return pin.ToMessage();
     }
 

@@ -23,7 +23,7 @@ internal sealed class PinEditor(PinOperations operations)
         try
         {
             var pin = await operations.FindAsync(scope, cid, cancellationToken)
-                ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+                ?? throw ClusterException.NotPinned();
 
             // The factors that requests add must not become the administrator's.
             pin = scope.Owner is null ? ClaimRule.GetOwn(pin) ?? pin : pin;

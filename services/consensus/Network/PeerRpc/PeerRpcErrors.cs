@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using GoRpc;
 using GoRpc.Msgpack;
 using Libp2p;
@@ -11,10 +12,12 @@ internal static class PeerRpcErrors
     {
         ClusterException known => known,
         PeerCallException { Kind: CallErrorKind.Authorization } refused => new(ClusterErrorKind.NotTrusted, refused.Message, refused),
-        PeerCallException { Kind: CallErrorKind.Server } unknown when unknown.Message.StartsWith("rpc: can't find", StringComparison.Ordinal) =>
+        PeerCallException { Kind: CallErrorKind.Server } unknown
+            when OlderPeerErrors.Recognize(unknown.Message) == ErrorCause.UnknownMethod =>
             new(ClusterErrorKind.Unimplemented, unknown.Message, unknown),
-        PeerCallException answered => new(ClusterErrorKind.Internal, answered.Message, answered),
-        DialException dial => new(ClusterErrorKind.Unavailable, DialErrorMessages.GetMessage(dial), dial),
+        PeerCallException answered =>
+            new(ClusterErrorKind.Internal, OlderPeerErrors.Recognize(answered.Message), answered.Message, answered),
+        DialException dial => new(ClusterErrorKind.Unavailable, ErrorCause.PeerUnreachable, DialErrorMessages.GetMessage(dial), dial),
         OperationCanceledException or TimeoutException => new(ClusterErrorKind.Unavailable, "context deadline exceeded", failure),
         MsgpackException damaged => new(ClusterErrorKind.Internal, damaged.Message, damaged),
         IOException broken => new(ClusterErrorKind.Unavailable, broken.Message, broken),

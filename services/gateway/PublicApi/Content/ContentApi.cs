@@ -113,7 +113,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         catch (Exception error) when (error is not RpcException && AddEndpoint.GetErrorMessage(error) is { } message)
         {
             GatewayLog.AddFailed(logger, message);
-            throw ApiStatus.Create(error is AddException ? StatusCode.Aborted : StatusCode.InvalidArgument, "ADD_FAILED", message);
+            throw ApiStatus.Create(error is AddException ? StatusCode.Aborted : StatusCode.InvalidArgument, ErrorCause.AddFailed, message);
         }
 
         foreach (var root in session.Roots)

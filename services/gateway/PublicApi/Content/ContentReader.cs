@@ -37,7 +37,7 @@ internal sealed class ContentReader(ServiceClients peer)
             ?? (given.TryGetOtherVersion(out var other) ? await FindPinAsync(other, cancellationToken) : null)
             ?? throw ApiStatus.Create(
                 StatusCode.NotFound,
-                "NOT_FOUND",
+                ErrorCause.NotPinned,
                 $"{cid} is not pinned: pin it first. To read a file in a pinned directory, name the CID of that directory and the path.");
         var root = pin.Cid.ToCid();
 

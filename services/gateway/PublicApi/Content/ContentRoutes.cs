@@ -41,7 +41,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
             using var responses = new JsonResponseWriter(context, method, bytesField: "data");
             await responses.FailAsync(error is RpcException failure && !stopping.IsCancellationRequested
                 ? ApiStatus.WithDetails(failure)
-                : ApiStatus.Create(StatusCode.Unavailable, "SHUTTING_DOWN", "the peer is shutting down"));
+                : ApiStatus.Create(StatusCode.Unavailable, ErrorCause.ShuttingDown, "the peer is shutting down"));
         }
     }
 
@@ -57,7 +57,8 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
     private async Task FollowLinkAsync(RequestContext context, CancellationToken cancellationToken)
     {
         var link = links.Find(context.Query.Get("secret"))
-            ?? throw ApiStatus.Create(StatusCode.NotFound, "LINK_EXPIRED", "this link has expired: open the file again to get a new one");
+            ?? throw ApiStatus.Create(
+                StatusCode.NotFound, ErrorCause.LinkExpired, "this link has expired: open the file again to get a new one");
         (context.User, CurrentCaller.Value) = (link.Caller?.User, link.Caller);
         await using var revocation = link.Revoked.Register(context.Abort);
         await SendAsync(context, link.Read, context.Query.Get("download") == "true", cancellationToken);

@@ -111,7 +111,7 @@ internal sealed class HolderReader(
     {
         using var call = holders.Files.ReadFromHolder(new(request) { Peer = holder.Peer }, cancellationToken: cancellationToken);
         await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
-            yield return part.Error is { } error ? throw new RpcException(new((StatusCode)error.Code, error.Message)) : part;
+            yield return part.Error is { } error ? throw error.ToException() : part;
     }
 
     /// <summary>A stream that is positioned on a part, or at its end.</summary>

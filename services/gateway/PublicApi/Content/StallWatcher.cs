@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Grpc.Core;
 
@@ -27,7 +28,7 @@ internal sealed class StallWatcher(
         var holders = string.Join(", ", status.Copies.Select(copy => $"{GetName(copy)} {Describe(copy.State)}"));
         var reason = holders.Length > 0 ? $": {holders}" : status.Error.Length > 0 ? $": {status.Error}" : "";
         var message = $"no reachable peer has a whole copy of {status.Cid}{reason}. Try again when a peer has one.";
-        return ApiStatus.Create(StatusCode.Unavailable, "NO_COPY_AVAILABLE", message);
+        return ApiStatus.Create(StatusCode.Unavailable, ErrorCause.NoCopyAvailable, message);
     }
 
     /// <summary>Waits for the next step of the read.</summary>
@@ -63,7 +64,7 @@ internal sealed class StallWatcher(
 
     private static RpcException CreateStallError(PinStatus status) => ApiStatus.Create(
         StatusCode.DeadlineExceeded,
-        "DEADLINE_EXCEEDED",
+        ErrorCause.Unspecified,
         $"the cluster has a copy of {status.Cid}, but the IPFS daemon of this peer received no data for a minute. "
         + "Read through a peer that has the copy, and check that the IPFS daemons can connect to each other.");
 

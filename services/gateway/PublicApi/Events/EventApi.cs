@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Hosting.Workers;
@@ -31,9 +32,11 @@ internal sealed class EventApi(ServiceClients peer) : EventService.EventServiceB
         try
         {
             if (Count(user, 1) > MaxWatchesPerUser)
-                throw ApiStatus.Create(StatusCode.ResourceExhausted, "TOO_MANY_WATCHES", $"a user has at most {MaxWatchesPerUser} watches");
+                throw ApiStatus.Create(
+                    StatusCode.ResourceExhausted, ErrorCause.TooManyWatches, $"a user has at most {MaxWatchesPerUser} watches");
             if (Volatile.Read(ref _allWatches) > MaxWatches)
-                throw ApiStatus.Create(StatusCode.ResourceExhausted, "TOO_MANY_WATCHES", $"a peer serves at most {MaxWatches} watches");
+                throw ApiStatus.Create(
+                    StatusCode.ResourceExhausted, ErrorCause.TooManyWatches, $"a peer serves at most {MaxWatches} watches");
             for (; ; await Task.Delay(ReconnectDelay, peer.Time, context.CancellationToken))
                 await RelayAsync(request, responseStream, context.CancellationToken);
         }

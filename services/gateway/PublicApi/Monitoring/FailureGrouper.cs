@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.PublicApi.Operations;
 using Google.Protobuf;
@@ -59,6 +60,7 @@ internal sealed partial class FailureGrouper(int maxCids)
             Peer = new() { Id = ApiFields.FormatPeer(copy.Peer), Name = copy.PeerName },
             Status = Model.TrackerStatuses.ToText((Model.TrackerStatus)copy.Status),
             Cause = cause,
+            ErrorCause = OlderPeerErrors.RecognizeStatus(cause).ToName(),
         };
     }
 }

@@ -29,8 +29,8 @@ internal sealed class PeerApi(ServiceClients clients, PeerDirectory directory) :
         var id = ApiFields.FormatPeer(target.Peer);
         var (peers, _, _) = await directory.ReadAsync(context.CancellationToken);
         var found = Array.Find(peers, peer => peer.Id == id)
-            ?? throw ApiStatus.Create(StatusCode.NotFound, "NOT_FOUND", $"{id} is not a peer of this cluster");
-        var response = new GetPeerResponse { Peer = found, Error = found.Error };
+            ?? throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.Unspecified, $"{id} is not a peer of this cluster");
+        var response = new GetPeerResponse { Peer = found, Error = found.Error, ErrorCause = found.ErrorCause };
         try
         {
             if (found.State != PeerState.Unreachable)
@@ -38,7 +38,7 @@ internal sealed class PeerApi(ServiceClients clients, PeerDirectory directory) :
         }
         catch (RpcException error) when (!context.CancellationToken.IsCancellationRequested)
         {
-            response.Error = error.Status.Detail;
+            (response.Error, response.ErrorCause) = (error.Status.Detail, error.GetCause().ToName());
         }
 
         return response;

@@ -31,6 +31,7 @@ internal sealed class PeerDirectory(ServiceClients clients, CancellationToken st
             Name = peer.Peer.Name,
             State = (PeerState)peer.Presence,
             Error = peer.Error,
+            ErrorCause = OlderPeerErrors.RecognizeStatus(peer.Error).ToName(),
             Local = peer.Local,
             LastSeenTime = peer.LastSeen.ToApi(),
             IpfsId = peer.IpfsPeerId,

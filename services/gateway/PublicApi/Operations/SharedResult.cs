@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Gateway.Clients;
 using Grpc.Core;
 
@@ -24,7 +25,7 @@ internal sealed class SharedResult<T>(Func<Task<T>> compute, int ttlFactor, Time
     public async Task<T> GetAsync(CancellationToken cancellationToken)
     {
         var outcome = await GetRun().Task.WaitAsync(cancellationToken);
-        return outcome.Value ?? throw new RpcException(outcome.Status);
+        return outcome.Value ?? throw outcome.Status.ToException(outcome.Cause);
     }
 
     /// <summary>Returns a current outcome if it takes at most two seconds. Otherwise returns the previous one, if it is recent.</summary>
@@ -62,7 +63,7 @@ internal sealed class SharedResult<T>(Func<Task<T>> compute, int ttlFactor, Time
         }
         catch (RpcException error)
         {
-            return new Outcome(null, error.Status, time, GetTtl(0));
+            return new Outcome(null, error.Status, time, GetTtl(0)) { Cause = error.GetCause() };
         }
 
         TimeSpan GetTtl(int factor)
@@ -73,7 +74,10 @@ internal sealed class SharedResult<T>(Func<Task<T>> compute, int ttlFactor, Time
     }
 
     /// <summary>A value, or the status that says why there is none. Time and TTL refer to the start of the computation.</summary>
-    public sealed record Outcome(T? Value, Status Status, DateTimeOffset Time, TimeSpan Ttl);
+    public sealed record Outcome(T? Value, Status Status, DateTimeOffset Time, TimeSpan Ttl)
+    {
+        public ErrorCause Cause { get; init; }
+    }
 
     private sealed record Run(long Started, Task<Outcome> Task, Outcome? Previous);
 }

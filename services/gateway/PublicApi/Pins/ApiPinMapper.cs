@@ -87,6 +87,7 @@ internal static class ApiPinMapper
         PeerName = holder.Peer.Name,
         State = holder.Copy is { State: V1.CopyState.Waiting, Fetch: not null } ? PinCopyState.Pinning : (PinCopyState)holder.Copy.State,
         Error = holder.Copy.Error,
+        ErrorCause = OlderPeerErrors.RecognizeStatus(holder.Copy.Error).ToName(),
         UpdateTime = ToApi(holder.Copy.Since),
         Attempts = holder.Copy.Attempts,
         FetchedBytes = holder.Copy.Fetch?.Bytes ?? 0,

@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Rest;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
@@ -32,7 +31,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     public override async Task<Pin> GetPin(GetPinRequest request, ServerCallContext context)
     {
         var page = await SearchAsync(new() { Cid = ApiFields.ParseCid(request.Cid, "cid") }, context.CancellationToken);
-        var pin = page.Pins is [var found] ? ApiPinMapper.ToApi(found) : throw CreateNotFound();
+        var pin = page.Pins is [var found] ? ApiPinMapper.ToApi(found) : throw PinLookup.CreateNotFound();
         pin.Status = await _statuses.ReadAsync(pin.Cid, null, context.CancellationToken);
         return pin;
     }
@@ -140,8 +139,6 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
 
     private static bool IsPath(string text) => text.Contains('/', StringComparison.Ordinal);
 
-    private static RpcException CreateNotFound() => new(new Status(StatusCode.NotFound, RestErrors.NotPinned));
-
     private static void ThrowIfTooMany(int count, int max, string field)
     {
         if (count > max)
@@ -198,7 +195,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         var status = (await peer.CallAsync(new() { Recover = new() { Cid = cid } }, cancellationToken)).Status;
         return status.InPinset || status.Peers.Any(info => info.Status != V1.TrackerStatus.Unpinned)
             ? new() { Cid = cid }
-            : throw CreateNotFound();
+            : throw PinLookup.CreateNotFound();
     }
 
     private static async Task<BatchPinsResponse> RunBatchAsync(

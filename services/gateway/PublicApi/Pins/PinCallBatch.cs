@@ -44,10 +44,10 @@ internal sealed class PinCallBatch(ServiceClients peer, int count)
     /// <summary>Returns the pin of an item; null if it is still to be written.</summary>
     /// <exception cref="RpcException">The item has failed.</exception>
     public Pin? GetPin(int index) =>
-        _results[index]?.Error is { } error ? throw new RpcException(new((StatusCode)error.Code, error.Message)) : _results[index]?.Pin;
+        _results[index]?.Error is { } error ? throw error.ToException() : _results[index]?.Pin;
 
     /// <summary>Returns whether an item has failed because its CID is not in the pinset.</summary>
-    public bool IsNotFound(int index) => _results[index]?.Error?.Message == Model.PinValidation.NotInPinset;
+    public bool IsNotFound(int index) => _results[index]?.Error?.GetCause() == ErrorCause.NotPinned;
 
     private static bool IsInterruption(Exception error) =>
         error is IOException or OperationCanceledException or RpcException { StatusCode: not StatusCode.DeadlineExceeded };
@@ -73,7 +73,7 @@ internal sealed class PinCallBatch(ServiceClients peer, int count)
             }
             catch (RpcException error)
             {
-                _results[i] = new() { Error = new() { Code = (int)error.StatusCode, Message = error.Status.Detail } };
+                _results[i] = new() { Error = error.ToItemError() };
             }
         }
 

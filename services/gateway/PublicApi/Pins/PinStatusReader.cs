@@ -1,7 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.Rest;
 using Google.Protobuf;
 using Grpc.Core;
 using V1 = Cluster.Contracts.V1;
@@ -34,12 +33,12 @@ internal sealed class PinStatusReader(ServiceClients peer)
         if (wait is null || (status.Found && status.GoodCopies >= GetGoal(status, wait)))
             return null;
         if (!status.Found)
-            return ApiStatus.Create(StatusCode.NotFound, "NOT_FOUND", RestErrors.NotPinned);
+            return ApiStatus.WithDetails(PinLookup.CreateNotFound());
         if (status.Error.Length > 0)
-            return ApiStatus.Create(StatusCode.FailedPrecondition, "TOO_FEW_COPIES", $"{status.Cid}: {status.Error}");
+            return ApiStatus.Create(StatusCode.FailedPrecondition, ErrorCause.TooFewCopies, $"{status.Cid}: {status.Error}");
         var reasons = string.Concat(status.Copies.Where(copy => copy.State != PinCopyState.Pinned).Select(Describe));
         var message = $"{status.Cid} has {status.GoodCopies} of {GetGoal(status, wait)} copies and stays in the pinset{reasons}";
-        return ApiStatus.Create(StatusCode.DeadlineExceeded, "TOO_FEW_COPIES", message);
+        return ApiStatus.Create(StatusCode.DeadlineExceeded, ErrorCause.TooFewCopies, message);
     }
 
     /// <summary>Returns the status of one pin, after a wait if there is one.</summary>
@@ -84,9 +83,11 @@ internal sealed class PinStatusReader(ServiceClients peer)
                 checks[index] = check;
             return chunk.Where(index => IsWaiting(checks[index], wait));
         }, cancellationToken);
-        return Array.ConvertAll(checks, check => check.Error.Length > 0 ? ApiStatus.Create(StatusCode.Aborted, "COPIES_REMAIN", check.Error)
+        return Array.ConvertAll(checks, check => check.Error.Length > 0
+            ? ApiStatus.Create(StatusCode.Aborted, ErrorCause.CopiesRemain, check.Error)
             : !IsWaiting(check, wait) ? null
-            : ApiStatus.Create(StatusCode.DeadlineExceeded, "COPIES_REMAIN", "it left the pinset; " + string.Join("; ", check.Pending)));
+            : ApiStatus.Create(
+                StatusCode.DeadlineExceeded, ErrorCause.CopiesRemain, "it left the pinset; " + string.Join("; ", check.Pending)));
     }
 
     /// <summary>Counts the copies of each CID or, if it has no pin, those of its other version.</summary>

@@ -245,22 +245,24 @@ public sealed record ClusterSection : ISection<ClusterSection>
     /// <exception cref="ConfigurationException">The secret is invalid; the text is that of v1.1.6.</exception>
     public static ReadOnlyMemory<byte> ParseSecret(string text)
     {
-        const string prefix = "error loading cluster secret from config: ";
         ArgumentNullException.ThrowIfNull(text);
         for (var i = 0; i < text.Length; i++)
         {
             // Like Go, decode pairs: a single last digit is checked before the missing one is reported.
             if (!char.IsAsciiHexDigit(text[i]))
-                throw new ConfigurationException($"{prefix}encoding/hex: invalid byte: U+{(int)text[i]:X4} '{text[i]}'");
+                throw CreateSecretError($"encoding/hex: invalid byte: U+{(int)text[i]:X4} '{text[i]}'");
         }
 
         if (text.Length % 2 != 0)
-            throw new ConfigurationException(prefix + "encoding/hex: odd length hex string");
+            throw CreateSecretError("encoding/hex: odd length hex string");
         var secret = Convert.FromHexString(text);
         return secret.Length is 0 or 32
             ? secret
-            : throw new ConfigurationException($"{prefix}input secret is {secret.Length} bytes, cluster secret should be 32");
+            : throw CreateSecretError($"input secret is {secret.Length} bytes, cluster secret should be 32");
     }
+
+    private static ConfigurationException CreateSecretError(string reason) =>
+        new("error loading cluster secret from config: " + reason, new FormatException(reason));
 
     private ClusterSection WithPeerstore(LoadingContext context) => this with
     {

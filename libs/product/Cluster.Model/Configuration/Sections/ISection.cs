@@ -56,7 +56,7 @@ internal static class SectionLoading
         {
             throw T.Schema.Name switch
             {
-                "crdt" when e.Message.Contains(".max_history_bytes ", StringComparison.Ordinal) =>
+                "crdt" when e.MistypedPath == "max_history_bytes" =>
                     new ConfigurationException(CrdtSection.MaxHistoryBytesError, e),
 
                 // v1.1.6 omits the reason here.

@@ -13,15 +13,15 @@ internal static class SettingsReader
     public static RawSettings Read(Schema schema, JsonElement json)
     {
         var raw = new RawSettings();
-        string? error = null;
+        ConfigurationException? error = null;
         if (json.ValueKind != JsonValueKind.Object)
-            throw new ConfigurationException($"json: cannot unmarshal {GoJsonFields.KindOf(json)} into Go value of type {schema.GoType}");
+            throw new ConfigurationException($"json: cannot unmarshal {GoJsonFields.KindOf(json)} into Go value of type {schema.GoType}") { MistypedPath = "" };
         ReadMembers(raw, schema.Settings, schema.GoType.Split('.')[^1], string.Empty, json, ref error);
-        return error is null ? raw : throw new ConfigurationException(error);
+        return error is null ? raw : throw error;
     }
 
     private static void ReadMembers(
-        RawSettings raw, IReadOnlyList<Setting> settings, string goType, string path, JsonElement json, ref string? error)
+        RawSettings raw, IReadOnlyList<Setting> settings, string goType, string path, JsonElement json, ref ConfigurationException? error)
     {
         foreach (var member in json.EnumerateObject())
         {
@@ -52,7 +52,7 @@ internal static class SettingsReader
         }
     }
 
-    private static void ReadValue(RawSettings raw, Setting setting, string goType, string path, JsonElement value, ref string? error)
+    private static void ReadValue(RawSettings raw, Setting setting, string goType, string path, JsonElement value, ref ConfigurationException? error)
     {
         var text = value.ValueKind == JsonValueKind.String;
         var number = value.ValueKind == JsonValueKind.Number;
@@ -115,7 +115,7 @@ internal static class SettingsReader
         }
     }
 
-    private static string[] Texts(string goType, string path, JsonElement array, ref string? error)
+    private static string[] Texts(string goType, string path, JsonElement array, ref ConfigurationException? error)
     {
         var texts = new string[array.GetArrayLength()];
         var i = 0;
@@ -124,7 +124,7 @@ internal static class SettingsReader
         return texts;
     }
 
-    private static string OneText(string goType, string path, JsonElement value, ref string? error)
+    private static string OneText(string goType, string path, JsonElement value, ref ConfigurationException? error)
     {
         if (value.ValueKind == JsonValueKind.String)
             return GoJsonText.Of(value);
@@ -146,6 +146,6 @@ internal static class SettingsReader
         _ => "string",
     };
 
-    private static void SetTypeError(ref string? error, string goType, string path, string kind, string expected) =>
-        error ??= $"json: cannot unmarshal {kind} into Go struct field {goType}.{path} of type {expected}";
+    private static void SetTypeError(ref ConfigurationException? error, string goType, string path, string kind, string expected) =>
+        error ??= new($"json: cannot unmarshal {kind} into Go struct field {goType}.{path} of type {expected}") { MistypedPath = path };
 }

@@ -81,5 +81,5 @@ public sealed class PinningRequestOperations(IConsensus consensus, PinOperations
 
     private static bool IsVisible(PinScope scope, PinningRequest request) => scope.Owner is not { } owner || request.Owner == owner;
 
-    private static ClusterException NotFound() => new(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+    private static ClusterException NotFound() => ClusterException.NotPinned();
 }

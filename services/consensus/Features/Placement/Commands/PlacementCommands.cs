@@ -56,7 +56,7 @@ public sealed class PlacementCommands(
     public async Task MoveAsync(Cid cid, IReadOnlyList<PeerId> peers, CancellationToken cancellationToken)
     {
         await PrepareAsync(cancellationToken);
-        var pin = consensus.State.Find(cid) ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+        var pin = consensus.State.Find(cid) ?? throw ClusterException.NotPinned();
         if (pin.IsOnAllPeers)
             throw Reject("the pin is on all peers; give it a replication factor with \"pin add\" first");
         PeerId[] targets = [.. peers.Distinct()];

@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Libp2p;
 
 namespace Cluster.Consensus.CrdtReplication;
@@ -20,7 +21,8 @@ public sealed partial class CrdtConsensus
     public Task RemovePeerAsync(PeerId peer, CancellationToken cancellationToken) =>
         _settings.MaxHistoryBytes > 0 && !_getMembers().Contains(peer) && LegacyPeers?.TryForget(peer) == true
             ? Task.CompletedTask
-            : throw new ClusterException(ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
+            : throw new ClusterException(
+                ClusterErrorKind.FailedPrecondition, ErrorCause.PeerNotRemovable, "crdt consensus component cannot remove peers");
 
     /// <summary>Serves and merges states, and deletes blocks. Once, after <see cref="Start"/> and before the host listens.</summary>
     internal void StartHistory(Libp2pHost host)

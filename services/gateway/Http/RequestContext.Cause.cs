@@ -1,0 +1,21 @@
+using Cluster.Contracts;
+
+namespace Cluster.Gateway.Http;
+
+// The APIs of v1.1.6 have no field for the cause of an error. It travels as a header or a trailer, to clients that ask for it.
+public sealed partial class RequestContext
+{
+    /// <summary>The cause of the error with which the request fails.</summary>
+    public ErrorCause Cause { get; private set; }
+
+    /// <summary>Whether there is a cause, and the client has asked for it.</summary>
+    internal bool ReportsCause => Cause != ErrorCause.Unspecified && RequestHeaders.ContainsKey(ErrorCauses.RequestHeader);
+
+    /// <summary>Notes the cause before the error is sent. If the response has begun, the cause follows in its trailer.</summary>
+    public void SetCause(ErrorCause cause)
+    {
+        Cause = cause;
+        if (ReportsCause && !HasStarted)
+            ResponseHeaders[ErrorCauses.Header] = cause.ToName();
+    }
+}
