@@ -98,6 +98,39 @@ public sealed class RepairTests
         Assert.Equal(1, (await cluster.Survey.SurveyRepairAsync(default)).Blocked);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Receivers_that_fail_are_tried_in_turn_until_one_has_its_copy(bool isDrain)
+    {
+        await using var cluster = new MoveFixture(Automatic, 0, 1, 2, 3, 4);
+        await cluster.PinAsync([1, 2]);
+        Array.ForEach([0, 3, 4], peer => cluster.Set(peer, CopyState.Failed));
+        if (isDrain)
+            await cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
+        else
+            cluster.Kill(1);
+
+        // While all of them fail, the writes come to an end, and the good copies stay.
+        await PassHoursAsync();
+        var (writes, pin) = (cluster.Writes, cluster.Peer.State.Find(Cid(1))!);
+        await PassHoursAsync();
+        Assert.Equal((writes, true, isDrain), (cluster.Writes, pin.IsAllocatedTo(Id(2)), pin.IsAllocatedTo(Id(1))));
+
+        cluster.Set(3, CopyState.Good);
+        await PassHoursAsync();
+        Assert.Equal("2 3", cluster.GetHolders());
+
+        async Task PassHoursAsync()
+        {
+            for (var round = 0; round < 24; round++)
+            {
+                await cluster.RunAsync();
+                cluster.Pass(TimeSpan.FromMinutes(5));
+            }
+        }
+    }
+
     [Fact]
     public async Task Without_a_good_copy_the_absent_holder_stays_allocated()
     {
