@@ -1,8 +1,6 @@
 using System.Formats.Tar;
-using Cluster.Connector.Reading;
-using Ipld;
 
-namespace Cluster.Connector.Tests;
+namespace Ipld.Tests;
 
 /// <summary>Reads back what the importer has written.</summary>
 public sealed class DagReaderTests : IBlockSink, IImportOutput
@@ -66,6 +64,30 @@ public sealed class DagReaderTests : IBlockSink, IImportOutput
         Assert.Equal(count > 3, _fetched.Any(cid => DagPbNode.Decode(_blocks[cid]).Links.Any(link => link.Name.Length == 2)));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1500)]
+    public async Task Every_name_of_a_small_or_a_large_directory_is_listed_and_found(int count)
+    {
+        var names = Enumerable.Range(0, count).Select(n => $"{new string('ä', 100)}{n}").ToList();
+        var root = await ImportAsync(
+            new(), [new("/d", ImportPartKind.Directory, Stream.Null), .. names.Select(name => CreateFile($"/d/{name}", [1]))]);
+
+        var entries = await _reader.ListAsync(FileNode.Parse(root, _blocks[root])!, default).ToListAsync();
+
+        Assert.Equal(names.Order(), entries.Select(entry => entry.Name).Order());
+        Assert.All(entries, entry => Assert.Equal(entry.Cid, Find(entry.Name)));
+        Assert.All(names, name => Assert.False(Find(name + "x").IsDefined));
+
+        Cid Find(string name)
+        {
+            var (found, isTable) = (root, true);
+            for (var depth = 0; isTable; depth++)
+                (found, isTable) = FileNode.Parse(found, _blocks[found])!.Find(FileNameText.ToBytes(name), depth);
+            return found;
+        }
+    }
+
     [Fact]
     public async Task A_CAR_file_imports_to_the_same_file_and_has_each_block_once()
     {
@@ -86,6 +108,7 @@ public sealed class DagReaderTests : IBlockSink, IImportOutput
 
     [Theory]
     [InlineData("..")]
+    [InlineData("../a")]
     [InlineData("a/b")]
     [InlineData("")]
     public async Task A_name_that_leaves_its_directory_ends_an_archive(string name)

@@ -1,16 +1,10 @@
-using Ipld;
-
-namespace Cluster.Connector.Reading;
-
-/// <summary>Returns the bytes of a block.</summary>
-public delegate Task<byte[]> BlockSource(Cid cid, CancellationToken cancellationToken);
+namespace Ipld;
 
 /// <summary>The blocks that a depth-first walk has yet to visit. The next few are fetched ahead. Not thread-safe.</summary>
 /// <typeparam name="T">The data that the walk keeps for each block.</typeparam>
-internal sealed class BlockStack<T>(BlockSource source, CancellationToken cancellationToken) : IAsyncDisposable
+internal sealed class BlockStack<T>(Func<Cid, CancellationToken, Task<byte[]>> source, int readAhead, CancellationToken cancellationToken)
+    : IAsyncDisposable
 {
-    private const int ReadAhead = 4;
-
     /// <summary>Every level of a deep DAG leaves fetched blocks on the stack, so their number needs a limit of its own.</summary>
     private const int MaxFetched = 32;
 
@@ -26,7 +20,7 @@ internal sealed class BlockStack<T>(BlockSource source, CancellationToken cancel
 
     public async Task<(Cid Cid, T State, byte[] Data)> PopAsync()
     {
-        for (var i = _items.Count - 1; i >= Math.Max(0, _items.Count - ReadAhead); i--)
+        for (var i = _items.Count - 1; i >= Math.Max(0, _items.Count - readAhead); i--)
         {
             if (_items[i].Fetch is null && (i == _items.Count - 1 || _fetched < MaxFetched))
             {

@@ -1,4 +1,4 @@
-namespace Cluster.Connector.Reading;
+namespace Ipld;
 
 /// <summary>
 /// A stream of parts whose total length is known in advance. It claims to be seekable, because <c>TarWriter</c> reads the length of no

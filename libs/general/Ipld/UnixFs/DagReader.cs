@@ -1,12 +1,13 @@
 using System.Formats.Tar;
 using System.Runtime.CompilerServices;
-using Ipld;
 
-namespace Cluster.Connector.Reading;
+namespace Ipld;
 
 /// <summary>Writes a DAG as a file, a tar archive or a CAR file. It holds only a few blocks at a time. Thread-safe.</summary>
 /// <remarks>Malformed content ends a method with an <see cref="InvalidDataException"/> or an <see cref="IpldDecodeException"/>.</remarks>
-public sealed class DagReader(BlockSource source)
+/// <param name="source">Returns the bytes of a block.</param>
+/// <param name="readAhead">The number of blocks that are requested at once. With 1 they are requested in depth-first order.</param>
+public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source, int readAhead = 4)
 {
     private const int DefaultFileMode = 0b110_100_100;
     private const int DefaultDirectoryMode = 0b111_101_101;
@@ -24,23 +25,57 @@ public sealed class DagReader(BlockSource source)
     /// <summary>Writes a file or a directory as an archive with one top entry.</summary>
     public async Task WriteTarAsync(Cid root, string name, Stream output, CancellationToken cancellationToken)
     {
+        if (await WriteTarUntilBadNameAsync(root, name, output, cancellationToken) is { } error)
+            throw new InvalidDataException(error);
+    }
+
+    /// <summary>Writes an archive as <see cref="WriteTarAsync"/> does, but stops between two entries at a name that is unsafe.</summary>
+    /// <returns>Null if the archive is complete, and otherwise the reason why it has no end.</returns>
+    public async Task<string?> WriteTarUntilBadNameAsync(Cid root, string name, Stream output, CancellationToken cancellationToken)
+    {
         var archive = new TarWriter(output, leaveOpen: true);
-        await using var stack = new BlockStack<(string Path, bool IsTable)>(source, cancellationToken);
-        stack.Push([(root, (name, false))]);
-        while (!stack.IsEmpty)
+        await using var stack = new BlockStack<(string Directory, string? Name)>(source, readAhead, cancellationToken);
+        stack.Push([(root, ("", name))]);
+        for (var isTop = true; !stack.IsEmpty; isTop = false)
         {
-            var (cid, (path, isTable), block) = await stack.PopAsync();
+            var (cid, (directory, entryName), block) = await stack.PopAsync();
+            if ((isTop ? name : Combine(directory, entryName, name.Length)) is not { } path)
+                return $"{directory} has an entry whose name no file can have";
             var node = FileNode.Parse(cid, block) ?? throw new InvalidDataException($"{path} is neither a file nor a directory");
-            if (!isTable)
+            if (entryName is not null)
                 await WriteEntryAsync(archive, path, node, cancellationToken);
             else if (node.Fields.Type != UnixFsType.HamtShard)
                 throw new InvalidDataException($"block {cid} is no part of a directory");
             if (node.IsDirectory)
-                stack.Push(node.ListEntries().Select(entry => (entry.Cid, (Combine(path, entry.Name), entry.Name is null))));
+                stack.Push(node.ListEntries().Select(entry => (entry.Link.Cid, (path, entry.Name))));
         }
 
         // This writes the end of the archive, which one that has failed must not get.
         await archive.DisposeAsync();
+        return null;
+    }
+
+    /// <summary>Returns the entries of a directory in the order in which they are stored, and fetches only its own tables.</summary>
+    public async IAsyncEnumerable<DagPbLink> ListAsync(FileNode directory, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await using var stack = new BlockStack<bool>(source, readAhead, cancellationToken);
+        for (var node = directory; ;)
+        {
+            var entries = node.ListEntries().ToList();
+            foreach (var (link, name) in entries)
+            {
+                if (name is not null)
+                    yield return new(link.Cid, name, link.Size);
+            }
+
+            stack.Push(entries.Where(static entry => entry.Name is null).Select(static entry => (entry.Link.Cid, true)));
+            if (stack.IsEmpty)
+                yield break;
+            var (cid, _, block) = await stack.PopAsync();
+            node = FileNode.Parse(cid, block) is { Fields.Type: UnixFsType.HamtShard } table
+                ? table
+                : throw new InvalidDataException($"block {cid} is no part of a directory");
+        }
     }
 
     /// <summary>Writes each block below a root once.</summary>
@@ -52,7 +87,7 @@ public sealed class DagReader(BlockSource source)
         Cid root, Func<Cid, byte[], Task<IReadOnlyList<Cid>>> getLinks, Stream output, CancellationToken cancellationToken)
     {
         await CarWriter.WriteHeaderAsync(output, [root], cancellationToken);
-        await using var stack = new BlockStack<bool>(source, cancellationToken);
+        await using var stack = new BlockStack<bool>(source, readAhead, cancellationToken);
         HashSet<Cid> seen = [root];
         stack.Push([(root, true)]);
         while (!stack.IsEmpty)
@@ -67,14 +102,18 @@ public sealed class DagReader(BlockSource source)
     private static FileNode ParseFile(Cid cid, byte[] block) =>
         FileNode.Parse(cid, block) is { IsFile: true } node ? node : throw new InvalidDataException($"block {cid} is no part of a file");
 
-    /// <summary>Returns the path of an entry. A name that would lead out of its directory must not reach an archive.</summary>
-    private static string Combine(string directory, string? name) => name switch
+    /// <summary>
+    /// Returns the path of an entry; null if its name must not reach an archive. Kubo accepts names such as <c>../file</c> that stay below
+    /// the top entry, so those are resolved.
+    /// </summary>
+    private static string? Combine(string directory, string? name, int topLength)
     {
-        null => directory,
-        _ when name is "" or "." or ".." || name.AsSpan().ContainsAny('/', '\0') =>
-            throw new InvalidDataException($"{directory} has an entry whose name no file can have"),
-        _ => $"{directory}/{name}",
-    };
+        if (name is null)
+            return directory;
+        while (name.StartsWith("../", StringComparison.Ordinal) && directory.Length > topLength)
+            (directory, name) = (directory[..directory.LastIndexOf('/')], name[3..]);
+        return name is "" or "." or ".." || name.AsSpan().ContainsAny('/', '\0') ? null : $"{directory}/{name}";
+    }
 
     private async Task WriteEntryAsync(TarWriter archive, string path, FileNode node, CancellationToken cancellationToken)
     {
@@ -97,7 +136,7 @@ public sealed class DagReader(BlockSource source)
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadFileAsync(
         FileNode root, long from, long to, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var stack = new BlockStack<(long Start, long Size)>(source, cancellationToken);
+        await using var stack = new BlockStack<(long Start, long Size)>(source, readAhead, cancellationToken);
         var (node, start) = (root, 0L);
         while (true)
         {
