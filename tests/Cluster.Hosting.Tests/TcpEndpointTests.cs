@@ -3,6 +3,7 @@ using System.Text;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Clients;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Tls;
 using Grpc.Core;
 
 namespace Cluster.Hosting.Tests;
@@ -92,6 +93,25 @@ public sealed class TcpEndpointTests : IAsyncLifetime
         await Assert.ThrowsAsync<RpcException>(() => CallWithCertificateAsync(foreign.CertificatePath, foreign.KeyPath));
         _variables[ServiceToken.Variable] = Token;
         Assert.Equal(StatusCode.Unauthenticated, (await Assert.ThrowsAsync<RpcException>(() => CallAsync(_variables))).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_service_and_its_client_both_load_a_renewed_certificate()
+    {
+        Secure();
+        await StartAsync($"https://{_address}");
+        var clock = new FakeTimeProvider();
+        using var channels = new ServiceChannels(
+            new ServiceEndpoints(Peer.Folder, _variables.GetValueOrDefault),
+            ServiceToken.Load(_folder, _variables.GetValueOrDefault, []),
+            ServiceTls.FromEnvironment(_variables.GetValueOrDefault, timeProvider: clock));
+
+        // The certificate is its own authority, so a call succeeds only if both sides have the same one.
+        new ServiceCertificate(_folder).Write([_address.Address.ToString()], TimeProvider.System);
+        clock.Advance(TlsFiles.CheckInterval);
+
+        await Eventually.HoldsAsync(async () => await Record.ExceptionAsync(() => CallAsync(channels)) is null);
+        await Eventually.HoldsAsync(() => Log.Contains("loaded the changed TLS files"));
     }
 
     [Fact]

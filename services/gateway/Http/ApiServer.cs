@@ -1,10 +1,7 @@
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Cluster.Contracts;
 using Cluster.Hosting.Telemetry;
@@ -17,7 +14,6 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestException;
@@ -53,6 +49,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     private readonly StreamTransport streams = new();
     private readonly ILoggerFactory loggers;
     private readonly Http2Switch? http2;
+    private readonly TlsListener? tls;
     private Libp2pListener? libp2p;
 
     /// <summary>Creates the server without listening yet.</summary>
@@ -70,6 +67,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         this.time = time;
         this.loggers = loggers;
         logger = loggers.CreateLogger(options.Name);
+        tls = TlsListener.Create(options, time, logger);
         pages = options.Cors is null ? null : new WebPagePolicy(options.Cors, options.Hosts, isStrict: false);
         publicApiPages = options.Cors is null ? null : new WebPagePolicy(options.Cors, options.Hosts, isStrict: true);
         publicApiHeaders = [.. options.ExtraHeaders.Where(static header => !header.Key.StartsWith("Access-Control-", StringComparison.OrdinalIgnoreCase))];
@@ -78,7 +76,8 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         gate = new AccessGate(authentication, options.Keys, time);
         diagnostics = new DiagnosticListener("Cluster.Gateway.Http");
         diagnostics.Subscribe(new BadRequestObserver(), name => name == BadRequestObserver.EventName);
-        http2 = options.Extension is null ? null : new Http2Switch(time);
+        http2 = options.PrefersHttp2 ? new Http2Switch(Http2Switch.MaxContentStreams, time)
+            : options.Extension is null ? null : new Http2Switch(Http2Switch.MaxApiStreams, time);
         services = KestrelServerFactory.Build(Configure, options.RunsInline, http2 is null ? [streams] : [streams, http2.Transport], diagnostics, loggers);
         server = services.GetRequiredService<IServer>();
     }
@@ -368,42 +367,11 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
     private void Configure(ListenOptions listener)
     {
         listener.Protocols = HttpProtocols.Http1;
-        if (options.Certificates is { Count: > 0 } certificates) UseTls(listener, certificates);
+        tls?.Configure(listener);
         if (http2 is not null) listener.Use(http2.Watch);
         listener.Use(next => MissingLengthReader.Watch(next, headLimit));
         listener.Use(BadRequestObserver.Watch);
     }
-
-    private void UseTls(ListenOptions listener, X509Certificate2Collection certificates)
-    {
-        listener.Use(new PlainHttpRefusal(time).Watch);
-        listener.UseHttps(new HttpsConnectionAdapterOptions
-        {
-            ServerCertificate = certificates[0],
-            ServerCertificateChain = certificates,
-            SslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-            ClientCertificateMode = ClientCertificateMode.NoCertificate,
-            OnAuthenticate = (_, tls) =>
-            {
-                tls.CipherSuitesPolicy = OperatingSystem.IsLinux() ? new CipherSuitesPolicy(CipherSuites) : null;
-                // The server's order decides: only clients without HTTP/1.1, as those of gRPC, get HTTP/2.
-                if (http2 is not null) tls.ApplicationProtocols = [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2];
-            },
-        });
-    }
-
-    // The cipher suites of v1.1.6, and those of TLS 1.3.
-    private static readonly TlsCipherSuite[] CipherSuites =
-    [
-        TlsCipherSuite.TLS_AES_128_GCM_SHA256,
-        TlsCipherSuite.TLS_AES_256_GCM_SHA384,
-        TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
-        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
-        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
-        TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA,
-        TlsCipherSuite.TLS_RSA_WITH_AES_256_GCM_SHA384,
-        TlsCipherSuite.TLS_RSA_WITH_AES_256_CBC_SHA,
-    ];
 
     private static TimeSpan ToTimeout(TimeSpan limit) => limit == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : limit;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
+using Cluster.Hosting.Tls;
 
 namespace Cluster.Gateway.Http;
 
@@ -15,8 +15,11 @@ public sealed record ApiServerOptions
     /// <summary>The API's own libp2p host, which serves it as well; null if there is none.</summary>
     public Libp2pListenerOptions? Libp2p { get; init; }
 
-    /// <summary>The certificate. If it is set, all endpoints accept TLS only.</summary>
-    public X509Certificate2Collection? Certificates { get; init; }
+    /// <summary>The files of the certificate. If they are set, all endpoints accept TLS only.</summary>
+    public TlsPaths? Tls { get; init; }
+
+    /// <summary>Whether a client that offers both versions of HTTP over TLS gets HTTP/2. The routes of v1.1.6 need HTTP/1.1.</summary>
+    public bool PrefersHttp2 { get; init; }
 
     /// <summary>Time limit for receiving a request; zero means none.</summary>
     public TimeSpan ReadTimeout { get; init; }

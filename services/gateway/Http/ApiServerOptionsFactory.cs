@@ -1,6 +1,6 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
 using Cluster.Hosting;
+using Cluster.Hosting.Tls;
 using Cluster.Model.Configuration;
 using Libp2p;
 
@@ -9,8 +9,8 @@ namespace Cluster.Gateway.Http;
 /// <summary>Creates the options of an HTTP API from its section of <c>service.json</c>.</summary>
 public static class ApiServerOptionsFactory
 {
-    /// <summary>Creates the options of the REST API or the Pinning Service API. Resolves names and reads certificates.</summary>
-    /// <exception cref="IOException">A name does not resolve or a certificate cannot be read.</exception>
+    /// <summary>Creates the options of the REST API or the Pinning Service API. Resolves names.</summary>
+    /// <exception cref="IOException">A name does not resolve.</exception>
     public static async Task<ApiServerOptions> FromAsync(HttpApiSection section, ApiErrors errors, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -19,7 +19,7 @@ public static class ApiServerOptionsFactory
             Name = section.Component,
             Endpoints = await EndpointsOfAsync(section.HttpListenAddresses, cancellation).ConfigureAwait(false),
             Libp2p = section.PrivateKey.IsEmpty ? null : new Libp2pListenerOptions(PrivateKey.FromProtobuf(section.PrivateKey.Span), section.Libp2pListenAddresses),
-            Certificates = section.Tls is { } tls ? ReadCertificates(tls.Certificate, tls.Key) : null,
+            Tls = ToPaths(section.Tls),
             ReadTimeout = section.ReadTimeout.ToTimeSpan(),
             ReadHeaderTimeout = section.ReadHeaderTimeout.ToTimeSpan(),
             WriteTimeout = section.WriteTimeout.ToTimeSpan(),
@@ -40,7 +40,7 @@ public static class ApiServerOptionsFactory
     }
 
     /// <summary>Creates the options of the IPFS proxy. The IPFS daemon decides about cross-origin requests.</summary>
-    /// <exception cref="IOException">A name does not resolve or a certificate cannot be read.</exception>
+    /// <exception cref="IOException">A name does not resolve.</exception>
     public static async Task<ApiServerOptions> FromAsync(IpfsProxySection section, ApiErrors errors, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -50,7 +50,7 @@ public static class ApiServerOptionsFactory
             // All arguments of a command are in its URL.
             MaxRequestLineBytes = 128 * 1024,
             Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
-            Certificates = section.Tls is { } tls ? ReadCertificates(tls.Certificate, tls.Key) : null,
+            Tls = ToPaths(section.Tls),
             ReadTimeout = section.ReadTimeout.ToTimeSpan(),
             ReadHeaderTimeout = section.ReadHeaderTimeout.ToTimeSpan(),
             WriteTimeout = section.WriteTimeout.ToTimeSpan(),
@@ -63,7 +63,7 @@ public static class ApiServerOptionsFactory
     }
 
     /// <summary>Creates the options of the content gateway, which has no credentials and answers pages of every origin.</summary>
-    /// <exception cref="IOException">A name does not resolve or a certificate cannot be read.</exception>
+    /// <exception cref="IOException">A name does not resolve.</exception>
     public static async Task<ApiServerOptions> FromAsync(ContentApiSection section, ApiErrors errors, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -71,7 +71,9 @@ public static class ApiServerOptionsFactory
         {
             Name = "content",
             Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
-            Certificates = section.Tls is { } tls ? ReadCertificates(tls.Certificate, tls.Key) : null,
+            Tls = ToPaths(section.Tls),
+            // Kubo retrieves blocks only from servers that speak HTTP/2.
+            PrefersHttp2 = section.Tls is not null,
             ReadHeaderTimeout = section.ReadHeaderTimeout.ToTimeSpan(),
             WriteTimeout = section.WriteTimeout.ToTimeSpan(),
             IdleTimeout = section.IdleTimeout.ToTimeSpan(),
@@ -88,13 +90,6 @@ public static class ApiServerOptionsFactory
         return endpoints;
     }
 
-    /// <summary>Reads the certificate chain from one PEM file and the key from another.</summary>
-    private static X509Certificate2Collection ReadCertificates(string certificateFile, string keyFile)
-    {
-        var chain = new X509Certificate2Collection();
-        chain.ImportFromPemFile(certificateFile);
-        chain[0].Dispose();
-        chain[0] = X509Certificate2.CreateFromPemFile(certificateFile, keyFile);
-        return chain;
-    }
+    private static TlsPaths? ToPaths((string Certificate, string Key)? files) =>
+        files is var (certificate, key) ? new(certificate, key) { ContactsIssuer = true } : null;
 }

@@ -10,12 +10,15 @@ namespace Cluster.Gateway.Http;
 /// Connection middleware that serves HTTP/2 on a listener for HTTP/1.1, which Kestrel does only with TLS. Connections that begin with the
 /// preface of HTTP/2 are passed to the handler of a listener without a socket.
 /// </summary>
-internal sealed class Http2Switch(TimeProvider timeProvider)
+internal sealed class Http2Switch(int maxStreams, TimeProvider timeProvider)
 {
-    private const int MaxFrameSize = 256 * 1024;
+    /// <summary>Clients queue further calls without a word, so all watches of a user must fit, with room for its other calls.</summary>
+    public const int MaxApiStreams = 1024;
 
-    // Clients queue further calls without a word, so all watches of a user must fit, with room for its other calls.
-    private const int MaxStreams = 1024;
+    /// <summary>One connection of a reader must not take all of the concurrent downloads.</summary>
+    public const int MaxContentStreams = 100;
+
+    private const int MaxFrameSize = 256 * 1024;
 
     private ConnectionDelegate? _http2;
     private TimeSpan _idleTimeout;
@@ -31,7 +34,7 @@ internal sealed class Http2Switch(TimeProvider timeProvider)
         var idleTimeout = kestrel.Limits.KeepAliveTimeout;
         _idleTimeout = idleTimeout.TotalMilliseconds > int.MaxValue ? Timeout.InfiniteTimeSpan : idleTimeout;
         kestrel.Limits.Http2.MaxFrameSize = MaxFrameSize;
-        kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreams;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = maxStreams;
         // A proxy that ends TLS may pass on the scheme "https".
         kestrel.AllowAlternateSchemes = true;
         kestrel.Listen(Transport.EndPoint, listener =>

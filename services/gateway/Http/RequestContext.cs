@@ -133,8 +133,11 @@ public sealed partial class RequestContext(ApiErrors errors)
     /// <summary>Aborts the connection.</summary>
     public void Abort() => lifetime.Abort();
 
-    /// <summary>Closes the connection after this response.</summary>
-    public void CloseConnection() => response.Headers.Connection = "close";
+    /// <summary>Closes the connection after this response. With HTTP/2 it stays, because its requests do not affect each other.</summary>
+    public void CloseConnection()
+    {
+        if (Protocol != "HTTP/2") response.Headers.Connection = "close";
+    }
 
     /// <summary>Sends a response without a body.</summary>
     /// <param name="status">The status, e.g. 204.</param>

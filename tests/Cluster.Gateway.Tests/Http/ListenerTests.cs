@@ -1,8 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Cluster.Gateway.Http;
 using Cluster.Testing;
 
@@ -13,7 +11,8 @@ public sealed class ListenerTests
     [Fact]
     public async Task With_a_certificate_only_TLS_from_1_2_on_is_spoken_and_only_HTTP_1_1()
     {
-        await using TestApiServer face = await TestApiServer.StartAsync(o => o with { Certificates = [SelfSigned()] });
+        using var files = new TestCertificate();
+        await using TestApiServer face = await TestApiServer.StartAsync(o => o with { Tls = files.Paths });
         using var socket = new TcpClient();
         await socket.ConnectAsync(face.Endpoint);
         await using var tls = new SslStream(socket.GetStream(), false, (_, certificate, _, _) => certificate is not null);
@@ -110,12 +109,5 @@ public sealed class ListenerTests
         RawAnswer late = uploader.Read();
         Assert.Equal((500, "close"), (late.Status, late["Connection"]));
         Assert.Contains("read_timeout", late.Body, StringComparison.Ordinal);
-    }
-
-    private static X509Certificate2 SelfSigned()
-    {
-        using RSA key = RSA.Create(2048);
-        var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 }

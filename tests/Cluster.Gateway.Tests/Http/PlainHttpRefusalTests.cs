@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Cluster.Gateway.Http;
 
@@ -17,7 +15,8 @@ public sealed class PlainHttpRefusalTests
     [InlineData("POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello")]
     public async Task A_TLS_port_tells_a_client_that_speaks_plain_HTTP(string request)
     {
-        await using TestApiServer server = await TestApiServer.StartAsync(o => o with { Certificates = [SelfSigned()] });
+        using var files = new TestCertificate();
+        await using TestApiServer server = await TestApiServer.StartAsync(o => o with { Tls = files.Paths });
         using var client = new RawHttp(server.Endpoint);
         RawAnswer answer = client.Exchange(request);
         Assert.Equal("HTTP/1.0 400 Bad Request", answer.StatusLine);
@@ -28,7 +27,8 @@ public sealed class PlainHttpRefusalTests
     [Fact]
     public async Task A_TLS_port_tells_so_over_IPv6_too()
     {
-        await using TestApiServer server = await TestApiServer.StartAsync(o => o with { Certificates = [SelfSigned()], Endpoints = [new IPEndPoint(IPAddress.IPv6Loopback, 0)] });
+        using var files = new TestCertificate();
+        await using TestApiServer server = await TestApiServer.StartAsync(o => o with { Tls = files.Paths, Endpoints = [new IPEndPoint(IPAddress.IPv6Loopback, 0)] });
         using var client = new RawHttp(new IPEndPoint(IPAddress.IPv6Loopback, server.Endpoint.Port));
         Assert.Equal(Sentence, client.Exchange("GET /version HTTP/1.1\r\nHost: x\r\n\r\n").Body);
     }
@@ -36,7 +36,8 @@ public sealed class PlainHttpRefusalTests
     [Fact]
     public async Task A_large_upload_to_a_TLS_port_is_answered_too()
     {
-        await using TestApiServer server = await TestApiServer.StartAsync(o => o with { Certificates = [SelfSigned()] });
+        using var files = new TestCertificate();
+        await using TestApiServer server = await TestApiServer.StartAsync(o => o with { Tls = files.Paths });
         using var http = new HttpClient();
         using var body = new ByteArrayContent(new byte[200_000]);
         using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://{server.Endpoint}/add"), body);
@@ -49,7 +50,8 @@ public sealed class PlainHttpRefusalTests
     {
         // The time of a handshake passes at once.
         var hurried = new RetimedTimeProvider(static due => due == TimeSpan.FromSeconds(10) ? TimeSpan.FromMilliseconds(1) : due);
-        await using TestApiServer server = await TestApiServer.StartAsync(hurried, o => o with { Certificates = [SelfSigned()] }, null);
+        using var files = new TestCertificate();
+        await using TestApiServer server = await TestApiServer.StartAsync(hurried, o => o with { Tls = files.Paths }, null);
         using var client = new RawHttp(server.Endpoint);
         Assert.True(client.IsClosed());
     }
@@ -70,13 +72,6 @@ public sealed class PlainHttpRefusalTests
         Assert.Equal(made.Body, server.Request("POST", "/token", "Authorization: Bearer " + token).Body);
         Assert.Equal(200, server.Get("/version", "Authorization: Bearer " + token).Status);
         Assert.Equal("{\"reason\":\"404 not found\"}\n", server.Get("/nothing", "Authorization: Bearer " + token).Body);
-    }
-
-    private static X509Certificate2 SelfSigned()
-    {
-        using RSA key = RSA.Create(2048);
-        var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 
     private sealed class FakeErrors : ApiErrors

@@ -1,6 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Http;
@@ -32,19 +30,14 @@ public sealed class PublicApiTests
     [Fact]
     public async Task Tls_gives_http2_to_grpc_and_http1_to_clients_that_offer_both()
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        await using var api = await StartAsync(options => options with { Certificates = [certificate] });
+        using var certificate = new TestCertificate();
+        await using var api = await StartAsync(options => options with { Tls = certificate.Paths });
         var address = $"https://{api.Server.Endpoint}";
-        using var channel = GrpcChannel.ForAddress(address, new() { HttpHandler = CreateHandler(), DisposeHttpClient = true });
-        using var http = new HttpClient(CreateHandler()) { DefaultRequestVersion = HttpVersion.Version20 };
+        using var channel = GrpcChannel.ForAddress(address, new() { HttpHandler = certificate.CreateHandler(), DisposeHttpClient = true });
+        using var http = new HttpClient(certificate.CreateHandler()) { DefaultRequestVersion = HttpVersion.Version20 };
 
         Assert.Equal(Cid, (await new PinService.PinServiceClient(channel).GetPinAsync(new() { Cid = Cid })).Cid);
         Assert.Equal(HttpVersion.Version11, (await http.GetAsync($"{address}/version")).EnsureSuccessStatusCode().Version);
-
-        SocketsHttpHandler CreateHandler() =>
-            new() { SslOptions = { RemoteCertificateValidationCallback = (_, sent, _, _) => certificate.Equals(sent) } };
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class ServiceChannels : IDisposable
         var endpoint = endpoints.GetTarget(service);
         var handler = new SocketsHttpHandler
         {
-            ConnectCallback = new ServiceConnectCallback(endpoint, consul, clock).ConnectAsync,
+            ConnectCallback = new ServiceConnectCallback(endpoint, consul, clock, tls).ConnectAsync,
             EnableMultipleHttp2Connections = false,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             // Local sockets fail immediately when the other process ends; only a network connection can be lost silently.
@@ -101,8 +101,6 @@ public sealed class ServiceChannels : IDisposable
         if (endpoint is ServiceEndpoint.Tcp tcp)
         {
             address = tcp.Port > 0 ? tcp.ToString() : $"{(tcp.Tls ? "https" : "http")}://{tcp.Host}";
-            if (tcp.Tls && tls is not null)
-                handler.SslOptions = tls.ClientOptions();
         }
         else
         {

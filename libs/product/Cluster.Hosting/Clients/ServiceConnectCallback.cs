@@ -9,7 +9,7 @@ namespace Cluster.Hosting.Clients;
 /// Connects to a service. While it does not listen (a restart takes well under a second), retries until <see cref="ConnectTimeout"/>; then callers get
 /// UNAVAILABLE.
 /// </summary>
-internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAgent? consul, TimeProvider clock)
+internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAgent? consul, TimeProvider clock, ServiceTls? tls = null)
 {
     /// <summary>Timeout for connecting. A restart with a large database takes about a second; longer outages are reported.</summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
@@ -29,7 +29,16 @@ internal sealed class ServiceConnectCallback(ServiceEndpoint endpoint, ConsulAge
         {
             try
             {
-                return await ConnectOnceAsync(cancellationToken);
+                // The HTTP handler would keep its first certificates for ever. It skips its own handshake for a stream that has TLS.
+                var connection = await ConnectOnceAsync(cancellationToken);
+                return endpoint is ServiceEndpoint.Tcp { Tls: true } && tls is not null
+                    ? await tls.AuthenticateAsync(connection, context.InitialRequestMessage.RequestUri!.IdnHost, cancellationToken)
+                    : connection;
+            }
+            catch (IOException) when (clock.GetElapsedTime(started) < ConnectTimeout)
+            {
+                // The service has ended during the handshake.
+                await PauseAsync();
             }
             catch (SocketException error) when (IsTransient(error) && clock.GetElapsedTime(started) < ConnectTimeout)
             {

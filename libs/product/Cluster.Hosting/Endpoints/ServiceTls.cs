@@ -1,6 +1,9 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cluster.Hosting.Tls;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Hosting;
 
@@ -8,45 +11,82 @@ namespace Cluster.Hosting;
 /// Certificates of calls between services over TCP: this process' own (<c>CLUSTER_TLS_CERT_FILE</c>, <c>CLUSTER_TLS_KEY_FILE</c>, PEM)
 /// and the authority that the others' must be signed by (<c>CLUSTER_TLS_CA_FILE</c>; without it the system's authorities).
 /// With <c>CLUSTER_TLS_CLIENT_CA_FILE</c> TLS is mutual: a client needs a certificate of that authority.
+/// New connections use the files as they are then, on both sides.
 /// </summary>
 public sealed class ServiceTls
 {
     internal const string ClientAuthorityVariable = "CLUSTER_TLS_CLIENT_CA_FILE";
 
-    private readonly SslStreamCertificateContext? certificate;
-    private readonly X509Certificate2Collection? authorities;
-    private readonly X509Certificate2Collection? clientAuthorities;
+    private readonly TlsFiles files;
 
-    private ServiceTls(SslStreamCertificateContext? certificate, X509Certificate2Collection? authorities, X509Certificate2Collection? clientAuthorities)
-    {
-        this.certificate = certificate;
-        this.authorities = authorities;
-        this.clientAuthorities = clientAuthorities;
-    }
+    private ServiceTls(TlsFiles files) => this.files = files;
 
-    internal bool HasCertificate => certificate is not null;
+    internal bool HasCertificate => files.Current.Certificate is not null;
 
-    internal bool IsMutual => clientAuthorities is not null;
+    internal bool IsMutual => files.Current.ClientAuthorities is not null;
 
     /// <summary>Reads what the environment names; null when it names nothing.</summary>
+    /// <param name="environment">Returns the value of a variable.</param>
+    /// <param name="logger">Is told when the files have changed.</param>
+    /// <param name="timeProvider">Decides when the files are read again.</param>
     /// <exception cref="StartupException">A file cannot be read.</exception>
-    public static ServiceTls? FromEnvironment(Func<string, string?> environment)
+    public static ServiceTls? FromEnvironment(Func<string, string?> environment, ILogger? logger = null, TimeProvider? timeProvider = null)
     {
         ArgumentNullException.ThrowIfNull(environment);
-        return FromFiles(
-            environment("CLUSTER_TLS_CERT_FILE"), environment("CLUSTER_TLS_KEY_FILE"), environment("CLUSTER_TLS_CA_FILE"), environment(ClientAuthorityVariable));
+        var paths = new TlsPaths(Read("CLUSTER_TLS_CERT_FILE"), Read("CLUSTER_TLS_KEY_FILE"))
+        {
+            Authorities = Read("CLUSTER_TLS_CA_FILE"),
+            ClientAuthorities = Read(ClientAuthorityVariable),
+        };
+        return FromPaths(paths, logger, timeProvider);
+
+        string? Read(string variable) => NullIfEmpty(environment(variable));
     }
 
-    internal static ServiceTls? FromFiles(string? certificate, string? key, string? authority, string? clientAuthority = null)
+    internal static ServiceTls? FromFiles(string? certificate, string? key, string? authority) =>
+        FromPaths(new(NullIfEmpty(certificate), NullIfEmpty(key)) { Authorities = NullIfEmpty(authority) }, null, null);
+
+    /// <summary>Returns options that keep the certificates of this moment.</summary>
+    internal SslClientAuthenticationOptions ClientOptions() => ToClientOptions(files.Current);
+
+    /// <summary>Begins TLS for HTTP/2 on a connection to a service. The connection is closed if that fails.</summary>
+    internal async ValueTask<Stream> AuthenticateAsync(Stream connection, string host, CancellationToken cancellationToken)
     {
-        if (string.IsNullOrEmpty(certificate) && string.IsNullOrEmpty(authority) && string.IsNullOrEmpty(clientAuthority))
-            return null;
+        var stream = new SslStream(connection);
         try
         {
-            // The file may also hold the certificates between this one and the authority.
-            var own = string.IsNullOrEmpty(certificate) ? null : SslStreamCertificateContext.Create(
-                X509Certificate2.CreateFromPemFile(certificate, string.IsNullOrEmpty(key) ? null : key), ReadCertificates(certificate), offline: true);
-            return new ServiceTls(own, ReadCertificates(authority), ReadCertificates(clientAuthority));
+            var options = ToClientOptions(await files.GetAsync(cancellationToken));
+            (options.TargetHost, options.ApplicationProtocols) = (host, [SslApplicationProtocol.Http2]);
+            await stream.AuthenticateAsClientAsync(options, cancellationToken);
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
+
+    internal async ValueTask<SslServerAuthenticationOptions> GetServerOptionsAsync(CancellationToken cancellationToken)
+    {
+        var credentials = await files.GetAsync(cancellationToken);
+        return new()
+        {
+            ServerCertificateContext = credentials.Certificate,
+            ClientCertificateRequired = IsMutual,
+            CertificateChainPolicy = CreatePolicy(credentials.ClientAuthorities),
+        };
+    }
+
+    private static string? NullIfEmpty(string? path) => string.IsNullOrEmpty(path) ? null : path;
+
+    private static ServiceTls? FromPaths(TlsPaths paths, ILogger? logger, TimeProvider? timeProvider)
+    {
+        if (paths.Certificate is null)
+            paths = paths with { Key = null };
+        try
+        {
+            return paths.All.Any() ? new(new TlsFiles(paths, timeProvider ?? TimeProvider.System, logger ?? NullLogger.Instance)) : null;
         }
         catch (Exception error) when (error is IOException or CryptographicException or UnauthorizedAccessException)
         {
@@ -54,19 +94,8 @@ public sealed class ServiceTls
         }
     }
 
-    internal SslClientAuthenticationOptions ClientOptions() => new() { ClientCertificateContext = certificate, CertificateChainPolicy = CreatePolicy(authorities) };
-
-    internal SslServerAuthenticationOptions ServerOptions() =>
-        new() { ServerCertificateContext = certificate, ClientCertificateRequired = IsMutual, CertificateChainPolicy = CreatePolicy(clientAuthorities) };
-
-    private static X509Certificate2Collection? ReadCertificates(string? path)
-    {
-        if (string.IsNullOrEmpty(path))
-            return null;
-        X509Certificate2Collection certificates = [];
-        certificates.ImportFromPemFile(path);
-        return certificates.Count > 0 ? certificates : throw new CryptographicException($"{path} holds no certificate in PEM format");
-    }
+    private static SslClientAuthenticationOptions ToClientOptions(TlsCredentials credentials) =>
+        new() { ClientCertificateContext = credentials.Certificate, CertificateChainPolicy = CreatePolicy(credentials.Authorities) };
 
     private static X509ChainPolicy? CreatePolicy(X509Certificate2Collection? trusted)
     {

@@ -144,7 +144,7 @@ public static class ServiceHost
         if (consul is not null && endpoint is ServiceEndpoint.Tcp { Port: 0 } chosen)
             endpoint = chosen with { Host = IPAddress.Loopback.ToString() };
         var token = ServiceToken.Load(new ConfigurationFolder(options.Folder), options.Variable, configuration.Cluster.Secret.Span);
-        var tls = ServiceTls.FromEnvironment(options.Variable);
+        var tls = ServiceTls.FromEnvironment(options.Variable, loggers.CreateLogger("service"));
         var health = new ServiceHealth();
         var metrics = new MetricsCollector(options.Service, configuration.Metrics.EnableStats);
         // Before the channels, which pass the trace context on only if there is an exporter.

@@ -81,7 +81,7 @@ internal sealed class ServiceListener(
         void Secure(ListenOptions listen)
         {
             if (tcp.Tls)
-                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls!.ServerOptions()) });
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => tls!.GetServerOptionsAsync(hello.CancellationToken) });
         }
     }
 }

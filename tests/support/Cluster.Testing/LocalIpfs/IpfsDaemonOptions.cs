@@ -39,6 +39,9 @@ public sealed record IpfsDaemonOptions
     /// <summary>Kubo's <c>--routing</c>. It has no bootstrap nodes, so a DHT consists of the daemons that a test connects.</summary>
     public string Routing { get; init; } = "none";
 
+    /// <summary>A PEM file with the certificates that Kubo trusts for HTTPS; null for those of the system.</summary>
+    public string? TrustedCertificates { get; init; }
+
     /// <summary>Whether Kubo collects garbage by itself (<c>--enable-gc</c>).</summary>
     public bool CollectsGarbage { get; init; }
 

@@ -34,6 +34,8 @@ internal sealed class KuboProgram(string repository, IpfsDaemonOptions options) 
 
         var start = new ProcessStartInfo("sh", ["-c", StopWithInput, KuboCommand.Executable, "daemon", $"--routing={options.Routing}", .. options.CollectsGarbage ? ["--enable-gc"] : Array.Empty<string>()]);
         KuboCommand.Configure(start, repository);
+        if (options.TrustedCertificates is { } trusted)
+            start.Environment["SSL_CERT_FILE"] = trusted;
         return start;
     }
 
