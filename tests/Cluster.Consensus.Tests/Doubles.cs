@@ -98,8 +98,10 @@ internal sealed class FakeIpfsConnector : IIpfsConnector, IClusterDagReader
     public ValueTask<Cid> ResolveAsync(string path, CancellationToken cancellationToken) =>
         Paths.TryGetValue(path, out var cid) ? new(cid) : throw new ClusterException(ClusterErrorKind.Internal, $"no link named {path}");
 
-    public ValueTask<ReadOnlyMemory<byte>> GetBlockAsync(Cid cid, CancellationToken cancellationToken) =>
-        throw new ClusterException(ClusterErrorKind.Internal, "block not found");
+    public Func<Cid, Task<ReadOnlyMemory<byte>>> GetBlock { get; set; } =
+        static _ => throw new ClusterException(ClusterErrorKind.Internal, "block not found");
+
+    public ValueTask<ReadOnlyMemory<byte>> GetBlockAsync(Cid cid, CancellationToken cancellationToken) => new(GetBlock(cid));
 
     /// <summary>Thrown by a collection of garbage.</summary>
     public Exception? GarbageFailure { get; set; }

@@ -88,16 +88,25 @@ internal static class UndoCommands
                 .SelectMany(page => page.RemovedPins),
             _ => throw new CommandException("parsing arguments", "give a CID, or --since with a time such as 10m"),
         };
-        var restored = 0L;
+        var (restored, unconfirmed) = (0L, 0L);
         await foreach (var removed in results)
         {
-            restored += removed.SkipReason.Length == 0 ? 1 : 0;
-            var result = removed.SkipReason.Length == 0 ? "restored" : $"skipped: {removed.SkipReason}";
+            restored += removed is { SkipReason: "", ContentUnconfirmed: false } ? 1 : 0;
+            unconfirmed += removed.ContentUnconfirmed ? 1 : 0;
+            var result = removed.SkipReason.Length > 0 ? $"skipped: {removed.SkipReason}"
+                : removed.ContentUnconfirmed ? "listed again, but no peer has shown a copy"
+                : "restored";
             await PrintAsync(invocation, context, removed, $"{removed.Pin.Cid} | {removed.Pin.Name} | {result}");
         }
 
         if (!context.Json)
             await invocation.Output.WriteAsync($"Pins restored: {restored}\n");
+        if (!context.Json && unconfirmed > 0)
+        {
+            await invocation.Output.WriteAsync(
+                $"Pins listed again without a copy: {unconfirmed}. The peers keep searching for their content.\n"
+                + "Add again what \"health copies --list\" goes on showing without a copy.\n");
+        }
     }
 
     private static async Task PurgeAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

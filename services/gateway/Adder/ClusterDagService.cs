@@ -219,7 +219,9 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
         ClusterDag dag = await _sharding.FinishAsync(cancellationToken).ConfigureAwait(false);
         _destinations = await OpenLocalAsync(cancellationToken).ConfigureAwait(false);
         foreach (IpldBlock block in dag.Blocks) await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
-        await _destinations.FinishAsync([dag.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
+        // The pin of the cluster DAG is direct, so the lower blocks of a long list need pins of their own.
+        Cid[] pages = [.. dag.Blocks.Skip(1).Select(page => Model.ShardParts.GetPagePin(page.Cid))];
+        await _destinations.FinishAsync([.. pages, dag.Root], UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
 
         string name = $"{Parameters.Options.Name}-clusterDAG";
         await _output.WriteAsync(new AddedOutput { Name = name, Cid = dag.Root, Size = dag.Size }, cancellationToken).ConfigureAwait(false);
@@ -227,9 +229,14 @@ internal sealed class ShardingDagService : ClusterDagService, IShardStore
         PinOptions onAllPeers = options with { Name = name, Replication = new Model.ReplicationFactors(-1, -1) };
         // The shards hold all top-level files. They have one meta pin, because unpinning it removes them.
         Cid root = Roots[^1];
-        Pin[] pins = [CreatePin(dag.Root, onAllPeers, PinType.ClusterDag, NoDepth, root, []), CreatePin(root, options, PinType.Meta, NoDepth, dag.Root, [])];
+        Pin[] pins =
+        [
+            .. pages.Select((page, i) => CreatePin(page, Model.ShardParts.GetPageOptions(options.Name, i), PinType.Shard, 1, default, [])),
+            CreatePin(dag.Root, onAllPeers, PinType.ClusterDag, NoDepth, root, []),
+            CreatePin(root, options, PinType.Meta, NoDepth, dag.Root, []),
+        ];
         await _journal.ThrowIfIncompleteAsync(cancellationToken).ConfigureAwait(false);
-        await _journal.AddAsync(dag.Root, cancellationToken).ConfigureAwait(false);
+        foreach (Cid part in pages.Append(dag.Root)) await _journal.AddAsync(part, cancellationToken).ConfigureAwait(false);
         foreach (Pin pin in pins) await CommitAsync(_destinations, [pin], isLocal: true, isWhole: false, cancellationToken).ConfigureAwait(false);
         _hasRoot = true;
         await _journal.ThrowIfIncompleteAsync(cancellationToken).ConfigureAwait(false);

@@ -273,7 +273,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
 
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
-        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = MayBeLost(wanted, before, now) };
+        var mayBeLost = (wanted.IsRenewed && before is not { HasCopy: true }) || MayBeLost(wanted, before, now);
+        var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = mayBeLost };
         if (before is null && wanted.IsListed)
         {
             index.Replace(null, WithStateOfCopy(row with { IsCheckUrgent = SpansRestart(row, now) }));

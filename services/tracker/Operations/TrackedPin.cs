@@ -117,6 +117,9 @@ public sealed record PinsetEntry
     /// <summary>Whether the pin is being moved off some of its holders.</summary>
     public bool IsMoving { get; init; }
 
+    /// <summary>Whether the pin is a part of a sharded file that was written again without an upload.</summary>
+    public bool IsRenewed { get; init; }
+
     /// <summary>Owner of the request, so that one with many pins does not delay the others; 0 if unknown.</summary>
     public ulong Source { get; init; }
 

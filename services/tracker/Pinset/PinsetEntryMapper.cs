@@ -27,6 +27,7 @@ internal static class PinsetEntryMapper
             },
             ShouldBePinnedHere = IsAllocated(pin, localPeer),
             IsMoving = pin.LeavingPeers.Count > 0,
+            IsRenewed = pin.Type is PinType.Shard or PinType.ClusterDag && options.Metadata.ContainsKey(Model.ShardParts.RenewedKey),
             MaxDepth = pin.MaxDepth,
             PinUpdate = !options.PinUpdate.IsEmpty && Cid.TryFromBytes(options.PinUpdate.Span, out var source, out _) ? source : null,
             Created = pin.Timestamp.ToDateTimeOffset(),

@@ -51,6 +51,16 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_root_without_its_shard_is_counted_and_is_visited_only_on_request()
+    {
+        _peer.Daemon.Dags[TestPeer.Cid(2)] = [TestPeer.Cid(3)];
+        await _peer.ForceAsync(TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Type = PinType.Meta, Reference = TestPeer.Cid(2) });
+        Assert.Equal(1, (await Census.TakeAsync(new(), null, default)).Pins[PinHealth.Unavailable]);
+        Assert.Equal(["Unavailable 0/1"], await ListAsync(new() { VisitsRoots = true }));
+        Assert.Empty(await ListAsync());
+    }
+
+    [Fact]
     public async Task A_retained_copy_does_not_hide_that_a_pin_has_too_few_allocations()
     {
         await _peer.ForceAsync(CreatePin(1, 2, 0), CreatePin(2, 2, 0, 1));

@@ -152,7 +152,8 @@ public sealed class ShardTests : IAsyncLifetime
 
         await _peer.Get<PinRestorer>().RestoreAsync(PinScope.All, Cid(1), default);
 
-        Assert.Equal(4UL, _peer.State.Totals.Count);
+        // The two lower blocks of the list have got pins too.
+        Assert.Equal(6UL, _peer.State.Totals.Count);
     }
 
     [Fact]

@@ -302,6 +302,19 @@ public sealed class AddTests
         Assert.Single(peer.Cluster.Pins);
     }
 
+    [Fact, Trait("Category", "Slow")]
+    public async Task The_lower_blocks_of_a_long_list_of_shards_are_pinned_on_all_peers()
+    {
+        await using FakePeer peer = await FakePeer.StartAsync();
+        string file = string.Concat(Enumerable.Range(10_000, Ipld.ShardingSink.MaxLinks + 1).Select(n => $"{n,5000}"));
+        string body = $"--b\r\nContent-Disposition: form-data; filename=f\r\n\r\n{file}\r\n--b--\r\n";
+        const string query = "shard=true&shard-size=9500&chunker=size-5000&raw-leaves=true&name=s&replication-min=1&replication-max=1";
+        Assert.Empty(peer.Request("POST", $"/add?{query}", body, Multipart).Trailers);
+        Assert.Equal(
+            ["s-clusterDAG", "s-clusterDAG-0", "s-clusterDAG-1"],
+            peer.Cluster.Pins.Values.Where(pin => pin.Options.ReplicationFactorMin == -1).Select(pin => pin.Options.Name).Order());
+    }
+
     [Fact]
     public async Task Shards_are_pinned_with_their_cluster_DAG()
     {

@@ -29,6 +29,14 @@ public sealed class LostCopyTests
     }
 
     [Fact]
+    public void A_renewed_shard_is_not_fetched_for_the_first_time()
+    {
+        _peer.Tracker.Track(Wanted(1, _peer.Now, kind: PinsetEntryType.Shard) with { IsRenewed = true }, _peer.Now);
+        _peer.Track(2, kind: PinsetEntryType.Shard);
+        Assert.Equal((true, false), (MayBeLost(1), MayBeLost(2)));
+    }
+
+    [Fact]
     public void A_copy_that_the_IPFS_daemon_has_lost_stays_lost_while_it_is_fetched_again()
     {
         _peer.Track(1);

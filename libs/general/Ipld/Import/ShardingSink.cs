@@ -93,6 +93,9 @@ public sealed class ShardingSink(ulong shardSize, IShardStore store) : IBlockSin
         return new ClusterDag(blocks[0].Cid, _totalSize, blocks);
     }
 
+    /// <summary>Returns the blocks of the cluster DAG for these shards: the top block, and then the lower ones, if it has any.</summary>
+    public static IReadOnlyList<IpldBlock> EncodeList(IEnumerable<Cid> shards) => Encode([.. shards]);
+
     private async ValueTask EndShardAsync(CancellationToken cancellationToken)
     {
         var nodes = Encode(_links);

@@ -45,7 +45,7 @@ public sealed class CensusApiService(
         if (request.Health is not PinHealth.Unspecified and var health)
             query = query with { Filter = count => count.Health == health };
         if (request.Stopping.Count == 0)
-            await census.TakeAsync(query, AddAsync, context.CancellationToken);
+            await census.TakeAsync(query with { VisitsRoots = true }, AddAsync, context.CancellationToken);
         else
             await CreateStopCheck().WalkAsync(query, AddIfAtRiskAsync, context.CancellationToken);
         await responseStream.WriteAsync(page, context.CancellationToken);
@@ -71,7 +71,7 @@ public sealed class CensusApiService(
     public override async Task<V1.GetCopiesResponse> GetCopies(V1.GetCopiesRequest request, ServerCallContext context)
     {
         var cid = request.Cid.ToCid();
-        var stored = await dags.GetStoredCidsAsync(consensus.State, cid, context.CancellationToken);
+        var stored = await GetStoredCidsAsync(cid, context.CancellationToken);
         List<V1.CountedPin> counts = [];
         foreach (var chunk in stored.Distinct().Chunk(CopyLimits.MaxCids))
             await census.TakeAsync(new CensusQuery { Cids = chunk, Refresh = true }, AddAsync, context.CancellationToken);
@@ -91,6 +91,19 @@ public sealed class CensusApiService(
     /// <inheritdoc/>
     public override async Task<V1.ListPeerNamesResponse> ListPeerNames(V1.ListPeerNamesRequest request, ServerCallContext context) =>
         new V1.ListPeerNamesResponse { Peers = { (await GetPeersAsync(context.CancellationToken)).Select(ToMessage) } };
+
+    /// <summary>A file whose list of shards is lost has no shard that could be counted.</summary>
+    private async Task<IReadOnlyList<Ipld.Cid>> GetStoredCidsAsync(Ipld.Cid cid, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await dags.GetStoredCidsAsync(consensus.State, cid, cancellationToken);
+        }
+        catch (ClusterException error) when (ShardLists.IsLost(error))
+        {
+            return [];
+        }
+    }
 
     private StopCheck CreateStopCheck() => new(census, confirmer, new StopCheckOptions(), timeProvider);
 

@@ -22,6 +22,7 @@ internal static class CopiesRegistration
         services.AddSingleton<LocalCopyReporter>();
         services.AddSingleton<LegacyCopyReporter>();
         services.AddSingleton<ICopyReportSource, CopyReportClient>();
+        services.AddSingleton<ShardedRootCheck>();
         services.AddSingleton<ICopyCensus, CopyCensus>();
         services.AddSingleton<StopCheckFactory>();
         services.AddSingleton<CopyReportHandler>();

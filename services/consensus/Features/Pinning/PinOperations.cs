@@ -72,7 +72,7 @@ public sealed class PinOperations
         if (scope.Author is { } author)
             plan = plan with { Claim = plan.Claim with { Author = author } };
         if (plan.Claim.Type == PinType.Meta)
-            return PlanShardedAsync(scope, CreatePut(plan), isByCid: requested.Type == PinType.Data, cancellationToken);
+            return PlanShardedAsync(scope, CreatePut(plan), isUpload: uploadedBytes is not null, cancellationToken);
         return plan.Lowered is null ? new(CreatePut(plan)) : PlanLoweringAsync(plan, cancellationToken);
     }
 
@@ -99,10 +99,10 @@ public sealed class PinOperations
         }
     }
 
-    /// <summary>Gives the shards of a restored root at least its replication factors and its life.</summary>
-    public async Task RaiseShardsAsync(PinScope scope, Pin root, CancellationToken cancellationToken)
+    /// <summary>Gives a restored root all its parts, with at least its replication factors and its life.</summary>
+    public async Task CompleteShardsAsync(PinScope scope, Pin root, CancellationToken cancellationToken)
     {
-        if (await _shards.PlanRaisingAsync(root, cancellationToken) is [_, ..] operations)
+        if (await _shards.PlanEntryAsync(root, isUpload: false, cancellationToken) is [_, ..] operations)
             await WriteAsync(scope, root.Cid, [.. operations], cancellationToken);
     }
 
@@ -154,21 +154,21 @@ public sealed class PinOperations
     private static bool ChangesShards(Pin before, Pin root) => before.Reference != root.Reference
         || before.Options.Replication != root.Options.Replication || before.Options.ExpireAt != root.Options.ExpireAt;
 
-    /// <summary>Adds the writes that give the shards of a root its replication factors and its expiry.</summary>
+    /// <summary>Adds the writes that keep the parts of a root, and give them its replication factors and its expiry.</summary>
     private async ValueTask<PlannedWrite> PlanShardedAsync(
-        PinScope scope, PlannedWrite root, bool isByCid, CancellationToken cancellationToken)
+        PinScope scope, PlannedWrite root, bool isUpload, CancellationToken cancellationToken)
     {
         List<StateOperation> operations = [];
         if (_consensus.State.Find(root.Pin.Cid) is not { } before)
         {
             // An add commits its shards first. Only for the sake of another root can they have been lowered since.
             if (_consensus.State.Totals.CountOf(PinType.Meta) > 0)
-                operations = await _shards.PlanRaisingAsync(root.Pin, cancellationToken);
+                operations = await _shards.PlanEntryAsync(root.Pin, isUpload, cancellationToken);
         }
-        else if (isByCid || ChangesShards(before, root.Pin))
+        else if (!isUpload || ChangesShards(before, root.Pin))
         {
-            foreach (var changed in await _shards.ListChangesAsync(root.Pin, cancellationToken))
-                operations.AddRange((await PlanPinAsync(scope, changed, uploadedBytes: null, cancellationToken)).Operations);
+            operations = await _shards.PlanChangeAsync(
+                root.Pin, isUpload, part => PlanPinAsync(scope, part, uploadedBytes: null, cancellationToken), cancellationToken);
         }
 
         return root with { Operations = [.. operations, .. root.Operations] };

@@ -12,6 +12,24 @@ internal static partial class PinningLog
     [LoggerMessage(2803, LogLevel.Warning, "keeping {Count} shards that {Root} may need; unpin them when it is readable or gone: {Reason}")]
     internal static partial void ShardsKept(ILogger logger, int count, Cid root, string reason);
 
-    [LoggerMessage(2804, LogLevel.Warning, "could not check the factors of the shards of {Root}; \"pin add\" repeats that: {Reason}")]
+    [LoggerMessage(2804, LogLevel.Warning, "could not check the shards of {Root}, retrying in the background: {Reason}")]
     internal static partial void ShardsUnchecked(ILogger logger, Cid root, string reason);
+
+    [LoggerMessage(2820, LogLevel.Warning, "removing {Root} without its shards, which \"pin rm\" can remove one by one: {Reason}")]
+    internal static partial void ShardsLeft(ILogger logger, Cid root, string reason);
+
+    [LoggerMessage(2821, LogLevel.Warning, "pinned {Count} parts that the sharded file {Root} was missing")]
+    internal static partial void ShardsReturned(ILogger logger, int count, Cid root);
+
+    [LoggerMessage(2824, LogLevel.Information, "gave {Count} parts of the sharded file {Root} its replication factors and its expiry")]
+    internal static partial void ShardsRaised(ILogger logger, int count, Cid root);
+
+    [LoggerMessage(2825, LogLevel.Information, "unpinned {Count} parts that the removal of the sharded file {Root} had left")]
+    internal static partial void LeftoversRemoved(ILogger logger, int count, Cid root);
+
+    [LoggerMessage(2822, LogLevel.Warning, "rebuilt the lost list of the shards of {Root} from their pins")]
+    internal static partial void ListRebuilt(ILogger logger, Cid root);
+
+    [LoggerMessage(2823, LogLevel.Warning, "could not store the list of shards {ClusterDag} again: {Reason}")]
+    internal static partial void ListNotStored(ILogger logger, Cid clusterDag, string reason);
 }

@@ -40,6 +40,9 @@ internal static class PinningRegistration
         });
         services.AddSingleton<PinPlanner>();
         services.AddSingleton<ShardPlanner>();
+        services.AddSingleton<ShardListRepairer>();
+        services.AddSingleton<LeftoverShardRemover>();
+        services.AddWorker<ShardRepairWorker>();
         services.AddSingleton<UnpinPlanner>();
         services.AddSingleton<PinOperations>();
         services.AddSingleton<RemovalGate>();

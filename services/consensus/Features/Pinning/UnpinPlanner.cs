@@ -38,7 +38,7 @@ public sealed class UnpinPlanner(PinStore state, ShardPlanner shards, PinPlanner
 
     /// <summary>Plans the unpin of a part without a root, as a failed add leaves it.</summary>
     private async ValueTask<PlannedWrite> PlanPartAsync(Pin part, string kind, CancellationToken cancellationToken) =>
-        await shards.IsNeededAsync(part, cancellationToken)
+        await shards.SelectUnneededAsync([part], cancellationToken) is []
             ? throw FailedPrecondition($"cannot unpin a {kind} directly. Unpin content root CID instead")
             : new PlannedWrite(part, [StateOperation.Remove(part.Cid)]);
 

@@ -138,7 +138,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     }
 
     private Task<CensusSummary> VisitAsync(CensusQuery query, Action<Pin> onMatch, CancellationToken cancellationToken) =>
-        census.TakeAsync(query with { Filter = _query.Matches }, pin =>
+        census.TakeAsync(query with { Filter = _query.Matches, VisitsRoots = true }, pin =>
         {
             if (_query.States.Length == 0 || pin.Copies.Any(_query.Matches))
                 onMatch(pin.Pin);

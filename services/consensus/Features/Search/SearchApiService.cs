@@ -26,10 +26,11 @@ public sealed class SearchApiService(
     KnownMembers knownMembers,
     MetricCache metrics,
     ClusterOptions options,
+    ShardedRootCheck roots,
     TimeProvider timeProvider) : V1.SearchService.SearchServiceBase
 {
     private readonly CopyCensus _census =
-        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, timeProvider);
+        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, timeProvider);
 
     /// <inheritdoc/>
     public override async Task<V1.SearchPinsResponse> SearchPins(V1.SearchPinsRequest request, ServerCallContext context)

@@ -45,8 +45,9 @@ internal sealed class UnpinChecker(
         {
             try
             {
-                var shards = await CallAsync(async ended => await dags.ReadLinksAsync(pin.Reference.ToCid(), ended), cancellationToken);
-                parts.AddRange(shards.Append(pin.Reference.ToCid()).Where(part => consensus.State.Find(part) is null));
+                var clusterDag = pin.Reference.ToCid();
+                var list = await CallAsync(async ended => await dags.ReadListAsync(consensus.State, clusterDag, ended), cancellationToken);
+                parts.AddRange(list.Parts.Where(part => consensus.State.Find(part) is null));
             }
             catch (ClusterException error)
             {

@@ -37,7 +37,7 @@ public sealed class PinPurger(
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"{cid} is in the pinset; unpin it first");
 
         // Other peers may keep content of which this one has no record.
-        var parts = consensus.State.History.Find(cid) is { } root ? await reader.GetPartsAsync(root, cancellationToken) : [];
+        var parts = consensus.State.History.Find(cid) is { } root ? await reader.GetPurgedAsync(root, cancellationToken) : [];
         Cid[] cids = [.. parts.Select(part => part.Pin.Cid).DefaultIfEmpty(cid)];
         var peers = (await consensus.PeersAsync(cancellationToken)).Append(calls.LocalPeer)
             .Union(parts.SelectMany(part => part.Pin.Allocations ?? []).Where(consensus.IsMember));

@@ -26,7 +26,7 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
             throw new ClusterException(ClusterErrorKind.InvalidArgument, $"{cid} is a part of sharded content; restore its root CID");
         var parts = await reader.GetPartsAsync(root, cancellationToken);
         var restored = await CommitAsync(scope, [.. parts.Select(part => (Plan(part, maxAge: null), part.RemovedAt))], cancellationToken);
-        await RaiseShardsAsync(scope, restored, cancellationToken);
+        await CompleteShardsAsync(scope, restored, cancellationToken);
         return restored;
     }
 
@@ -40,25 +40,23 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         planner.ThrowIfFollower();
         var removedPins = state.History.List(maxAge).Select(page => page.Select(pin => (Plan: Plan(pin, maxAge), pin.RemovedAt)).ToList());
         var removedRequests = state.History.Requests.ListContents(maxAge).Select(page => PlanKept(page, maxAge));
-        List<RemovedPin> roots = [];
         foreach (var page in removedPins.Concat(removedRequests))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var skipped = page.Where(each => each.Plan.Skipped is not null)
                 .ToLookup(each => each.Plan.Skipped!, each => new RemovedPin(each.Plan.Pin, each.RemovedAt));
             var restored = await CommitAsync(scope, page.FindAll(each => each.Plan.Skipped is null), cancellationToken);
-            roots.AddRange(restored.Where(each => each.Pin.Type == PinType.Meta));
+
+            // The shards of a root may be on a later page, which then no longer lists them.
+            await CompleteShardsAsync(scope, restored, cancellationToken);
             yield return (restored, skipped);
         }
-
-        // The shards of a root may be on a later page than the root.
-        await RaiseShardsAsync(scope, roots, cancellationToken);
     }
 
-    private async Task RaiseShardsAsync(PinScope scope, IEnumerable<RemovedPin> restored, CancellationToken cancellationToken)
+    private async Task CompleteShardsAsync(PinScope scope, IEnumerable<RemovedPin> restored, CancellationToken cancellationToken)
     {
         foreach (var root in restored.Select(each => each.Pin).Where(pin => pin.Type == PinType.Meta))
-            await pins.RaiseShardsAsync(scope, root, cancellationToken);
+            await pins.CompleteShardsAsync(scope, root, cancellationToken);
     }
 
     /// <summary>Plans the restore of a removed pin.</summary>
@@ -78,6 +76,8 @@ public sealed class PinRestorer(PinStore state, RemovedPinReader reader, PinOper
         }
 
         var plan = RestoreRule.Plan(removed.Pin, requests.ConvertAll(each => each.Request), isRequested, maxAge is null, Now);
+        if (plan is { IsClaim: true, Pin.Type: PinType.Shard or PinType.ClusterDag })
+            plan = plan with { Pin = ShardParts.MarkRenewed(plan.Pin, Now) };
 
         // Requests had put the pin on all peers, so the claim has no holders of its own.
         var lacksHolders = plan.IsClaim && removed.Pin.IsOnAllPeers && !plan.Pin.IsOnAllPeers;

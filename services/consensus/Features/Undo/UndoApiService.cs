@@ -9,8 +9,8 @@ namespace Cluster.Consensus.Undo;
 
 /// <summary>The contract <c>UndoService</c>.</summary>
 public sealed class UndoApiService(
-    IConsensus consensus, RemovedPinReader reader, PinRestorer restorer, PinPurger purger, ILoggerFactory loggers)
-    : V1.UndoService.UndoServiceBase
+    IConsensus consensus, RemovedPinReader reader, PinRestorer restorer, PinPurger purger, Func<RestoreConfirmer> createConfirmer,
+    ILoggerFactory loggers) : V1.UndoService.UndoServiceBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
 
@@ -21,14 +21,14 @@ public sealed class UndoApiService(
         await consensus.SynchronizeAsync(context.CancellationToken);
         var pages = request.HasCid ? [[reader.Get(request.Cid.ToCid())]] : ListPages(request);
         foreach (var page in pages)
-            await SendAsync(responseStream, page, string.Empty, context.CancellationToken);
+            await SendAsync(responseStream, page, string.Empty, [], context.CancellationToken);
     }
 
     /// <inheritdoc/>
     public override async Task Restore(
         V1.RemovedSelection request, IServerStreamWriter<V1.RemovedPins> responseStream, ServerCallContext context)
     {
-        var cancellationToken = context.CancellationToken;
+        var (cancellationToken, confirmer) = (context.CancellationToken, createConfirmer());
         await consensus.SynchronizeAsync(cancellationToken);
         if (request.HasCid)
         {
@@ -40,14 +40,15 @@ public sealed class UndoApiService(
         {
             await ReportAsync(restored);
             foreach (var pins in skipped)
-                await SendAsync(responseStream, pins, pins.Key, cancellationToken);
+                await SendAsync(responseStream, pins, pins.Key, [], cancellationToken);
         }
 
-        Task ReportAsync(IReadOnlyList<RemovedPin> pins)
+        async Task ReportAsync(IReadOnlyList<RemovedPin> pins)
         {
             foreach (var (pin, _) in pins)
                 UndoLog.Restored(_logger, pin.Cid);
-            return SendAsync(responseStream, pins, string.Empty, cancellationToken);
+            var unconfirmed = await confirmer.FindUnconfirmedAsync([.. pins.Select(removed => removed.Pin)], cancellationToken);
+            await SendAsync(responseStream, pins, string.Empty, unconfirmed, cancellationToken);
         }
     }
 
@@ -72,7 +73,8 @@ public sealed class UndoApiService(
         : throw new ClusterException(ClusterErrorKind.InvalidArgument, "give a CID, or a positive duration for 'since'");
 
     private static async Task SendAsync(
-        IServerStreamWriter<V1.RemovedPins> stream, IEnumerable<RemovedPin> pins, string skipped, CancellationToken cancellationToken)
+        IServerStreamWriter<V1.RemovedPins> stream, IEnumerable<RemovedPin> pins, string skipped, HashSet<Ipld.Cid> unconfirmed,
+        CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var items = pins.Select(removed => new V1.RemovedPins.Types.Item
@@ -80,6 +82,7 @@ public sealed class UndoApiService(
             Pin = removed.Pin.ToMessage(),
             RemovedAt = removed.RemovedAt.ToMessage(),
             Skipped = skipped,
+            Unconfirmed = unconfirmed.Contains(removed.Pin.Cid),
         });
         foreach (var chunk in MessagePages.Split(items))
             await stream.WriteAsync(new V1.RemovedPins { Items = { chunk } }, cancellationToken);

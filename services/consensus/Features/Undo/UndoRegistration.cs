@@ -13,6 +13,8 @@ internal static class UndoRegistration
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.GraceService.GraceServiceClient(channel));
         services.AddSingleton<RemovedPinReader>();
         services.AddSingleton<PinRestorer>();
+        services.AddSingleton<Func<RestoreConfirmer>>(
+            static provider => () => ActivatorUtilities.CreateInstance<RestoreConfirmer>(provider));
         services.AddSingleton<PinPurger>();
         services.AddPeerHandler(PinPurger.Method, static provider => provider.GetRequiredService<PinPurger>().HandleAsync);
         services.AddWorker<HistoryTrimWorker>();

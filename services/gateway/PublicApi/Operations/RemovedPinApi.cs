@@ -53,7 +53,7 @@ internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.
         {
             try
             {
-                await RestorePin(new() { Cid = result.Cid }, context);
+                result.ContentUnconfirmed = (await RestorePin(new() { Cid = result.Cid }, context)).ContentUnconfirmed;
             }
             catch (RpcException error)
             {
@@ -91,6 +91,7 @@ internal sealed class RemovedPinApi(ServiceClients clients) : RemovedPinService.
         Pin = ApiPinMapper.ToApi(item.Pin),
         RemoveTime = item.RemovedAt.ToApi(),
         SkipReason = item.Skipped,
+        ContentUnconfirmed = item.Unconfirmed,
         Remover = item.Pin.RemovedBy,
     });
 

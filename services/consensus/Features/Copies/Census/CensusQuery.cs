@@ -33,6 +33,9 @@ public sealed record CensusQuery
     /// <summary>Visits only pins with a copy in one of these states; null for all.</summary>
     public CopyState[]? States { get; init; }
 
+    /// <summary>Whether a walk of all pins visits the roots that <see cref="ShardedRootCheck"/> finds too. They have no copies.</summary>
+    public bool VisitsRoots { get; init; }
+
     /// <summary>Whether the trackers compare their index with the IPFS daemon, as for a status listing. For requests of users.</summary>
     public bool Refresh { get; init; }
 

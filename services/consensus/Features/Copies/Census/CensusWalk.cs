@@ -2,6 +2,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.Records;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Census;
@@ -15,12 +16,18 @@ internal sealed class CensusWalk(
 {
     private static readonly Func<PeerId, bool> NoPeer = static _ => false;
 
+    private readonly List<PinHealth> _countedRoots = [];
+    private Dictionary<Cid, CopyCount> _faultyRoots = [];
+
     /// <summary>Counts all pins, against reports that list only the copies that are not good.</summary>
     /// <param name="before">The pinset before the reports were requested. Every reporting peer knows these allocations.</param>
     /// <param name="after">The pinset after they have begun. Its pins are the ones that are counted.</param>
+    /// <param name="faultyRoots">The counts of the sharded roots that are counted too.</param>
     /// <param name="cancellationToken">Cancels the walk.</param>
-    public async Task<CensusSummary> CountAllAsync(StateSnapshot before, StateSnapshot after, CancellationToken cancellationToken)
+    public async Task<CensusSummary> CountAllAsync(
+        StateSnapshot before, StateSnapshot after, Dictionary<Cid, CopyCount> faultyRoots, CancellationToken cancellationToken)
     {
+        _faultyRoots = faultyRoots;
         var isSameEpoch = before.Totals.Epoch.Span.SequenceEqual(after.Totals.Epoch.Span);
         var isPinsetUnchanged = isSameEpoch && before.Totals.Sequence == after.Totals.Sequence;
         using var pins = after.List(new PinFilter { After = query.After });
@@ -37,7 +44,9 @@ internal sealed class CensusWalk(
                 break;
         }
 
-        return counter.Summarize();
+        var summary = counter.Summarize();
+        var sums = summary.Pins.ToDictionary(sum => sum.Key, sum => sum.Value + _countedRoots.Count(health => health == sum.Key));
+        return summary with { Pins = sums };
     }
 
     /// <summary>Counts the given pins, against reports that list good copies too.</summary>
@@ -66,11 +75,20 @@ internal sealed class CensusWalk(
     {
         var pin = new PinRecordView(record);
         if (pin.Type == PinType.Meta)
-            return null;
+            return _faultyRoots.Count > 0 ? CountAndSelectRoot(PinRecord.Read(record)) : null;
         var count = counter.Count(pin, knewAllocation);
         var isSelected = visit is not null
             && (query.Filter is null || query.Filter(count))
             && (query.States is null || counter.HasCopy(query.States));
         return isSelected ? new PinCensus(PinRecord.Read(record), count, counter.GetCopies()) { Standing = standing } : null;
+    }
+
+    private PinCensus? CountAndSelectRoot(Pin root)
+    {
+        if (!_faultyRoots.TryGetValue(root.Cid, out var count))
+            return null;
+        _countedRoots.Add(count.Health);
+        var isSelected = visit is not null && query.States is null && query.Filter?.Invoke(count) != false;
+        return isSelected ? new PinCensus(root, count, []) { Standing = standing } : null;
     }
 }

@@ -17,7 +17,7 @@ namespace Cluster.Consensus.Census;
 /// </summary>
 public sealed class CopyCensus(
     IConsensus consensus, ICopyReportSource source, KnownMembers knownMembers, MetricCache metrics, ClusterOptions options,
-    TimeProvider timeProvider) : ICopyCensus
+    ShardedRootCheck roots, TimeProvider timeProvider) : ICopyCensus
 {
     /// <summary>A peer may have gone on accepting content for this long after its last ping.</summary>
     private static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
@@ -65,8 +65,10 @@ public sealed class CopyCensus(
         };
         var answered = reports.Where(static report => report.HasAnswered).Select(static report => report.Peer);
         var walk = new CensusWalk(counter, streams, query, knownMembers.GetStanding(quorum, answered), visit);
+        var checksRoots = cids is null && (visit is null || query.VisitsRoots);
+        var faultyRoots = checksRoots ? await roots.FindFaultsAsync(after, cancellationToken) : [];
         var summary = cids is null
-            ? await walk.CountAllAsync(before, after, cancellationToken)
+            ? await walk.CountAllAsync(before, after, faultyRoots, cancellationToken)
             : await walk.CountAsync(cids.Select(after.Find).OfType<Pin>());
         return summary with { Unheard = ListUnheard(summary, quorum) };
 

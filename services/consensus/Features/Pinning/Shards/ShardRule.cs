@@ -1,5 +1,7 @@
+using Cluster.Consensus.Clients;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
+using Ipld;
 
 namespace Cluster.Consensus.Pinning;
 
@@ -39,6 +41,26 @@ public static class ShardRule
         if (factors != part.Options.Replication)
             return part with { Options = wanted, Allocations = [], LeavingPeers = [] };
         return wanted.ExpireAt.ToStoredPrecision() == part.Options.ExpireAt ? null : part with { Options = wanted };
+    }
+
+    /// <summary>Returns a part with at least the factors and the life of a root, or null if it has them already.</summary>
+    public static Pin? Raise(Pin part, Pin root) => Follow(part, Combine(part.Options, root.Options));
+
+    /// <summary>Returns the pins that an add would have made for the selected parts of a root, without holders.</summary>
+    public static IEnumerable<Pin> Describe(Pin root, ShardList list, Func<Cid, bool> isSelected)
+    {
+        var (name, options) = (root.Options.Name, root.Options with { Mode = PinMode.Recursive, ShardSize = 0, PinUpdate = default });
+        foreach (var (index, cid) in list.Shards.Index().DistinctBy(each => each.Item).Where(each => isSelected(each.Item)))
+            yield return CreateShard(cid, options with { Name = $"{name}-shard-{index}" }, index > 0 ? list.Shards[index - 1] : default);
+        foreach (var (index, cid) in list.Pages.Index().Where(each => isSelected(each.Item)))
+            yield return CreateShard(cid, ShardParts.GetPageOptions(name, index), previous: default);
+        if (!isSelected(list.ClusterDag))
+            yield break;
+        var onAllPeers = options with { Name = $"{name}-clusterDAG", Mode = PinMode.Direct, Replication = ReplicationFactors.AllPeers };
+        yield return Pin.WithOptions(list.ClusterDag, onAllPeers) with { Type = PinType.ClusterDag, Reference = root.Cid };
+
+        static Pin CreateShard(Cid cid, PinOptions options, Cid previous) =>
+            Pin.WithOptions(cid, options) with { Type = PinType.Shard, MaxDepth = 1, Reference = previous };
     }
 
     /// <summary>Returns the error for storing a content whole that is stored in shards, or the reverse; otherwise null.</summary>
