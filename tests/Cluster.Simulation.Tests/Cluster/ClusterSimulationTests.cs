@@ -13,6 +13,9 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Check 7: in the end, content without a wish is gone from the pinset, and no pin is stronger than its wishes.
 /// Check 8: content that a user keeps is charged to that user.
 /// Check 9: the served version of a site is never pruned, and all peers come to serve the same one.
+/// Check 10: a sharded file that is listed has its parts, and is not healthy without the bytes of a shard.
+/// Check 11: a restore is confirmed only if a peer has the bytes.
+/// Check 12: a purge takes no shard of another file.
 /// </remarks>
 public sealed class ClusterSimulationTests
 {
@@ -28,6 +31,7 @@ public sealed class ClusterSimulationTests
         "machines destroyed after a drain", "machines destroyed after ok-to-stop", "partitions", "kills", "outages of IPFS daemons",
         "lost disks", "rotten blocks", "wrong clocks", "slow peers", "blocks healed", "states merged", "releases of wanted content",
         "automatic collections", "publications", "rollbacks", "removals of sites",
+        "sharded adds", "changes of sharded files", "unpins of sharded files", "restores of sharded files", "confirmed restores", "purges",
     ];
 
     [Fact]
@@ -55,6 +59,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.WritesSumAsClaim, "check")]
     [InlineData(BrokenFeature.RestoresPins, "check 7")]
     [InlineData(BrokenFeature.OmitsBasedOn, "check")]
+    [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 10")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
         Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
 

@@ -17,7 +17,7 @@ internal sealed class RecordTracer(SimCluster cluster)
             return;
         foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
         {
-            foreach (var content in cluster.Contents)
+            foreach (var content in cluster.AllContents)
             {
                 var text = Describe(machine.Replica!.State, content);
                 if (text != _traced.GetValueOrDefault((machine, content), string.Empty))

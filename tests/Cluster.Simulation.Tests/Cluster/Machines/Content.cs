@@ -6,14 +6,21 @@ using Ipld;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>A block with its real hash, because the peers check the blocks with which they heal.</summary>
-internal sealed class SimBlock(string text)
+internal sealed class SimBlock(Cid cid, ByteString bytes)
 {
-    public ByteString Bytes { get; } = ByteString.CopyFromUtf8(text);
+    public SimBlock(string text)
+        : this(
+            Cid.CreateV1(Multicodec.Raw, MultihashSum.Compute(MultihashCode.Sha2_256, Encoding.UTF8.GetBytes(text))),
+            ByteString.CopyFromUtf8(text))
+    {
+    }
 
-    public Cid Cid { get; } = Cid.CreateV1(Multicodec.Raw, MultihashSum.Compute(MultihashCode.Sha2_256, Encoding.UTF8.GetBytes(text)));
+    public ByteString Bytes => bytes;
+
+    public Cid Cid => cid;
 }
 
-/// <summary>A file of two blocks. Versions of one file share the leaf.</summary>
+/// <summary>A file of two blocks. Versions of one file share the leaf. A list of shards is its own leaf.</summary>
 internal sealed class Content(string name, SimBlock root, SimBlock leaf)
 {
     /// <summary>The size that the IPFS daemons report for each block.</summary>
@@ -23,7 +30,7 @@ internal sealed class Content(string name, SimBlock root, SimBlock leaf)
 
     public SimBlock Leaf => leaf;
 
-    public SimBlock[] Blocks { get; } = [root, leaf];
+    public SimBlock[] Blocks { get; } = root == leaf ? [root] : [root, leaf];
 
     /// <summary>The CID as gRPC messages carry it.</summary>
     public ByteString Cid { get; } = root.Cid.ToByteString();

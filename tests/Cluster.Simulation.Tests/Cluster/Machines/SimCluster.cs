@@ -29,6 +29,11 @@ internal sealed class SimCluster : IDisposable
         Settings = settings ?? ClusterSettings.Choose(Random);
         if (HasOnlyPartitions)
             Settings = Settings with { Cluster = Settings.Cluster with { DisableRepinning = false, AutoRebalance = false } };
+        Files = seed % 300 > 260 ? ShardedFile.Create(seed) : [];
+
+        // Such a grace lasts as long as the users act.
+        if (Files.Count > 0 && seed % 2 == 0)
+            Settings = Settings with { Tracker = Settings.Tracker with { UnpinGrace = TimeSpan.FromSeconds(70) } };
         Network = new SimNetwork(this);
         var identities = Settings.Peers <= Identities.Length ? Identities : CreateIdentities(Settings.Peers);
         Machines = [.. Random.Sample(identities, Settings.Peers).Select((identity, number) => new Machine(this, number, identity))];
@@ -39,6 +44,8 @@ internal sealed class SimCluster : IDisposable
             .. Enumerable.Range(0, ContentCount)
                 .Select(number => new Content($"file{number}", new($"root {seed} {number}"), leaves[number % leaves.Length])),
         ];
+        AllContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct()];
+        Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
@@ -71,6 +78,14 @@ internal sealed class SimCluster : IDisposable
 
     public IReadOnlyList<Content> Contents { get; }
 
+    /// <summary>The files that are added in shards. Most runs have none.</summary>
+    public IReadOnlyList<ShardedFile> Files { get; }
+
+    /// <summary>The contents together with the roots and the parts of the sharded files.</summary>
+    public IReadOnlyList<Content> AllContents { get; }
+
+    public ShardOracle Shards { get; }
+
     public Oracle Oracle { get; }
 
     public ClaimOracle Claims { get; }
@@ -95,7 +110,7 @@ internal sealed class SimCluster : IDisposable
 
     public IEnumerable<string> History => _history.Select(entry => entry.Text);
 
-    public Content FindContent(ByteString cid) => Contents.First(content => content.Cid == cid);
+    public Content FindContent(ByteString cid) => AllContents.First(content => content.Cid == cid);
 
     /// <summary>Returns the peer through which a user or an operator makes a call, or null if all are down.</summary>
     public PeerProcess? PickPeer() => Random.PickOrNull(Machines.Select(machine => machine.Process).OfType<PeerProcess>());
@@ -119,7 +134,7 @@ internal sealed class SimCluster : IDisposable
     {
         if (_trace is null)
             return;
-        text = Contents.Aggregate(text, (line, content) => line.Replace(content.Root.Cid.ToString(), content.ToString()));
+        text = AllContents.Aggregate(text, (line, content) => line.Replace(content.Root.Cid.ToString(), content.ToString()));
         _trace.WriteLine(Stamp(Machines.Aggregate(text, (line, machine) => line.Replace(machine.Id.ToString(), machine.ToString()))));
     }
 

@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>The connector of a peer together with its IPFS daemon, behind the gRPC contracts of the connector.</summary>
-internal sealed class SimConnector(PeerProcess process) : Contracts.V1.Connector.ConnectorBase
+internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.Connector.ConnectorBase
 {
     private const string Away = "the IPFS daemon does not respond";
 

@@ -77,7 +77,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
             : null;
     }
 
-    private IEnumerable<(Content Content, Ledger Ledger)> ListCertain() => cluster.Contents
+    private IEnumerable<(Content Content, Ledger Ledger)> ListCertain() => cluster.Contents.Concat(cluster.Files.Select(file => file.Root))
         .Select(content => (Content: content, Ledger: cluster.Oracle.GetLedger(content)))
         .Where(each => each.Ledger is { IsBusy: false, IsUncertain: false });
 }

@@ -7,7 +7,8 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// </remarks>
 internal sealed class Oracle(SimCluster cluster)
 {
-    private readonly Dictionary<Content, Facts> _facts = cluster.Contents.ToDictionary(content => content, _ => new Facts(new(cluster)));
+    private readonly Dictionary<Content, Facts> _facts =
+        cluster.AllContents.ToDictionary(content => content, _ => new Facts(new(cluster)));
     private readonly HashSet<Machine> _disturbed = [];
     private readonly HashSet<Machine> _drained = [];
 
@@ -17,6 +18,13 @@ internal sealed class Oracle(SimCluster cluster)
 
     /// <summary>Returns the number of machines on which a content could be read after a garbage collection.</summary>
     public int CountCopies(Content content) => cluster.Machines.Count(machine => machine.Repo.Keeps(content));
+
+    /// <summary>Returns a number that grows whenever a copy of a content comes, goes, rots or is hashed.</summary>
+    public int CountChanges(Content content) => _facts[content].Changes;
+
+    public bool HasHadCopy(Content content) => _facts[content].HasHadCopy;
+
+    public bool IsDisturbed(Machine machine) => _disturbed.Contains(machine);
 
     /// <summary>Notes the machines that have no reason to give up their copies of a content. Any later call for it passes none.</summary>
     public void SetSettledHolders(Content content, IEnumerable<Machine> holders) => _facts[content].SettledHolders = [.. holders];

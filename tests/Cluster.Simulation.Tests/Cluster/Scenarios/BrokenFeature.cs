@@ -41,6 +41,9 @@ public enum BrokenFeature
 
     /// <summary>A move is a plain write, which does not end with the write that it is based on.</summary>
     OmitsBasedOn,
+
+    /// <summary>A new name for a sharded file writes only its root, and nothing looks at a root whose shards have gone.</summary>
+    ShardsIgnoreRoots,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>
@@ -58,6 +61,9 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.WritesSumAsClaim => services.ChangeConsensusOf<PinOperations>(LackHolds),
             BrokenFeature.RestoresPins => services.AddSingleton<IWorker, PinRestoringWorker>(),
             BrokenFeature.OmitsBasedOn => services.ChangeConsensusOf<RemovalGate>(TurnMovesIntoPins),
+            BrokenFeature.ShardsIgnoreRoots => services.ChangeConsensusOf<PinOperations>(BrokenShards.DropRenewals)
+                .ChangeConsensusOf<RemovalGate>(BrokenShards.DropReturns)
+                .Wrap<ICopyCensus>(inner => new BrokenShards.RootlessCensus(inner)),
             _ => services,
         };
     }

@@ -76,7 +76,7 @@ internal sealed class ClusterScenario
         Func<Task>[] calls =
         [
             _users.AddAsync,
-            .. Choose(_users.PinAsync, _users.UnpinAsync, _users.UpdateAsync, _users.RestoreAsync),
+            .. Choose(_users.PinAsync, _users.UnpinAsync, _users.UpdateAsync, _users.RestoreAsync, _users.PurgeAsync),
             .. _random.OneIn(2) ? requests : [],
             .. _cluster.HasSite ? versions : [],
         ];
@@ -97,7 +97,17 @@ internal sealed class ClusterScenario
         if (_cluster.HasOnlyRot)
             (calls, commands, faults) = ([_users.AddAsync], [_operators.StopIfSafeAsync, _operators.DrainAsync], [_faults.RotAsync]);
 
-        await ActAsync([_users.AddAsync], 2, TimeSpan.FromSeconds(12));
+        if (_cluster.Files.Count > 0)
+        {
+            calls =
+            [
+                _users.AddShardedAsync, _users.ChangeShardedAsync, _users.ChangeShardedAsync, _users.UnpinShardedAsync,
+                _users.UnpinShardedAsync, .. Choose(_users.RestoreShardedAsync, _users.PurgeShardedAsync),
+            ];
+            faults = [.. faults.Skip(1), _faults.PartitionAsync];
+        }
+
+        await ActAsync([_cluster.Files.Count > 0 ? _users.AddShardedAsync : _users.AddAsync], 2, TimeSpan.FromSeconds(12));
         var userCalls = ActAsync(calls, _random.Pick([3, 6, 12]), FaultsEnd);
         await _scheduler.DelayAsync(FaultsBegin - _scheduler.Now);
         await Task.WhenAll(userCalls, ActAsync(commands, 8, FaultsEnd), ActAsync(faults, _random.Pick([10, 20]), FaultsEnd));
@@ -112,7 +122,7 @@ internal sealed class ClusterScenario
         await CheckSettledAsync();
 
         // Much damage to a claim shows only when the other claims for its content have gone.
-        if (_cluster.Contents.Any(content => _cluster.Oracle.GetLedger(content).WillExpire))
+        if (_cluster.AllContents.Any(content => _cluster.Oracle.GetLedger(content).WillExpire))
             Leap(LeapPastExpiries);
         await _users.RemoveAllRequestsAsync();
         await _users.RemoveSiteAsync();
@@ -158,7 +168,7 @@ internal sealed class ClusterScenario
 
     private void ExpireWishes()
     {
-        foreach (var content in _cluster.Contents)
+        foreach (var content in _cluster.AllContents)
             _cluster.Oracle.GetLedger(content).Expire();
     }
 
@@ -208,6 +218,8 @@ internal sealed class ClusterScenario
             nextVisit = _scheduler.Now + OperatorInterval;
             await _operators.CancelOrdersAsync();
             await _operators.ScrubAsync();
+            if (_scheduler.Now > deadline - (MaxRecovery / 2))
+                await _users.UnpinLeftoverShardsAsync();
             if (_cluster.Settings.Cluster.DisableRepinning)
                 await _operators.RepairAsync();
         }
@@ -228,12 +240,12 @@ internal sealed class ClusterScenario
 
             for (var end = _scheduler.Now + MaxSettling; _scheduler.Now < end; await _scheduler.DelayAsync(Tick))
             {
-                if (_cluster.Claims.FindUnsettled() is null && _cluster.Sites.FindUnsettled() is null)
+                if ((_cluster.Claims.FindUnsettled() ?? _cluster.Shards.FindUnsettled()) is null && _cluster.Sites.FindUnsettled() is null)
                     return;
             }
         }
 
-        if (_cluster.Claims.FindUnsettled() is var (content, reason))
+        if ((_cluster.Claims.FindUnsettled() ?? _cluster.Shards.FindUnsettled()) is var (content, reason))
             _cluster.Fail(reason, content);
         else if (_cluster.Sites.FindUnsettled() is { } siteReason)
             _cluster.Fail(siteReason);

@@ -67,7 +67,7 @@ internal sealed class Faults(SimCluster cluster)
             victims.ForEach(victim => victim.Repo.Rot(content.Leaf));
             _oracle.OnDisturbed(victims);
             _oracle.OnBlocksChanged();
-            var files = string.Join(" and ", cluster.Contents.Where(other => other.Leaf == content.Leaf));
+            var files = string.Join(" and ", cluster.AllContents.Where(other => other.Leaf == content.Leaf));
             cluster.Note("rotten blocks", $"a block of {files} rots on {string.Join(' ', victims)}");
         }
 

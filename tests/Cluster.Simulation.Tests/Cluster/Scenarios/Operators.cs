@@ -18,10 +18,12 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     public Task CheckHealthAsync() => CallAsync("health copies", async peer =>
     {
         var question = _oracle.BeginQuestion(peer.Machine);
+        var checkShards = cluster.Shards.BeginHealthCheck(peer.Machine);
         var count = await new CensusService.CensusServiceClient(peer.Channel).CountCopiesAsync(new CountCopiesRequest());
         if (count.Pins.Any(pins => (PinHealth)pins.Key is PinHealth.Degraded or PinHealth.Unavailable && pins.Value > 0))
             return;
         cluster.Note("health checks passed", $"health copies passes on {peer.Machine}");
+        checkShards();
         _oracle.CheckHealthy(question, count.Peers.Count(holder => holder.Presence == PeerPresence.Present));
     });
 
@@ -76,7 +78,8 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
 
     public Task MoveAsync() => CallAsync("pin move", async peer =>
     {
-        var (content, targets) = (_random.Pick(cluster.Contents), _random.Sample(cluster.Machines, _random.Next(1, 3)));
+        var movable = cluster.Files.Count > 0 ? [.. cluster.Files.Select(file => file.Root)] : cluster.Contents;
+        var (content, targets) = (_random.Pick(movable), _random.Sample(cluster.Machines, _random.Next(1, 3)));
         _oracle.SetSettledHolders(content, []);
         await Connect(peer).MovePinAsync(new MovePinRequest { Cid = content.Cid, Peers = { targets.Select(target => target.Peer) } });
         _oracle.SetSettledHolders(content, []);

@@ -36,10 +36,8 @@ internal sealed partial class Users(SimCluster cluster)
         var (client, isFirst) = (new ClusterClient(call.Peer.Channel), call.Ledger.IsUnused);
         call.Text = $"{party} adds {content} with {Describe(options)}";
         var allocation = await client.BlockAllocateAsync(new BlockAllocateRequest { Options = options }, CreateHeaders(party));
-        var holders = cluster.Machines.FindAll(machine => allocation.Peers.Contains(machine.Peer)
-            && machine is { IsIpfsUp: true, Process: not null } && machine.Side == call.Peer.Machine.Side);
-        if (holders.Count < allocation.Peers.Count)
-            throw new RpcException(new Status(StatusCode.FailedPrecondition, "a destination of the blocks is away"));
+        var holders = FindDestinations(call.Peer, allocation)
+            ?? throw new RpcException(new Status(StatusCode.FailedPrecondition, "a destination of the blocks is away"));
         holders.ForEach(machine => Upload(machine.Repo, content));
 
         var isOnAllPeers = GetMinCopies(options) == Wish.AllPeers;
@@ -92,10 +90,13 @@ internal sealed partial class Users(SimCluster cluster)
     public Task RestoreAsync() => CallAsync("restores", PickContent(isUnused: false, isWanted: false), async call =>
     {
         call.Text = $"{Wish.Administrator} restores {call.Content}";
+        var checkConfirmed = cluster.Shards.BeginRestore([call.Content]);
         using var restore = new UndoService.UndoServiceClient(call.Peer.Channel).Restore(new RemovedSelection { Cid = call.Content.Cid });
         var item = (await restore.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(page => page.Items).Single();
         if (item.Skipped.Length > 0)
             throw new RpcException(new Status(StatusCode.FailedPrecondition, item.Skipped));
+        if (!item.Unconfirmed)
+            checkConfirmed();
 
         // A restore brings back the wishes of other parties too, and the answer does not say whose they are.
         var isOwn = call.Ledger.IsAdministratorsAlone;
