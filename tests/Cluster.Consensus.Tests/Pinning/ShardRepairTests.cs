@@ -13,7 +13,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests.Pinning;
 
-/// <summary>Roots whose parts are missing, weak or left over. The lists of shards are real blocks, and files 1 and 2 share a shard.</summary>
+/// <summary>Roots whose parts are missing, weak or left over. Files 1 and 2 share a shard.</summary>
 public sealed class ShardRepairTests : IAsyncLifetime
 {
     private readonly FakeMajority _majority = new(TimeProvider.System);

@@ -58,7 +58,8 @@ public sealed class RemovedPinReader(PinStore state, IClusterDagReader dags)
         var removed = state.History.ListNewest(TimeSpan.MaxValue).SelectMany(page => page).Select(each => each.Pin)
             .Where(pin => pin is { Type: PinType.Meta, Reference.IsDefined: true } && pin.Cid != purged);
         var (users, lost) = (new Dictionary<Cid, Cid>(), 0);
-        await foreach (var (root, list, error) in dags.ReadListsAsync(state, snapshot.ListShardedRoots().Concat(removed), cancellationToken))
+        var roots = snapshot.ListShardedRoots().Concat(removed);
+        await foreach (var (root, list, error) in dags.ReadListsAsync(state, roots, cancellationToken))
         {
             if (error is not null && !ShardLists.IsLost(error))
                 throw error;

@@ -3,7 +3,7 @@ using Ipld;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>A file that is stored in shards. Each of its pins is a <see cref="Content"/>, and the blocks that link others are real ones.</summary>
+/// <summary>A file that is stored in shards. Each of its pins is a <see cref="Content"/> with real links.</summary>
 internal sealed class ShardedFile
 {
     private ShardedFile(string name, int seed, Content[] shards)

@@ -7,7 +7,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 // The calls by which consensus reads a list of shards, and stores it again.
 internal sealed partial class SimConnector
 {
-    /// <summary>As Kubo does, it searches until the caller gives up, stores the block that it finds, and does not hash what it has.</summary>
+    /// <summary>As Kubo does, it searches until the caller gives up, stores what it finds, and does not hash what it has.</summary>
     public override async Task<Block> GetBlock(GetBlockRequest request, ServerCallContext context)
     {
         var content = _cluster.FindContent(request.Cid);
@@ -23,7 +23,8 @@ internal sealed partial class SimConnector
     }
 
     public override async Task PutBlocks(
-        IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream, ServerCallContext context)
+        IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream,
+        ServerCallContext context)
     {
         await foreach (var request in requestStream.ReadAllAsync(context.CancellationToken))
         {

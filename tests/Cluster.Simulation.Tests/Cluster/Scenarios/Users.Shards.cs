@@ -11,7 +11,7 @@ internal sealed partial class Users
     /// <summary>The time in which a tracker that is well carries out a purge.</summary>
     private static readonly TimeSpan PurgeDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Uploads a file as the gateway's adder does: shard by shard, then the list to the contacted peer, and the root last.</summary>
+    /// <summary>Uploads a file as the gateway's adder does: shard by shard, then the list, and the root last.</summary>
     public Task AddShardedAsync() => CallAsync("sharded adds", PickFile(isUnused: !_random.OneIn(4)), async (file, calls) =>
     {
         var (peer, options) = (calls[0].Peer, PickOptions());

@@ -55,7 +55,7 @@ public sealed class ShardRepairWorker(
     public Task WaitAsync(CancellationToken cancellationToken) => consensus.State.WaitForChangeAsync(_sequence, cancellationToken);
 
     /// <summary>Checks all roots, and repairs those that have as many faults as in the pass before.</summary>
-    /// <remarks>v1.1.6 removes the shards of a file one by one and the root last. It must not find them back when it has finished.</remarks>
+    /// <remarks>v1.1.6 removes the shards of a file one by one and the root last. Such a removal must not be undone.</remarks>
     public async Task<Pace> RunOnceAsync(CancellationToken cancellationToken)
     {
         _sequence = consensus.State.Totals.Sequence;
