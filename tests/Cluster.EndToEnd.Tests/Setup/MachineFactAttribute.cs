@@ -2,8 +2,9 @@ using Libp2p.Tests.Networks;
 
 namespace Cluster.EndToEnd.Tests.Setup;
 
-/// <summary>A test that needs both Kubo and network namespaces.</summary>
+/// <summary>A test that needs Kubo, network namespaces, and any further programs that it names.</summary>
 internal sealed class MachineFactAttribute : FactAttribute
 {
-    public MachineFactAttribute() => Skip = new NetworkFactAttribute().Skip ?? new KuboFactAttribute().Skip;
+    public MachineFactAttribute(params string[] programs) =>
+        Skip = new NetworkFactAttribute().Skip ?? new KuboFactAttribute().Skip ?? new ProgramFactAttribute(programs).Skip;
 }
