@@ -39,8 +39,7 @@ function Details({ copy }: { copy: PinCopy }) {
   if (copy.error)
     return (
       <>
-        <Cause error={copy.error} cause={copy.errorCause} />{' '}
-        <small>{text.pin.original(describeCopy(copy).status, copy.attempts)}</small>
+        <Cause error={copy.error} cause={copy.errorCause} /> <small>{text.pin.original(describeCopy(copy).status, copy.attempts)}</small>
       </>
     );
   if (copy.state === 'PIN_COPY_STATE_QUEUED') return <small>{text.pin.queued}</small>;

@@ -72,7 +72,7 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
         {
             (entry, var isDirectory, _, _) = await kubo.StatFileAsync(entry, request.Path, cancellationToken);
             if (isDirectory && !request.Tar)
-                throw new RpcException(IsDirectory);
+                throw IsDirectory.ToException(ErrorCause.IsDirectory);
         }
 
         try
@@ -96,7 +96,7 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
             }
             catch (KuboResponseException error) when (ToStatus(error.Cause, path) is { } status)
             {
-                throw new RpcException(status);
+                throw status.ToException(GrpcErrors.GetCause(error));
             }
             catch (KuboUnreachableException error)
             {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Contracts;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -34,7 +35,7 @@ internal sealed class FilesHandler(V1.FileService.FileServiceClient connector)
             }
             catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
             {
-                part = new() { Error = new() { Code = (int)error.StatusCode, Message = error.Status.Detail } };
+                part = new() { Error = error.ToItemError() };
             }
 
             yield return part;
