@@ -48,11 +48,11 @@ public static partial class OlderPeerErrors
     // These have their meaning only in the status of a copy.
     private static readonly (string Part, ErrorCause Cause)[] PartsOfStatuses =
     [
+        ("no space left", ErrorCause.DiskFull),
         ("context canceled", ErrorCause.FetchStalled),
         ("no decoder", ErrorCause.UnsupportedFormat),
         ("unrecognized object type", ErrorCause.UnsupportedFormat),
         ("could not choose a decoder", ErrorCause.UnsupportedFormat),
-        ("no space left", ErrorCause.DiskFull),
         ("should be pinned but it is not", ErrorCause.CopyLost),
     ];
 

@@ -52,7 +52,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         string? owner = CurrentCaller.Owner;
         // No request of the user would account for such blocks.
         if (owner is not null && (parameters.Shard || parameters.NoPin))
-            throw new RpcException(new Status(StatusCode.PermissionDenied, $"{Denials.Forbidden}the role pin cannot add in shards or without a pin"));
+            throw new Status(StatusCode.PermissionDenied, $"{Denials.Forbidden}the role pin cannot add in shards or without a pin").ToException(ErrorCause.Forbidden);
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
         var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;

@@ -81,7 +81,7 @@ public static class ShardLists
     public static async Task<IReadOnlyList<Cid>> GetStoredCidsAsync(
         this IClusterDagReader dags, PinStore state, Cid cid, CancellationToken cancellationToken)
     {
-        var pin = state.Find(cid) ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+        var pin = state.Find(cid) ?? throw ClusterException.NotPinned();
         return pin.Type == PinType.Meta ? await dags.ReadShardsAsync(state, pin.Reference, cancellationToken) : [cid];
     }
 }

@@ -79,7 +79,7 @@ public sealed class CensusApiService(
             return new() { Pin = ShardedCopies.Count(root, stored, counts) };
         return counts is [var count]
             ? new() { Pin = count }
-            : throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+            : throw ClusterException.NotPinned();
 
         ValueTask<bool> AddAsync(PinCensus pin)
         {

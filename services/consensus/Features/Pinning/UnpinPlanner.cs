@@ -16,7 +16,7 @@ public sealed class UnpinPlanner(PinStore state, ShardPlanner shards, PinPlanner
         pins.ThrowIfFollower();
         if (logger.IsEnabled(LogLevel.Information))
             ClusterLog.Unpinning(logger, cid);
-        var pin = state.Find(cid) ?? throw new ClusterException(ClusterErrorKind.NotFound, PinValidation.NotInPinset);
+        var pin = state.Find(cid) ?? throw ClusterException.NotPinned();
         switch (pin.Type)
         {
             case PinType.Data:

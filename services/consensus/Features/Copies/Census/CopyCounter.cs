@@ -106,7 +106,7 @@ public sealed class CopyCounter
             IsLegacy = holder.Report.Presence == PeerPresence.Legacy,
             Error = holder.Report.Current?.Error ?? holder.Report.Error,
             LacksSpace = holder.Report.Current is { State: CopyState.Failed } failed
-                && (failed.HasLacksSpace ? failed.LacksSpace : failed.Error.Contains("no space left", StringComparison.Ordinal)),
+                && (failed.HasLacksSpace ? failed.LacksSpace : OlderPeerErrors.RecognizeStatus(failed.Error) == ErrorCause.DiskFull),
             Since = ToTime(holder.Report.Current?.Since),
             Size = holder.Report.Current?.Size ?? 0,
             FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? 0),
