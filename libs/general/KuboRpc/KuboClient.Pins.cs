@@ -26,8 +26,7 @@ public sealed partial class KuboClient
     public async Task<KuboPinStatus> CheckPinAsync(Cid cid, bool direct, CancellationToken cancellationToken = default)
     {
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var answer = await _transport.PostOrDefaultAsync(
-            $"pin/ls?stream=true&arg={cid}&type={(direct ? "direct" : "recursive")}", limit, IsNotPinned);
+        using var answer = await ListPinAsync(cid, direct ? "type=direct" : "type=recursive", limit);
         if (answer is null)
             return KuboPinStatus.Unpinned;
 
@@ -101,8 +100,7 @@ public sealed partial class KuboClient
     private async Task<string?> RequestPinNameAsync(Cid cid, string type, CancellationToken cancellationToken)
     {
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
-        using var answer = await _transport.PostOrDefaultAsync(
-            $"pin/ls?stream=true&arg={cid}&type={type}&names=true", limit, IsNotPinned);
+        using var answer = await ListPinAsync(cid, $"type={type}&names=true", limit);
         if (answer is null)
             return null;
         using var document = await answer.ReadDocumentAsync();
@@ -162,6 +160,11 @@ public sealed partial class KuboClient
         }
         catch (KuboResponseException refusal) when (refusal.Cause is KuboErrorCause.NotPinned or KuboErrorCause.PinnedIndirectly)
         {
+            return false;
+        }
+        catch (KuboResponseException refusal) when (refusal.Cause == KuboErrorCause.Blocked)
+        {
+            await RequireNoBlockedPinAsync(cid, cancellationToken);
             return false;
         }
         finally

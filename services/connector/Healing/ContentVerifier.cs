@@ -22,7 +22,13 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
         long? exportedSize = null;
         var root = await repository.ReadAsync(cid, cancellationToken);
         var damage = BlockDamage.FromBytes(cid, root);
-        if (damage is not null || direct || cid.Codec == Multicodec.Raw)
+        if (root is null && await client.IsBlockedAsync(cid, cancellationToken))
+        {
+            // Kubo does not hand out a block that is on its denylist, which is no damage.
+            exportedSize = await client.TryVerifyBlockedAsync(cid, direct, CountAsync, cancellationToken);
+            damage = exportedSize is null ? damage : null;
+        }
+        else if (damage is not null || direct || cid.Codec == Multicodec.Raw)
         {
             await CountAsync(root?.Length ?? 0);
         }

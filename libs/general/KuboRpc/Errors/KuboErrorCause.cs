@@ -45,6 +45,9 @@ public enum KuboErrorCause
     /// <summary>The data is neither a file nor a directory.</summary>
     NotUnixFs,
 
+    /// <summary>The CID is on Kubo's denylist, which refuses every command that names it.</summary>
+    Blocked,
+
     /// <summary>A verification of the repository has run to its end, and has found corrupt blocks.</summary>
     CorruptBlocksFound,
 }

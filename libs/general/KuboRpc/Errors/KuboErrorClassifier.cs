@@ -13,6 +13,7 @@ public static class KuboErrorClassifier
         (KuboErrorCause.PathNotFound, ["no link named", "key not found", "wrong kind", "invalid segment"]),
         (KuboErrorCause.NameNotFound, ["could not resolve name", "DNSLink lookup"]),
         (KuboErrorCause.InvalidPath, ["protobuf: (PBNode)", "invalid path"]),
+        (KuboErrorCause.Blocked, ["is blocked and cannot be provided"]),
         (KuboErrorCause.IsDirectory, ["this dag node is a directory"]),
         (KuboErrorCause.NotUnixFs, ["not unixfs node", "unknown node type"]),
         (KuboErrorCause.DiskFull, ["no space left on device", "disk quota exceeded", "not enough space", "ENOSPC"]),
