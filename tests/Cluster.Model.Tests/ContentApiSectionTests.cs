@@ -23,13 +23,14 @@ public sealed class ContentApiSectionTests
         const string Peer = "12D3KooWDGjvDS2d4cT2sjfur8Cvsc6xdBVLT8HAwvBH8fZLdjqw";
         var written = Load($$"""
             { "serve": "blocks", "public_url": "HTTPS://Files.Example.net/", "domain": "Example.NET.", "names_secret_file": "names.secret",
-              "peer_gateways": { "{{Peer}}": "http://10.0.0.4:8080" } }
+              "cache_bytes": 5000000000, "peer_gateways": { "{{Peer}}": "http://10.0.0.4:8080" } }
             """).ToJson();
 
         var section = ConfigurationLoader.Load(written, Context).ContentApi;
 
         Assert.Equal((ServedContent.Blocks, "example.net"), (section.GetServe("private"), section.Domain));
         Assert.Equal(("https://files.example.net", "/peer/names.secret"), (section.GetLinkUrl("one"), section.NamesSecretPath));
+        Assert.Equal(5_000_000_000, section.CacheBytes);
         Assert.Equal($"[{Peer}, http://10.0.0.4:8080/]", Assert.Single(section.PeerGateways).ToString());
     }
 
@@ -46,6 +47,7 @@ public sealed class ContentApiSectionTests
     [InlineData("public_url", "\"https://example.net/files\"")]
     [InlineData("domain", "\"example.net:80\"")]
     [InlineData("peer_gateways", "{ \"one\": \"http://10.0.0.4\" }")]
+    [InlineData("cache_bytes", "-1")]
     [InlineData("idle_timeout", "\"-1s\"")]
     public void An_invalid_setting_is_named(string key, string value) =>
         Assert.StartsWith($"content.{key}", Assert.Throws<ConfigurationException>(() => Load($"{{ \"{key}\": {value} }}")).Message);

@@ -43,7 +43,6 @@ internal static class DenyCommands
     {
         var request = new CreateDenialRequest { Cid = GetCid(invocation), Reason = invocation.Text("reason") };
         var response = await context.Client.CallAsync<CreateDenialResponse>(request, cancellationToken);
-        await GatewayCache.WaitForExpiryAsync(context, cancellationToken);
         string[] lines =
         [
             $"Denied {request.Cid}.",
@@ -63,7 +62,6 @@ internal static class DenyCommands
     {
         var request = new DeleteDenialRequest { Cid = GetCid(invocation) };
         var denial = await context.Client.CallAsync<Denial>(request, cancellationToken);
-        await GatewayCache.WaitForExpiryAsync(context, cancellationToken);
         await ApiCommand.PrintAsync(invocation, context, denial, $"Allowed {request.Cid} again.\n");
     }
 

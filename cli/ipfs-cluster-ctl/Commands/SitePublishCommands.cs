@@ -166,8 +166,6 @@ internal static class SitePublishCommands
 
         if (version.State == SiteVersionState.Failed)
             throw new CommandException("publishing", $"version {version.Number} has failed: {version.Reason}", ExitCodes.PeerError);
-        if (version.Served)
-            await GatewayCache.WaitForExpiryAsync(context, cancellationToken);
         var state = version.Served ? "is live"
             : version.State == SiteVersionState.Live ? "has its copies, but a newer one is being served"
             : "is waiting for its copies";

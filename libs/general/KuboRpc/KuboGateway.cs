@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -14,7 +15,9 @@ public static class KuboGateway
 
     private const int MaxHeadBytes = 8 * 1024;
 
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan ControlDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ControlTimeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Opens a connection.</summary>
     /// <exception cref="IOException">The gateway cannot be reached.</exception>
@@ -45,30 +48,81 @@ public static class KuboGateway
     /// <summary>
     /// Returns whether the gateway at the other end serves only the blocks that it has, as with <c>Gateway.NoFetch</c>. Kubo's
     /// configuration shows its file and not the running state, so this requests a block that cannot exist. A gateway that fetches keeps
-    /// searching for it. After a result of true, the connection is ready for the next request.
+    /// searching for it, while it answers other requests. After a result of true, the connection is ready for the next request.
     /// </summary>
-    /// <exception cref="IOException">The connection failed.</exception>
-    public static async Task<bool> IsNoFetchAsync(Stream connection, TimeProvider timeProvider, CancellationToken cancellationToken)
+    /// <param name="connection">The connection to test.</param>
+    /// <param name="connectAsync">Opens a second connection, which tells a gateway that searches from one that has stalled.</param>
+    /// <param name="timeProvider">The clock.</param>
+    /// <param name="cancellationToken">Ends the test.</param>
+    /// <exception cref="IOException">The connection failed, or the gateway is stalled or overloaded.</exception>
+    public static async Task<bool> IsNoFetchAsync(
+        Stream connection,
+        Func<CancellationToken, Task<Stream>> connectAsync,
+        TimeProvider timeProvider,
+        CancellationToken cancellationToken)
     {
         var absent = Cid.CreateV1(Multicodec.Raw, Multihash.Create(MultihashCode.Sha2_256, RandomNumberGenerator.GetBytes(32)));
-        var request = Encoding.ASCII.GetBytes($"HEAD /ipfs/{absent}?format=raw HTTP/1.1\r\nHost: {PathHost}\r\n\r\n");
-        using var timeout = new CancellationTokenSource(ProbeTimeout, timeProvider);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var probe = ReadStatusAsync(connection, absent.ToString(), ended.Token);
+        try
+        {
+            if (!await EndsWithinAsync(ControlDelay))
+            {
+                var control = RequireResponseAsync(connectAsync, timeProvider, ended.Token);
+                if (await Task.WhenAny(probe, control) == control)
+                    await control;
+                if (!await EndsWithinAsync(ProbeTimeout))
+                    return false;
+            }
+
+            var status = await probe;
+            return status is 429 or 503 ? throw new IOException("the gateway of the IPFS daemon is overloaded") : status == 404;
+        }
+        finally
+        {
+            await ended.CancelAsync();
+        }
+
+        async Task<bool> EndsWithinAsync(TimeSpan limit)
+        {
+            await ((Task)probe).WaitAsync(limit, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            return probe.IsCompleted;
+        }
+    }
+
+    /// <summary>Requests the empty block, for which no gateway has to search.</summary>
+    private static async Task RequireResponseAsync(
+        Func<CancellationToken, Task<Stream>> connectAsync, TimeProvider timeProvider, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(ControlTimeout, timeProvider);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            await connection.WriteAsync(request, ended.Token);
-            var (head, length) = (new byte[MaxHeadBytes], 0);
-            while (length < head.Length && !head.AsSpan(0, length).EndsWith("\r\n\r\n"u8))
-            {
-                var read = await connection.ReadAsync(head.AsMemory(length), ended.Token);
-                length += read > 0 ? read : throw new IOException("the gateway of the IPFS daemon closed the connection");
-            }
-
-            return length < head.Length && head.AsSpan().StartsWith("HTTP/1.1 404"u8);
+            await using var connection = await connectAsync(ended.Token);
+            await ReadStatusAsync(connection, "bafkqaaa", ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException && timeout.IsCancellationRequested)
         {
-            return false;
+            throw new IOException("the gateway of the IPFS daemon does not respond", error);
         }
+    }
+
+    /// <summary>Returns the status of a HEAD for a block; 0 if the response is no HTTP/1.1.</summary>
+    private static async Task<int> ReadStatusAsync(Stream connection, string cid, CancellationToken cancellationToken)
+    {
+        var request = Encoding.ASCII.GetBytes($"HEAD /ipfs/{cid}?format=raw HTTP/1.1\r\nHost: {PathHost}\r\n\r\n");
+        await connection.WriteAsync(request, cancellationToken);
+        var (head, length) = (new byte[MaxHeadBytes], 0);
+        while (length < head.Length && !head.AsSpan(0, length).EndsWith("\r\n\r\n"u8))
+        {
+            var read = await connection.ReadAsync(head.AsMemory(length), cancellationToken);
+            length += read > 0 ? read : throw new IOException("the gateway of the IPFS daemon closed the connection");
+        }
+
+        return length < head.Length && head.AsSpan().StartsWith("HTTP/1.1 "u8)
+            && int.TryParse(head.AsSpan("HTTP/1.1 ".Length, 3), CultureInfo.InvariantCulture, out var status)
+                ? status
+                : 0;
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Cluster.Gateway.Http;
 using Grpc.Core;
+using Ipld;
 
 namespace Cluster.Gateway.Content;
 
@@ -12,6 +13,7 @@ internal sealed class ContentErrors : ApiErrors
     {
         ContentException error => (error.Status, error.Message),
         LimitException error => (error.Status, error.Message),
+        InvalidDataException or IpldDecodeException => (500, $"the content is malformed: {exception.Message}"),
 
         // The text of a failed connection names paths of this machine.
         RpcException { Status: { DebugException: null, Detail: { Length: > 0 } detail } } => (503, $"{detail}: try again later"),

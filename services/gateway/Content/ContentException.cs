@@ -1,3 +1,5 @@
+using Cluster.Web.Routing;
+
 namespace Cluster.Gateway.Content;
 
 /// <summary>An error of the content gateway itself, with the status and the text that the reader gets.</summary>
@@ -5,5 +7,5 @@ internal sealed class ContentException(int status, string message) : Exception(m
 {
     public int Status => status;
 
-    public static ContentException CreateDenied() => new(410, "the operator of this gateway has taken this content down");
+    public static ContentException CreateDenied() => new(410, ErrorRoute.DeniedMessage);
 }

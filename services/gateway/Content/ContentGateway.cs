@@ -1,39 +1,31 @@
-using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Content.Caching;
 using Cluster.Gateway.Content.Holders;
+using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
 using Cluster.Model.Configuration;
+using Cluster.Web;
+using Cluster.Web.Routing;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Content;
 
-/// <summary>The requests of the content gateway: it names the root of each, admits it, and has a holder answer. Thread-safe.</summary>
+/// <summary>The requests of the content gateway: it names the root of each, admits it, and has it answered. Thread-safe.</summary>
 internal sealed class ContentGateway : IDisposable
 {
-    /// <summary>The time for which a reader waits for the first whole copy of a new pin.</summary>
-    public static readonly TimeSpan FirstCopyTimeout = TimeSpan.FromSeconds(2);
-
-    /// <summary>The time within which a holder must send its headers, so that the reader has an answer within ten seconds.</summary>
-    public static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(9);
-
-    private static readonly TimeSpan FirstCopyInterval = TimeSpan.FromMilliseconds(100);
-
     private readonly ContentApiSection _section;
     private readonly ServedContent _serve;
     private readonly HolderFinder _holders;
     private readonly HolderConnections _connections;
-    private readonly HolderClient _client;
-    private readonly ContentRelay _relay;
-    private readonly BlockResponder _blocks;
-    private readonly TimeProvider _timeProvider;
+    private readonly ContentCache _cache;
+    private readonly ContentResponder _responder;
 
     public ContentGateway(ContentApiSection section, ServedContent serve, HolderFinder holders, TimeProvider timeProvider, ILogger logger)
     {
-        (_section, _serve, _holders, _timeProvider) = (section, serve, holders, timeProvider);
+        (_section, _serve, _holders) = (section, serve, holders);
         _connections = new(holders.Tunnels, section.PeerGateways, timeProvider, logger);
-        _client = new(holders, _connections);
-        _relay = new(holders, _client, section.Domain, timeProvider, logger);
-        _blocks = new(holders, timeProvider);
+        _cache = new(section.CacheBytes, timeProvider);
+        _responder = new(holders, new(holders, _connections, timeProvider), _cache, timeProvider, logger);
     }
 
     /// <summary>Handles <c>/routing/v1/</c> and requests for the IPNS record of a name, if blocks are served.</summary>
@@ -41,68 +33,80 @@ internal sealed class ContentGateway : IDisposable
 
     public async ValueTask HandleAsync(RequestContext context)
     {
-        ResponseRules.AllowAllOrigins(context.ResponseHeaders);
+        ResponseHead.AllowAllOrigins(context.ResponseHeaders);
+        Download? download = null;
         try
         {
-            await RouteAsync(context);
+            if (await FindRequestAsync(context) is { } request)
+            {
+                download = new(context, request, await LocateAsync(context, request));
+                await ServeAsync(download);
+            }
         }
-        catch (Exception error)
-            when (!context.HasStarted && !context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } known)
+        catch (Exception error) when (!context.Aborted.IsCancellationRequested && context.Errors.Map(error) is { } known)
         {
-            // A client that sends this header probes for content, and takes only this status for "not here".
-            var isProbe = known.Status == 404 && context.RequestHeaders.CacheControl == "only-if-cached";
-            await context.Errors.SendAsync(context, isProbe ? 412 : known.Status, known.Message);
+            await FailAsync(context, download, known.Status, known.Message);
         }
         finally
         {
-            ContentMetrics.Record(context.Status, context.BytesWritten);
+            ContentMetrics.Record(context.Status, context.BytesWritten, download);
         }
     }
 
-    public void Dispose() => _connections.Dispose();
-
-    /// <summary>Returns the requested format if it is "raw", "car" or "ipns-record", which no browser renders; otherwise null.</summary>
-    private static string? GetTrustlessFormat(RequestContext context)
+    public void Dispose()
     {
-        if (context.Query.Get("format") is { Length: > 0 } format)
-            return format is "raw" or "car" or "ipns-record" ? format : null;
-        return context.RequestHeaders.Accept.ToString().Split(',')
-            .Select(static type => type.Split(';')[0].Trim() switch
-            {
-                BlockResponder.RawType => "raw",
-                BlockResponder.CarType => "car",
-                "application/vnd.ipfs.ipns-record" => "ipns-record",
-                _ => null,
-            })
-            .FirstOrDefault(static found => found is not null);
+        _connections.Dispose();
+        _cache.Dispose();
     }
 
-    private static void Redirect(RequestContext context, string location)
+    private static async ValueTask FailAsync(RequestContext context, Download? download, int status, string message)
     {
-        context.SendEmpty(301, json: false);
+        // Only a reset tells a reader that a body which has begun is incomplete.
+        if (context.HasStarted || context.BytesWritten > 0)
+        {
+            context.Abort();
+            return;
+        }
+
+        if (download is not null)
+        {
+            // The headers may describe the content that could not be sent.
+            context.ResponseHeaders.Clear();
+            ResponseHead.AllowAllOrigins(context.ResponseHeaders);
+            ResponseHead.HideVersion(download);
+        }
+
+        // A client that sends this header probes for content, and takes only this status for "not here".
+        var isProbe = status == 404 && context.RequestHeaders.CacheControl == "only-if-cached";
+        await context.Errors.SendAsync(context, isProbe ? 412 : status, message);
+    }
+
+    private static void Redirect(RequestContext context, int status, string location)
+    {
+        context.SendEmpty(status, json: false);
         context.ResponseHeaders.Location = location;
 
         // The location depends on headers that a shared cache does not tell apart.
         context.ResponseHeaders.CacheControl = "private";
+        context.ResponseHeaders.Vary = "Accept";
     }
 
     private static ContentException CreateRefusal(ContentRequest request, ServingVerdict verdict) => verdict switch
     {
         ServingVerdict.Denied => ContentException.CreateDenied(),
         ServingVerdict.Unpublished => new(503, "this site has no live version yet"),
-        ServingVerdict.Sharded => new(
-            501, $"{request.Name} is stored in shards on several peers. Read it with \"ipfs-cluster-ctl get\" or /api/v1/content."),
         ServingVerdict.Direct => new(501, $"only the root block of {request.Name} is pinned. Request it with ?format=raw."),
         _ when request.IsSite => new(404, $"no site of this cluster has the name {request.Name}"),
         _ => new(404, $"{request.Name} is not pinned in this cluster. For a file in a pinned directory, use /ipfs/DIRECTORY/path."),
     };
 
-    private async ValueTask RouteAsync(RequestContext context)
+    /// <summary>Returns the request for content; null if it has been answered, because it is for something else or is redirected.</summary>
+    private async ValueTask<ContentRequest?> FindRequestAsync(RequestContext context)
     {
         if (context.Method == "OPTIONS")
         {
             context.SendEmpty(200, json: false);
-            return;
+            return null;
         }
 
         if (context.Method is not ("GET" or "HEAD"))
@@ -111,16 +115,39 @@ internal sealed class ContentGateway : IDisposable
             throw new ContentException(405, "this gateway is read-only: use GET or HEAD");
         }
 
-        var path = UpstreamTarget.NormalizePath(context.Target.RawPath);
+        var (path, query) = (ContentRequest.NormalizePath(context.Target.RawPath), context.Target.Query);
         var host = ContentHost.Parse(context.RequestHeaders.Host.ToString(), _section.Domain);
-        if (host.Kind is HostKind.Ipfs or HostKind.Ipns || await IsSiteAsync(host, context.Aborted))
-            await ServeAsync(context, ContentRequest.FromHost(host, path));
-        else if (ContentRequest.FromPath(path) is not { } request)
-            await RouteOwnPathAsync(context, path);
-        else if (GetTrustlessFormat(context) is null && FindDomain(context, host) is { } domain)
-            Redirect(context, ContentRedirects.ToSubdomain(request, GetScheme(context), domain, context.Query));
+        if (host.Kind == HostKind.Ipns && DnsLabels.FindCanonicalKey(host.Label) is { } key)
+            Redirect(context, 301, $"{GetScheme(context)}://{key}.ipns.{_section.Domain}{host.Port}{path}{UrlPath.FormatQuery(query)}");
+        else if (host.Kind is HostKind.Ipfs or HostKind.Ipns || await IsSiteAsync(host, context.Aborted))
+            return ContentRequest.FromHost(host, path);
+        else if (ContentRedirects.RemoveDoubledPrefix(path) is { } single)
+            Redirect(context, 301, single + UrlPath.FormatQuery(query));
+        else if (ContentRequest.FromPath(path) is { } request)
+            return await AdmitLinkAsync(context, host, request) ? request : null;
         else
-            await ServeAsync(context, request);
+            await RouteOwnPathAsync(context, path);
+        return null;
+    }
+
+    /// <summary>Returns whether a link by path is served as content. Otherwise it has been answered.</summary>
+    private async ValueTask<bool> AdmitLinkAsync(RequestContext context, ContentHost host, ContentRequest request)
+    {
+        var (format, query) = (ResponseFormats.Read(context).Format, context.Target.Query);
+
+        // No browser renders these formats, so they need no origin of their own.
+        var isTrustless = format is ResponseFormat.Raw or ResponseFormat.Car or ResponseFormat.IpnsRecord;
+        if (!isTrustless && FindDomain(context, host) is { } domain)
+            Redirect(context, 301, ContentRedirects.ToSubdomain(request, GetScheme(context), domain, query));
+        else if (request.IsSite && format == ResponseFormat.IpnsRecord && _serve >= ServedContent.Blocks && Routing is not null)
+            await Routing(context);
+        else if (request.IsSite && DnsLabels.FindCanonicalKey(request.Name) is { } key)
+            Redirect(context, 302, $"/ipns/{key}{request.Path}{UrlPath.FormatQuery(query)}");
+        else if (request.Path.Length == 0 && context.RequestHeaders["Service-Worker"] == "script")
+            throw new ContentException(400, "a service worker at this path would control all other links: give it a path below the root");
+        else
+            return true;
+        return false;
     }
 
     private async ValueTask RouteOwnPathAsync(RequestContext context, string path)
@@ -139,10 +166,10 @@ internal sealed class ContentGateway : IDisposable
                 context.ResponseHeaders.CacheControl = "no-store";
                 break;
             case "/ipfs/" or "/ipns/" when context.Query.Has("uri"):
-                Redirect(context, ContentRedirects.FromUri(context.Query.Get("uri")));
+                Redirect(context, 301, ContentRedirects.FromUri(context.Query.Get("uri")));
                 break;
             case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal)
-                && _serve == ServedContent.Blocks && Routing is not null:
+                && _serve >= ServedContent.Blocks && Routing is not null:
                 await Routing(context);
                 break;
             case var _ when path.StartsWith("/routing/v1/", StringComparison.Ordinal):
@@ -170,75 +197,42 @@ internal sealed class ContentGateway : IDisposable
         _ => _section.Tls is not null || _section.PublicUrl == "https://" + _section.Domain ? "https" : "http",
     };
 
-    private async ValueTask ServeAsync(RequestContext context, ContentRequest request)
+    private ValueTask<ContentLocation> LocateAsync(RequestContext context, ContentRequest request)
     {
-        var format = GetTrustlessFormat(context);
-        var isRoot = request.Path is "" or "/";
-        var isBlock = isRoot && format == "raw";
-        var servesBlocks = _serve == ServedContent.Blocks;
-        if (request is { IsSite: true, Origin: null } && format == "ipns-record" && servesBlocks && Routing is not null)
-        {
-            await Routing(context);
-            return;
-        }
-
-        // Clients probe a gateway with the empty block.
-        if (!request.IsSite && isRoot && BlockResponder.IsInline(request.Cid)
-            && (request.Cid.Multihash.Digest.IsEmpty || (servesBlocks && format is "raw" or "car")))
-        {
-            await BlockResponder.SendInlineAsync(context, request, asCar: format == "car");
-            return;
-        }
-
+        // Clients probe a gateway with the empty block, also one that serves only sites.
+        if (request.IsProbe)
+            return new(new ContentLocation { Verdict = ServingVerdict.Unknown });
         if (!request.IsSite && _serve == ServedContent.Sites)
             throw new ContentException(404, "this gateway serves only sites");
-        var started = _timeProvider.GetTimestamp();
-        var lookup = request.ToLookup(catchUp: !(isBlock && servesBlocks));
-        var location = await _holders.LocateAsync(lookup, context.Aborted);
-        if (isBlock && (location.Verdict is ServingVerdict.Direct or ServingVerdict.Sharded
-            || (location.Verdict == ServingVerdict.Unknown && servesBlocks && !request.IsSite)))
-        {
-            context.BeginDownload();
-            await _blocks.SearchAsync(context, request, request.IsSite ? location.Root.ToCid() : request.Cid);
-            return;
-        }
 
-        if (location.Verdict == ServingVerdict.Pinned)
-            context.BeginDownload();
-        while (!await TryRelayAsync(context, request, location, started))
-        {
-            await Task.Delay(FirstCopyInterval, _timeProvider, context.Aborted);
-            location = await _holders.LocateAsync(lookup, context.Aborted);
-        }
+        // A search finds the blocks of a new pin also before this peer knows of the pin.
+        var isSearched = _serve >= ServedContent.Blocks && request.IsRoot && ResponseFormats.Read(context).Format == ResponseFormat.Raw;
+        return _holders.LocateAsync(request.ToLookup(catchUp: !isSearched), context.Aborted);
     }
 
-    /// <summary>Sends the response of a holder. Returns false if the reader should wait for a copy that is still being made.</summary>
-    private async Task<bool> TryRelayAsync(RequestContext context, ContentRequest request, ContentLocation location, long started)
+    private async ValueTask ServeAsync(Download download)
     {
-        if (location.Verdict != ServingVerdict.Pinned)
-            throw CreateRefusal(request, location.Verdict);
-        var download = new Download(context, request, location);
-        var (holder, response, failures) = await _client.OpenAsync(download, HeadersTimeout - _timeProvider.GetElapsedTime(started));
-
-        // It is only to be expected that a peer without an allocation has no copy.
-        var relevant = failures.Where(static failure => failure.Holder.Allocated || failure.Response is not null).ToList();
-        if (holder is not null && relevant.Exists(static failure => failure.Fault != HolderFault.Incomplete && !failure.Holder.Offline))
-            ContentMetrics.Failovers.Add(1);
-
-        // If every holder fails alike, the content itself is the cause, and Kubo's text says how.
-        if (holder is null && relevant.Count > 0 && relevant.TrueForAll(static failure => failure.Response is not null))
-            (holder, response) = (relevant[0].Holder, relevant[0].Response);
-        if (holder is not null && response is not null)
+        var (context, request, verdict) = (download.Context, download.Request, download.Location.Verdict);
+        var (format, acceptedName) = download.Style == SiteStyle.Web ? (ResponseFormat.Page, null) : ResponseFormats.Read(context);
+        var isUnpinned = verdict == ServingVerdict.Unknown && !request.IsSite;
+        var servesBlock = request.IsRoot && (request.IsProbe || (isUnpinned && _serve >= ServedContent.Blocks));
+        var isAdmitted = verdict is ServingVerdict.Pinned or ServingVerdict.Sharded
+            || (_serve == ServedContent.Stored && (isUnpinned || verdict == ServingVerdict.Direct))
+            || (format == ResponseFormat.Raw && (servesBlock || (request.IsRoot && verdict == ServingVerdict.Direct)));
+        ResponseHead.HideVersion(download);
+        if (acceptedName is not null && format != ResponseFormat.Page && !context.Query.Has("format"))
         {
-            using (response)
-                await _relay.SendAsync(download, holder, response);
-            return true;
+            var query = context.Target.Query + (context.Target.Query.Length > 0 ? "&format=" : "format=") + acceptedName;
+            context.ResponseHeaders.ContentLocation = request.LinkPrefix + request.Path + UrlPath.FormatQuery(query);
         }
 
-        var isBeingCopied = relevant.Exists(static failure => failure.Fault == HolderFault.Incomplete);
-        if (isBeingCopied && _timeProvider.GetElapsedTime(started) < FirstCopyTimeout)
-            return false;
-        var reasons = string.Concat(relevant.Select(static failure => "\n  " + failure.Describe()));
-        throw new ContentException(503, $"no peer can deliver a whole copy of {download.Root} at the moment: try again later{reasons}");
+        if (servesBlock && format == ResponseFormat.Car && BlockResponder.IsInline(download.Root))
+            await BlockResponder.SendInlineCarAsync(download);
+        else if (!isAdmitted && !request.IsProbe)
+            throw CreateRefusal(request, verdict);
+        else if (format == ResponseFormat.IpnsRecord)
+            throw new ContentException(400, "a record is served only for /ipns/NAME, and only with api.content.serve set to blocks");
+        else
+            await _responder.SendAsync(download, format);
     }
 }

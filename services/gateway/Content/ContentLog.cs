@@ -19,4 +19,7 @@ internal static partial class ContentLog
 
     [LoggerMessage(5503, LogLevel.Warning, "a download of {Cid} from {Peer} broke off after {Bytes} bytes: {Reason}")]
     public static partial void BrokeOff(ILogger logger, Cid cid, PeerId peer, long bytes, string reason);
+
+    [LoggerMessage(5504, LogLevel.Debug, "a CAR lacks the block {Cid}, so the rest is read block by block: {Reason}")]
+    public static partial void CarHasGap(ILogger logger, Cid cid, string reason);
 }

@@ -1,7 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Web.Routing;
 using Ipld;
-using KuboRpc;
 
 namespace Cluster.Gateway.Content;
 
@@ -12,13 +12,23 @@ namespace Cluster.Gateway.Content;
 /// <param name="Origin">The host if the root has it for itself; null for a link by path, which shares its origin with all others.</param>
 internal sealed record ContentRequest(Cid Cid, string Name, string Path, ContentHost? Origin)
 {
-    /// <summary>The authority that makes Kubo act as a subdomain gateway without any configuration. It needs some port.</summary>
-    public const string UpstreamDomain = "localhost:8080";
-
     public bool IsSite => !Cid.IsDefined;
 
     /// <summary>The content path of the root as the reader knows it.</summary>
     public string Prefix => (IsSite ? "/ipns/" : "/ipfs/") + Name;
+
+    /// <summary>The part of the reader's URL that stands before the path below the root.</summary>
+    public string LinkPrefix => Origin is null ? Prefix : "";
+
+    public bool IsRoot => Path is "" or "/";
+
+    /// <summary>Whether it asks for the empty block, with which clients probe a gateway.</summary>
+    public bool IsProbe => IsRoot && Cid.Bytes is [1, (byte)Multicodec.Raw, 0, 0];
+
+    /// <summary>Returns the one spelling of a path.</summary>
+    /// <exception cref="ContentException">The path has a dot segment, a NUL or a bad escape.</exception>
+    public static string NormalizePath(string rawPath) => UrlPath.Normalize(rawPath) ?? throw new ContentException(
+        400, "the path must contain no NUL, no segment that is \".\" or \"..\", and no percent sign without two hexadecimal digits");
 
     /// <summary>Parses a normalized path that begins with <c>/ipfs/ROOT</c> or <c>/ipns/NAME</c>. Returns null for other paths.</summary>
     /// <exception cref="ContentException">The root is malformed.</exception>
@@ -61,17 +71,4 @@ internal sealed record ContentRequest(Cid Cid, string Name, string Path, Content
         { Origin: { Kind: not HostKind.Ipns } host } => ToLookup(host),
         _ => new() { IpnsName = Name, Host = Name.ToLowerInvariant() },
     };
-
-    /// <summary>
-    /// Returns how the IPFS daemon is asked for the admitted root. A root with an origin of its own is asked for as a subdomain, because
-    /// only then does Kubo apply <c>_redirects</c>.
-    /// </summary>
-    /// <returns>The host, the path, and the content path of the root as Kubo will print it.</returns>
-    public (string Host, string Path, string Prefix) ToUpstream(Cid root)
-    {
-        if (Origin is not null && DnsLabels.FromCid(root) is { } label)
-            return ($"{label}.ipfs.{UpstreamDomain}", Path, "/ipfs/" + label);
-        var prefix = IsSite ? $"/ipfs/{root}" : Prefix;
-        return (KuboGateway.PathHost, prefix + Path, prefix);
-    }
 }

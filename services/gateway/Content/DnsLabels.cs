@@ -17,6 +17,15 @@ internal static class DnsLabels
         ? key.ToCidBase36()
         : name.ToLowerInvariant().Replace("-", "--", StringComparison.Ordinal).Replace('.', '-'));
 
+    /// <summary>Returns an IPNS key in base 36 if it was written in another way; null if it was not, or if the name is no key.</summary>
+    public static string? FindCanonicalKey(string name)
+    {
+        var key = PeerId.TryParse(name, out var peer, out _) ? peer.ToCidBase36()
+            : Cid.TryParse(name, out var cid, out _) ? Cid.CreateV1(Multicodec.Libp2pKey, cid.Multihash).ToString(MultibaseEncoding.Base36)
+            : null;
+        return key is null || key.Equals(name, StringComparison.OrdinalIgnoreCase) ? null : key;
+    }
+
     /// <summary>Reverses <see cref="FromIpnsName"/>. A name that still has its dots stays as it is.</summary>
     public static string ToIpnsName(string label) => label.Contains('.', StringComparison.Ordinal)
         ? label

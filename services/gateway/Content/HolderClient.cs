@@ -1,79 +1,130 @@
-using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Gateway.Http;
+using Cluster.Model;
 using Ipld;
+using KuboRpc;
 
 namespace Cluster.Gateway.Content;
 
-/// <summary>An admitted request, with what is needed to send it to any holder.</summary>
-internal sealed record Download(RequestContext Context, ContentRequest Request, ContentLocation Location)
+/// <summary>Sends requests to the gateways of the IPFS daemons that hold a root, in turn until one delivers. Thread-safe.</summary>
+internal sealed class HolderClient(HolderFinder holders, HolderConnections connections, TimeProvider timeProvider)
 {
-    public Cid Root { get; } = Location.Root.ToCid();
-}
+    /// <summary>The time for which a reader waits for the first whole copy of a new pin.</summary>
+    public static readonly TimeSpan FirstCopyTimeout = TimeSpan.FromSeconds(2);
 
-/// <summary>Sends a reader's request to the IPFS daemon of the first holder that has a whole copy. Thread-safe.</summary>
-internal sealed class HolderClient(HolderFinder holders, HolderConnections connections)
-{
-    private const int MaxErrorBytes = 256 * 1024;
+    /// <summary>The time within which a holder must respond, so that the reader has an answer within ten seconds.</summary>
+    public static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(9);
 
-    private static readonly string[] ForwardedHeaders = ["Accept", "Range", "If-Range", "If-None-Match", "Cache-Control", "Service-Worker"];
+    private static readonly TimeSpan FirstCopyInterval = TimeSpan.FromMilliseconds(100);
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    /// <summary>Asks for the response to the reader's request.</summary>
-    public Task<RaceResult<HttpResponseMessage>> OpenAsync(Download download, TimeSpan timeout) => holders.Race.RunAsync(
-        download.Location.Holders,
-        timeout,
-        (holder, cancellationToken) => SendAsync(holder, download, CreateRequest(download, ForwardedHeaders), cancellationToken),
-        download.Context.Aborted);
+    // Kubo redirects for other parameters and headers, so only these are passed on.
+    private static readonly string[] ForwardedHeaders = ["Accept", "Range", "If-Range", "If-None-Match"];
 
-    /// <summary>Asks for the rest of a file, which must still have the same ETag.</summary>
-    public Task<RaceResult<HttpResponseMessage>> ResumeAsync(Download download, string etag, (long First, long Last) rest, TimeSpan timeout)
+    private static readonly string[] ForwardedParameters =
+        ["format", "filename", "download", "dag-scope", "entity-bytes", "car-version", "car-order", "car-dups"];
+
+    /// <summary>Returns a request for a CID.</summary>
+    /// <param name="method">GET or HEAD.</param>
+    /// <param name="cid">The CID.</param>
+    /// <param name="rest">A normalized path, a query, or both.</param>
+    public static HttpRequestMessage CreateRequest(HttpMethod method, Cid cid, string rest) =>
+        new(method, new Uri($"http://holder/ipfs/{cid}{rest}", AsWritten)) { Headers = { Host = KuboGateway.PathHost } };
+
+    /// <summary>Returns a source of requests with the reader's choice of format. It does not use the context again.</summary>
+    public static Func<HttpRequestMessage> Forward(RequestContext context, Cid cid, string path)
     {
-        return holders.Race.RunAsync(download.Location.Holders, timeout, ResumeAtAsync, download.Context.Aborted);
-
-        async Task<HttpResponseMessage> ResumeAtAsync(ContentHolder holder, CancellationToken cancellationToken)
+        var method = context.Method == "HEAD" ? HttpMethod.Head : HttpMethod.Get;
+        var rest = path + FilterQuery(context.Query);
+        var headers = ForwardedHeaders.Select(name => (Name: name, Value: context.RequestHeaders[name].ToString())).ToList();
+        return () =>
         {
-            var request = CreateRequest(download, ["Accept"]);
-            request.Headers.Range = new(rest.First, rest.Last);
-            request.Headers.TryAddWithoutValidation("If-Range", etag);
-            var response = await SendAsync(holder, download, request, cancellationToken);
-            if (response.GetHeader("ETag") == etag && ResponseRules.GetResumableRange(response) == rest)
-                return response;
-            response.Dispose();
-            throw new HolderException(holder, HolderFault.Damaged, "did not send the rest of the file");
+            var request = CreateRequest(method, cid, rest);
+            foreach (var (name, value) in headers.Where(static header => header.Value.Length > 0))
+                request.Headers.TryAddWithoutValidation(name, value);
+            return request;
+        };
+    }
+
+    /// <summary>Returns the parameters of the gateway specifications with a question mark before them, or nothing.</summary>
+    public static string FilterQuery(GoQuery query) => string.Concat(query.Pairs
+        .Where(static pair => ForwardedParameters.Contains(pair.Key)).DistinctBy(static pair => pair.Key)
+        .Select(static (pair, index) => $"{(index == 0 ? '?' : '&')}{pair.Key}={GoQuery.Escape(pair.Value)}"));
+
+    /// <summary>Returns what the first holder delivers. If a copy is still being made, it waits a little for that.</summary>
+    /// <exception cref="ContentException">No holder delivers, or Kubo's denylist has the content.</exception>
+    public async Task<(ContentHolder Holder, T Value)> AskAsync<T>(
+        Download download, Func<ContentHolder, CancellationToken, Task<T>> attemptAsync, CancellationToken cancellationToken)
+        where T : class, IDisposable
+    {
+        for (var started = timeProvider.GetTimestamp(); ; await Task.Delay(FirstCopyInterval, timeProvider, cancellationToken))
+        {
+            var left = HeadersTimeout - timeProvider.GetElapsedTime(started);
+            var (holder, value, failures) = await holders.Race.RunAsync(download.Location.Holders, left, attemptAsync, cancellationToken);
+
+            // It is only to be expected that a peer without an allocation has no copy.
+            var relevant = failures.Where(static failure => failure.Holder.Allocated || failure.Status != 0).ToList();
+            if (holder is not null && value is not null)
+            {
+                if (relevant.Exists(static failure => failure.Fault != HolderFault.Incomplete && !failure.Holder.Offline))
+                    ContentMetrics.Failovers.Add(1);
+                download.WasRelayed |= !holder.Local;
+                return (holder, value);
+            }
+
+            if (!relevant.Exists(static failure => failure.Fault == HolderFault.Incomplete)
+                || timeProvider.GetElapsedTime(started) >= FirstCopyTimeout)
+            {
+                throw CreateError(download, relevant);
+            }
         }
     }
 
-    /// <summary>Builds the request before the first await of an attempt, which may outlive the reader's context.</summary>
-    private static HttpRequestMessage CreateRequest(Download download, string[] headers)
-    {
-        var context = download.Context;
-        var (host, path, _) = download.Request.ToUpstream(download.Root);
-        var url = new Uri($"http://holder{path}{UpstreamTarget.FilterQuery(context.Query)}", AsWritten);
-        var request = new HttpRequestMessage(context.Method == "HEAD" ? HttpMethod.Head : HttpMethod.Get, url);
-        request.Headers.TryAddWithoutValidation("Host", host);
-        foreach (var name in headers)
-        {
-            if (context.RequestHeaders[name] is { Count: > 0 } values)
-                request.Headers.TryAddWithoutValidation(name, values.ToString());
-        }
+    /// <summary>Returns the response of a holder with a whole copy, which is needed for whatever this gateway cannot hash.</summary>
+    /// <param name="download">The request.</param>
+    /// <param name="createRequest">Builds the request for each holder.</param>
+    /// <param name="mayBeAbsent">Whether the path may not exist. Otherwise a 404 means that the holder lacks a block.</param>
+    /// <param name="cancellationToken">Cancels the wait for the headers.</param>
+    /// <exception cref="ContentException">No holder delivers, or Kubo's denylist has the content.</exception>
+    public Task<(ContentHolder Holder, HttpResponseMessage Value)> OpenAsync(
+        Download download, Func<HttpRequestMessage> createRequest, bool mayBeAbsent, CancellationToken cancellationToken) =>
+        AskAsync(download, (holder, token) => OpenAtAsync(holder, download, createRequest(), mayBeAbsent, token), cancellationToken);
 
-        return request;
+    /// <summary>Makes one attempt of <see cref="OpenAsync"/>.</summary>
+    /// <exception cref="HolderException">The holder does not deliver.</exception>
+    public async Task<HttpResponseMessage> OpenAtAsync(
+        ContentHolder holder, Download download, HttpRequestMessage request, bool mayBeAbsent, CancellationToken cancellationToken)
+    {
+        await RequireWholeAsync(holder, download, cancellationToken);
+        var response = await SendAsync(holder, request, cancellationToken);
+        var status = (int)response.StatusCode;
+        if (status is not (404 or 410 or 500))
+            return response;
+        response.Dispose();
+        throw status switch
+        {
+            410 => ContentException.CreateDenied(),
+            404 when mayBeAbsent => new HolderException(holder, HolderFault.Damaged, "does not find the path") { Status = status },
+            _ => ReportDamage(holder, download),
+        };
     }
 
-    private async Task<HttpResponseMessage> SendAsync(
-        ContentHolder holder, Download download, HttpRequestMessage request, CancellationToken cancellationToken)
+    /// <exception cref="HolderException">The holder has no whole copy, or cannot tell.</exception>
+    public ValueTask RequireWholeAsync(ContentHolder holder, Download download, CancellationToken cancellationToken) =>
+        holders.CheckAsync(holder, download.Location.Root, connections.HasUrl(holder), cancellationToken);
+
+    /// <summary>Sends a request to one holder, whatever the state of its copy.</summary>
+    /// <exception cref="HolderException">Its IPFS daemon cannot be reached, or is overloaded.</exception>
+    public async Task<HttpResponseMessage> SendAsync(ContentHolder holder, HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        await holders.CheckAsync(holder, download.Location.Root, connections.HasUrl(holder), cancellationToken);
         try
         {
             var response = await connections.SendAsync(holder, request, cancellationToken);
-
-            // An error with an ETag is a page that the site has chosen.
-            if ((int)response.StatusCode is 404 or 429 or (>= 500 and not 501) && response.GetHeader("ETag").Length == 0)
-                await CheckErrorAsync(holder, download, response, cancellationToken);
-            return response;
+            if ((int)response.StatusCode is not (429 or >= 502))
+                return response;
+            response.Dispose();
+            throw HolderException.CreateUnavailable(holder, $"its IPFS daemon answered {(int)response.StatusCode}");
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
@@ -81,20 +132,19 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         }
     }
 
-    /// <summary>Reads an error into memory, and throws unless every other holder would give the same one.</summary>
-    private async Task CheckErrorAsync(
-        ContentHolder holder, Download download, HttpResponseMessage response, CancellationToken cancellationToken)
+    /// <summary>Has a holder scrub a copy that it calls whole but cannot read, and returns its failure.</summary>
+    public HolderException ReportDamage(ContentHolder holder, Download download)
     {
-        var status = (int)response.StatusCode;
-        await response.Content.LoadIntoBufferAsync(MaxErrorBytes, cancellationToken);
-        var text = await response.Content.ReadAsStringAsync(cancellationToken);
-        if (status is not (404 or 500))
-            throw HolderException.CreateUnavailable(holder, $"its IPFS daemon answered {status}");
-        if (status == 404 ? !ResponseRules.ReportsMissingBlock(text) : ResponseRules.ReportsBadRedirects(text))
-            return;
         holders.RequestScrub(holder, download.Location.Root);
-        throw status == 404
-            ? new HolderException(holder, HolderFault.Damaged, "lacks a block of its copy")
-            : new HolderException(holder, HolderFault.ServerError, "failed to read its copy") { Response = response };
+        return new(holder, HolderFault.Damaged, "cannot read a block of its copy");
+    }
+
+    private static ContentException CreateError(Download download, List<HolderException> failures)
+    {
+        // A holder that lacks a block also answers 404, so the path counts as absent only if all of them agree.
+        if (failures.Count > 0 && failures.TrueForAll(static failure => failure.Status == 404))
+            return new(404, $"{download.Request.Prefix}{download.Request.Path} does not exist");
+        var reasons = string.Concat(failures.Select(static failure => "\n  " + failure.Describe()));
+        return new(503, $"no peer can deliver a whole copy of {download.Root} at the moment: try again later{reasons}");
     }
 }

@@ -32,6 +32,7 @@ internal static class PublicApiRegistration
         var pinningService = provider.GetServices<IHostedService>().OfType<HostedServices.PinningServiceHostedService>().FirstOrDefault();
         var relay = new MethodRelay(
             peer,
+            new ContentRefreshHook(peer),
             new SiteUrlHook(configuration.RunsContentApi ? configuration.ContentApi : null),
             new KeyRefreshHook(peer, provider.GetRequiredService<KeyRing>()));
         ApiService[] withHandlers =

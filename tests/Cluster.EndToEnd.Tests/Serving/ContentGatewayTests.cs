@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -46,7 +47,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         await Eventually.HoldsAsync(Timeout, async () =>
         {
             long[] growth = [.. (await ReadMetricsAsync(serving.Relay, names)).Zip(before, static (now, then) => now - then)];
-            return growth is [1, 1, 2, >= 60_000 and < 61_000] ? null : string.Join(' ', growth);
+            return growth is [1, 1, 1, >= 60_000 and < 61_000] ? null : string.Join(' ', growth);
         });
         Assert.Equal(relaysOfHolder, await ReadMetricsAsync(serving.Holders[0], "relays_total"));
     }
@@ -99,7 +100,8 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
     [KuboFact]
     public async Task A_damaged_block_is_never_sent_and_gets_healed()
     {
-        var file = IpfsContent.CreateFile();
+        // A file of this size is streamed, and not hashed by the gateway.
+        var file = IpfsContent.CreateFile(2_000_000);
         var cid = await serving.AddAsync(("file", file));
         var holder = serving.Holders[0];
         await Eventually.HoldsAsync(async () => (await holder.Peer.StatusAsync(cid)).Values.Count(status => status == "pinned") == 2);
@@ -150,14 +152,34 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
     }
 
     [KuboFact]
-    public async Task The_links_of_a_listing_lead_to_this_gateway()
+    public async Task A_directory_of_several_blocks_is_listed_archived_and_searched_by_name()
     {
-        var cid = Cid.Parse(await AddTextsAsync(("a.txt", "a"), ("b.txt", "b"))).ToV1();
+        string[] names = [.. Enumerable.Range(0, 1100).Select(number => $"{new string('n', 220)}{number}.txt")];
+        var cid = await AddTextsAsync([.. names.Select(name => (name, "text"))]);
+        Assert.Equal(UnixFsType.HamtShard, FileNode.Parse(Cid.Parse(cid), await ReadBlockAsync(cid))!.Fields.Type);
 
-        var listing = await serving.ReadAsync("/", $"Host: {cid}.ipfs.example.net:81");
+        var listing = await serving.ReadAsync($"/ipfs/{cid}/");
+        using var archive = new TarReader(new MemoryStream(await serving.DownloadAsync(serving.Relay, $"/ipfs/{cid}?format=tar")));
 
-        Assert.Contains($"href=\"//example.net:81/ipfs/{cid}\"", listing);
-        Assert.DoesNotContain("localhost", listing);
+        Assert.All(names, name => Assert.Contains($"href=\"./{name}\"", listing));
+        var entries = new List<string>();
+        while (await archive.GetNextEntryAsync() is { } entry)
+            entries.Add(entry.Name);
+        Assert.Equal(names.Select(name => $"{cid}/{name}").Append(cid).Order(), entries.Order());
+        Assert.Equal("200 text", await serving.ReadAsync($"/ipfs/{cid}/{names[777]}"));
+        Assert.StartsWith("404 ", await serving.ReadAsync($"/ipfs/{cid}/absent"));
+    }
+
+    [KuboFact]
+    public async Task A_sharded_file_is_served_and_the_peer_without_a_copy_stores_none_of_it()
+    {
+        var file = IpfsContent.CreateFile(3_000_000);
+        var cid = await serving.AddAsync("&shard=true&shard-size=1000000", ("file", file));
+
+        Assert.Equal(file, await serving.DownloadAsync(serving.Relay, $"/ipfs/{cid}"));
+        using var part = await serving.GetAsync(serving.Relay, $"/ipfs/{cid}", "Range: bytes=1500000-1500009");
+        Assert.Equal(file[1_500_000..1_500_010], await part.Content.ReadAsByteArrayAsync());
+        Assert.False(File.Exists(serving.Relay.Ipfs.GetBlockFile(cid)));
     }
 
     [KuboFact]

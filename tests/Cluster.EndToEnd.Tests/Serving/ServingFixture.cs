@@ -52,12 +52,15 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Adds files, in one directory if there are several, through the first peer. Returns the root.</summary>
-    public async Task<string> AddAsync(params (string Name, byte[] Data)[] files)
+    public Task<string> AddAsync(params (string Name, byte[] Data)[] files) => AddAsync("", files);
+
+    /// <summary>Does the same with further parameters, each with an ampersand before it.</summary>
+    public async Task<string> AddAsync(string options, params (string Name, byte[] Data)[] files)
     {
         using var body = new MultipartFormDataContent();
         foreach (var (name, data) in files)
             body.Add(new ByteArrayContent(data), "file", name);
-        var query = $"replication=2&user-allocations={Holders[0].Id},{Holders[1].Id}"
+        var query = $"replication=2&user-allocations={Holders[0].Id},{Holders[1].Id}{options}"
             + (files.Length > 1 ? "&wrap-with-directory=true" : "");
         using var response = await Holders[0].Peer.Http.PostAsync(new Uri($"add?{query}", UriKind.Relative), body);
         var lines = (await response.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content;
+using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.PublicApi.Content;
 
 namespace Cluster.Gateway.Tests.Serving;
@@ -8,20 +9,20 @@ namespace Cluster.Gateway.Tests.Serving;
 /// <summary>Tests of holders that cannot deliver.</summary>
 public sealed class ContentFailureTests
 {
-    private const string Link = "/ipfs/" + FakeHolder.Root;
+    private const string Link = "/ipfs/ROOT";
 
     [Theory]
     [InlineData(HolderState.Incomplete)]
     [InlineData(HolderState.Damaged)]
     [InlineData(HolderState.Unavailable)]
     [InlineData(HolderState.Unsupported)]
-    public async Task A_peer_that_does_not_confirm_its_copy_gets_no_request(HolderState state)
+    public async Task A_peer_that_does_not_confirm_its_copy_streams_nothing(HolderState state)
     {
         await using var content = await ContentFixture.StartAsync();
         content.First.Check = () => state;
 
         Assert.Equal(FakeHolder.File, await content.DownloadAsync());
-        Assert.Empty(content.First.Requests);
+        Assert.Empty(content.First.Streams);
     }
 
     [Fact]
@@ -58,9 +59,7 @@ public sealed class ContentFailureTests
 
         Assert.Equal(FakeHolder.File[offset..(offset + length)], await content.DownloadAsync(range));
 
-        var headers = Assert.Single(content.Second.Requests).Headers;
-        Assert.Equal($"\"{FakeHolder.Root}\"", headers["If-Range"]);
-        Assert.EndsWith($"-{offset + length - 1}", headers["Range"]);
+        Assert.EndsWith($"-{offset + length - 1}", Assert.Single(content.Second.Streams).Headers["Range"]);
         Assert.Equal(content.First.Description.Peer, (await content.Scrubs.ReadAsync()).Peer);
     }
 
@@ -69,7 +68,7 @@ public sealed class ContentFailureTests
     {
         await using var content = await ContentFixture.StartAsync(TimeProvider.System);
         (content.First.BreaksAfter, content.First.Break) = (100_000, new TaskCompletionSource().Task);
-        content.Second.Check = () => content.First.Requests.IsEmpty ? HolderState.Incomplete : HolderState.Whole;
+        content.Second.Check = () => content.First.Streams.IsEmpty ? HolderState.Incomplete : HolderState.Whole;
 
         Assert.Equal(FakeHolder.File, await content.DownloadAsync());
     }
@@ -83,7 +82,7 @@ public sealed class ContentFailureTests
 
         await Assert.ThrowsAsync<HttpRequestException>(() => content.DownloadAsync());
 
-        Assert.Equal((2, 2), (content.First.Requests.Count, content.Second.Requests.Count));
+        Assert.Equal((2, 2), (content.First.Streams.Count, content.Second.Streams.Count));
         Assert.Equal(2, content.Scrubs.Count);
     }
 
@@ -98,17 +97,13 @@ public sealed class ContentFailureTests
     }
 
     [Fact]
-    public async Task An_archive_that_breaks_off_is_reset()
+    public async Task A_CAR_that_breaks_off_is_reset()
     {
         await using var content = await ContentFixture.StartAsync();
-        content.First.Respond = async context =>
-        {
-            (context.ResponseHeaders.ETag, context.ResponseHeaders.ContentLength) = ("W/\"car\"", 100);
-            await context.Output.WriteAsync(new byte[10]);
-        };
+        content.First.Damaged.Add(content.Stored.Walk(ContentFixture.Root).Last());
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => content.DownloadAsync());
-        Assert.Empty(content.Second.Requests);
+        await Assert.ThrowsAsync<HttpRequestException>(() => content.ReadAsync(Link + "?format=car"));
+        Assert.Empty(content.Second.Streams);
     }
 
     [Theory]
@@ -126,17 +121,39 @@ public sealed class ContentFailureTests
     }
 
     [Theory]
-    [InlineData(404, "no link named \"not found locally\" under bafy", 0)]
-    [InlineData(410, "blocked", 0)]
-    [InlineData(500, "could not parse _redirects: line 1", 0)]
-    [InlineData(500, "relative UnixFS paths outside the root are not allowed", 1)]
-    public async Task An_error_that_lies_in_the_content_reaches_the_reader(int status, string error, int secondRequests)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Any_block_that_one_holder_has_lost_or_damaged_comes_from_the_other(bool isDamaged)
+    {
+        var page = string.Concat(Enumerable.Range(0, 10_000));
+        string[] files = [$"guide/index.html={page}", "_redirects=/old /guide/ 200"];
+        var all = new FakeContent();
+        foreach (var block in all.Walk(all.AddDirectory(files)))
+        {
+            await using var content = await ContentFixture.StartAsync();
+            var root = content.AddSite(files);
+            (isDamaged ? content.First.Damaged : content.First.Lost).Add(block);
+
+            Assert.Equal($"200 {page}", await content.ReadAsync("/old", "Host: docs.example.net"));
+            Assert.Contains(page[^5000..], await content.ReadAsync($"/ipfs/{root}?format=tar"));
+            Assert.Equal(content.First.Description.Peer, (await content.Scrubs.ReadAsync()).Peer);
+        }
+    }
+
+    [Theory]
+    [InlineData("guide", "/guide/absent")]
+    [InlineData("guide/index.html", "/guide/")]
+    [InlineData("_redirects", "/absent")]
+    public async Task A_block_that_all_holders_have_lost_gives_no_final_answer(string lost, string path)
     {
         await using var content = await ContentFixture.StartAsync();
-        content.First.Respond = content.Second.Respond = context => context.AnswerTextAsync(status, "text/plain", error);
+        content.AddSite("guide/index.html=guide", "_redirects=/old /guide/");
+        content.First.Lost.Add(content.Stored.Paths[lost]);
+        content.Second.Lost.Add(content.Stored.Paths[lost]);
 
-        Assert.Equal($"{status} {error}", await content.ReadAsync(Link));
-        Assert.Equal(secondRequests, content.Second.Requests.Count);
+        using var response = await content.GetAsync(path, "Host: docs.example.net");
+
+        Assert.Equal((503, "no-store", ""), ((int)response.StatusCode, response.GetHeader("Cache-Control"), response.GetHeader("ETag")));
     }
 
     [Fact]
@@ -147,7 +164,7 @@ public sealed class ContentFailureTests
         content.Serving.Holders.Remove(content.Second);
         content.First.Check = () =>
         {
-            timeProvider.Advance(ContentGateway.FirstCopyTimeout);
+            timeProvider.Advance(HolderClient.FirstCopyTimeout);
             return HolderState.Incomplete;
         };
 

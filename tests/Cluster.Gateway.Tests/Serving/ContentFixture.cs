@@ -21,13 +21,18 @@ internal sealed class ContentFixture : IAsyncDisposable
     private GrpcTestServer _consensus = null!;
     private ContentGateway _gateway = null!;
 
-    public static Cid Root { get; } = Cid.Parse(FakeHolder.Root);
+    private ContentFixture() => (First, Second) = (new("one", Stored), new("two", Stored));
+
+    /// <summary>The pinned file. The default cache has no room for it, so it is streamed.</summary>
+    public static Cid Root { get; } = new FakeContent().AddFile(FakeHolder.File);
+
+    public FakeContent Stored { get; } = new();
 
     public FakeServingService Serving { get; } = new();
 
-    public FakeHolder First { get; } = new("one");
+    public FakeHolder First { get; }
 
-    public FakeHolder Second { get; } = new("two");
+    public FakeHolder Second { get; }
 
     public HolderFinder Holders { get; private set; } = null!;
 
@@ -39,18 +44,19 @@ internal sealed class ContentFixture : IAsyncDisposable
 
     /// <summary>Starts the gateway. Its default clock stands still, so that no time limit passes on a busy machine.</summary>
     public static async Task<ContentFixture> StartAsync(
-        TimeProvider? timeProvider = null, ServedContent serve = ServedContent.Pins, int maxDownloads = 1024)
+        TimeProvider? timeProvider = null, ServedContent serve = ServedContent.Pins, int maxDownloads = 1024, long cacheBytes = 256 << 10)
     {
         var (fixture, time) = (new ContentFixture(), timeProvider ?? new FakeTimeProvider());
         await Task.WhenAll(fixture.First.StartAsync(), fixture.Second.StartAsync());
         fixture.Serving.Holders.AddRange(fixture.First, fixture.Second);
-        fixture.Serving.Pins[Root] = ServingVerdict.Pinned;
+        fixture.Serving.Pins[fixture.Stored.AddFile(FakeHolder.File)] = ServingVerdict.Pinned;
         fixture._consensus = await GrpcTestServer.StartAsync(fixture.Serving);
         var channel = fixture._consensus.Channel.Intercept(fixture._scrubs);
         fixture.Holders = new(channel, channel, time, NullLogger.Instance);
         var section = new ContentApiSection
         {
             Domain = "example.net",
+            CacheBytes = cacheBytes,
             PeerGateways = fixture.Serving.Holders.ToDictionary(holder => holder.Description.Peer.ToPeerId(), holder => holder.Url),
         };
         fixture._gateway = new(section, serve, fixture.Holders, time, NullLogger.Instance);
@@ -66,10 +72,19 @@ internal sealed class ContentFixture : IAsyncDisposable
         return fixture;
     }
 
-    /// <summary>Sends a target as it is written, with headers in the form "Name: value". Returns when the head has arrived.</summary>
+    /// <summary>Pins files that are given as "PATH=TEXT", and serves them as the site <c>docs</c>.</summary>
+    public Cid AddSite(params string[] files)
+    {
+        var root = Serving.Sites["docs"] = Stored.AddDirectory(files);
+        Serving.Pins[root] = ServingVerdict.Pinned;
+        return root;
+    }
+
+    /// <summary>Sends a target, in which ROOT stands for the file, with headers as "Name: value". Returns when the head arrives.</summary>
     public Task<HttpResponseMessage> GetAsync(string target, params string[] headers)
     {
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
+        target = target.Replace("ROOT", $"{Root}");
         var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{Server.Endpoint}{target}", options));
         foreach (var header in headers.Where(line => line.Length > 0).Select(line => line.Split(": ", 2)))
             request.Headers.TryAddWithoutValidation(header[0], header[1]);

@@ -1,5 +1,5 @@
 using Cluster.Contracts.V1;
-using Cluster.Gateway.Content;
+using Cluster.Gateway.Content.Responses;
 using Cluster.Model.Configuration;
 using Ipld;
 
@@ -8,9 +8,9 @@ namespace Cluster.Gateway.Tests.Serving;
 /// <summary>Tests of what the gateway admits, asks its holders for, and passes on.</summary>
 public sealed class ContentGatewayTests
 {
-    private const string Root = FakeHolder.Root;
+    private const string RootV1 = "bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi";
     private const string RootV0 = "QmbWqxBEKC3P8tqsKc98xmWNzrzDtRLMiMPL8wBuTGsMnR";
-    private const string Link = "/ipfs/" + Root;
+    private const string Link = "/ipfs/ROOT";
     private const string Other = "bafkreifzjut3te2nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e";
 
     [Theory]
@@ -37,7 +37,6 @@ public sealed class ContentGatewayTests
 
     [Theory]
     [InlineData(ServingVerdict.Denied, "410 ")]
-    [InlineData(ServingVerdict.Sharded, "501 .*ipfs-cluster-ctl get")]
     [InlineData(ServingVerdict.Direct, "501 .*format=raw")]
     [InlineData(ServingVerdict.Unknown, "404 ")]
     public async Task A_changed_verdict_counts_after_a_second(ServingVerdict verdict, string expected)
@@ -70,20 +69,34 @@ public sealed class ContentGatewayTests
         await using var content = await ContentFixture.StartAsync();
 
         using var response = await content.GetAsync(
-            $"{Link}//a%20b/%ff?uri=ipfs://x&filename=%C3%A4+b&x=1", "X-Forwarded-Host: other.example", "Cookie: a=b", "Accept: */*");
+            $"{Link}//?uri=ipfs://x&filename=%C3%A4+b&x=1&format=car", "X-Forwarded-Host: other.example", "Cookie: a=b", "Accept: */*");
 
-        var (target, headers) = Assert.Single(content.First.Requests);
-        Assert.Equal($"{Link}/a%20b/%FF?filename=%C3%A4+b", target);
+        var (target, headers) = Assert.Single(content.First.Streams);
+        Assert.Equal($"/ipfs/{ContentFixture.Root}/?filename=%C3%A4+b&format=car", target);
         Assert.Equal(new Dictionary<string, string> { ["Host"] = "127.0.0.1", ["Accept"] = "*/*" }, headers);
-        Assert.Equal(ResponseRules.Sandbox, response.GetHeader("Content-Security-Policy"));
         Assert.Equal("*", response.GetHeader("Access-Control-Allow-Origin"));
     }
 
     [Theory]
-    [InlineData($"/ipfs/{RootV0}/a?b=c", "Host: example.net:81", $"http://{Root}.ipfs.example.net:81/a?b=c")]
-    [InlineData(Link, "X-Forwarded-Host: example.net|X-Forwarded-Proto: https", $"https://{Root}.ipfs.example.net/")]
+    [InlineData("a.html", true)]
+    [InlineData("a.svg", true)]
+    [InlineData("a.pdf", false)]
+    [InlineData("a.mp4", false)]
+    public async Task A_link_by_path_is_sandboxed_unless_the_browser_has_a_viewer(string name, bool isSandboxed)
+    {
+        await using var content = await ContentFixture.StartAsync();
+
+        using var response = await content.GetAsync($"{Link}?filename={name}");
+
+        Assert.Equal(isSandboxed ? ResponseHead.Sandbox : "", response.GetHeader("Content-Security-Policy"));
+    }
+
+    [Theory]
+    [InlineData($"/ipfs/{RootV0}/a?b=c;d%20e", "Host: example.net:81", $"http://{RootV1}.ipfs.example.net:81/a?b=c;d%20e")]
+    [InlineData($"/ipfs/{RootV1}", "X-Forwarded-Host: example.net|X-Forwarded-Proto: https", $"https://{RootV1}.ipfs.example.net/")]
     [InlineData("/ipns/my-docs.example.org/", "Host: example.net", "http://my--docs-example-org.ipns.example.net/")]
-    [InlineData($"/ipfs/?uri=ipfs%3A%2F%2F{Root}%2Fa", "", $"{Link}/a")]
+    [InlineData($"/ipfs/?uri=ipfs%3A%2F%2F{RootV1}%2Fa", "", $"/ipfs/{RootV1}/a")]
+    [InlineData($"/ipfs/ipfs/{RootV1}/a?b", "", $"/ipfs/{RootV1}/a?b")]
     [InlineData($"{Link}?format=car", "Host: example.net", "")]
     [InlineData(Link, "Host: files.example.net", "")]
     public async Task Links_on_the_domain_are_redirected_to_their_own_origin(string target, string headers, string expected)
@@ -96,19 +109,18 @@ public sealed class ContentGatewayTests
     }
 
     [Theory]
-    [InlineData("Docs.Example.org.:443", "/health", $"{Root}.ipfs.localhost:8080", "/health")]
-    [InlineData("docs.example.net", "/ipfs/a", $"{Root}.ipfs.localhost:8080", "/ipfs/a")]
-    [InlineData("docs-example-org.ipns.example.net", "/", $"{Root}.ipfs.localhost:8080", "/")]
-    [InlineData("127.0.0.1", "/ipns/docs.example.org/a", "127.0.0.1", $"{Link}/a")]
-    public async Task A_site_is_served_under_its_names_and_cached_for_a_minute(string host, string path, string upstreamHost, string target)
+    [InlineData("Docs.Example.org.:443", "/health", "up")]
+    [InlineData("docs.example.net", "/ipfs/a", "a")]
+    [InlineData("docs-example-org.ipns.example.net", "/", "front")]
+    [InlineData("127.0.0.1", "/ipns/docs.example.org/ipfs/a", "a")]
+    public async Task A_site_is_served_under_its_names_and_cached_for_a_minute(string host, string path, string text)
     {
         await using var content = await ContentFixture.StartAsync(serve: ServedContent.Sites);
-        content.Serving.Sites["docs.example.org"] = content.Serving.Sites["docs"] = ContentFixture.Root;
+        content.Serving.Sites["docs.example.org"] = content.AddSite("health=up", "ipfs/a=a", "index.html=front");
 
         using var response = await content.GetAsync(path, $"Host: {host}");
 
-        var request = Assert.Single(content.First.Requests);
-        Assert.Equal((upstreamHost, target), (request.Headers["Host"], request.Target));
+        Assert.Equal(text, await response.Content.ReadAsStringAsync());
         Assert.Equal(("public, max-age=60", ""), (response.GetHeader("Cache-Control"), response.GetHeader("Last-Modified")));
         Assert.Equal(host == "127.0.0.1", response.Headers.Contains("Content-Security-Policy"));
         Assert.Equal("200 ", await content.ReadAsync("/hosts?domain=docs.example.org"));
@@ -116,26 +128,42 @@ public sealed class ContentGatewayTests
     }
 
     [Theory]
-    [InlineData("X-Ipfs-Roots", Other, "404 this path leads out")]
-    [InlineData("X-Ipfs-Roots", $"{Root},{Other}", "410 ")]
-    [InlineData("ETag", $"\"{Other}\"", "410 ")]
-    public async Task A_response_from_outside_the_root_or_from_a_denied_CID_is_withheld(string header, string value, string expected)
+    [InlineData(ServedContent.Pins, ServingVerdict.Sharded, true)]
+    [InlineData(ServedContent.Stored, ServingVerdict.Unknown, true)]
+    [InlineData(ServedContent.Blocks, ServingVerdict.Unknown, false)]
+    public async Task Content_without_a_whole_holder_is_put_together_from_searches(
+        ServedContent serve, ServingVerdict verdict, bool isServed)
+    {
+        await using var content = await ContentFixture.StartAsync(serve: serve);
+        content.Serving.Pins[ContentFixture.Root] = verdict;
+        foreach (var (cid, block) in content.Stored.Blocks)
+            content.Serving.Blocks[cid] = block;
+
+        if (isServed)
+        {
+            Assert.Equal(FakeHolder.File[70_001..250_001], await content.DownloadAsync("Range: bytes=70001-250000"));
+            content.Serving.Blocks.Clear();
+        }
+
+        Assert.StartsWith(verdict == ServingVerdict.Sharded ? "503 " : "404 ", await content.ReadAsync(Link));
+        Assert.Empty(content.First.Requests);
+    }
+
+    [Fact]
+    public async Task A_listing_shows_names_as_text_and_links_to_them()
     {
         await using var content = await ContentFixture.StartAsync();
-        content.Serving.Denied.Add(Cid.Parse(Other));
-        content.First.Respond = context =>
-        {
-            context.ResponseHeaders[header] = value;
-            return context.AnswerTextAsync(200, "text/plain", "secret");
-        };
+        var root = content.AddSite("javascript:<b> x=text");
 
-        Assert.StartsWith(expected, await content.ReadAsync(Link + "/a"));
+        var listing = await content.ReadAsync($"/ipfs/{root}/");
+
+        Assert.Contains("<a href=\"./javascript:%3Cb%3E%20x\">javascript:&lt;b&gt; x</a>", listing);
+        Assert.Equal("200 text", await content.ReadAsync($"/ipfs/{root}/javascript:%3Cb%3E%20x"));
     }
 
     [Theory]
     [InlineData(ServedContent.Blocks, ServingVerdict.Unknown, "206 world")]
     [InlineData(ServedContent.Pins, ServingVerdict.Direct, "206 world")]
-    [InlineData(ServedContent.Pins, ServingVerdict.Sharded, "206 world")]
     [InlineData(ServedContent.Pins, ServingVerdict.Unknown, "404 ")]
     [InlineData(ServedContent.Blocks, ServingVerdict.Denied, "410 ")]
     public async Task A_single_block_is_served_for_a_root_or_where_blocks_are_served(

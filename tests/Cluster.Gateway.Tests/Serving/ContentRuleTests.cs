@@ -1,9 +1,10 @@
-using System.Net;
 using System.Text;
 using Cluster.Fuzzing;
 using Cluster.Gateway.Content;
+using Cluster.Gateway.Content.Responses;
 using Cluster.Model;
-using Microsoft.AspNetCore.Http;
+using Cluster.Web.Routing;
+using Ipld;
 
 namespace Cluster.Gateway.Tests.Serving;
 
@@ -11,7 +12,7 @@ namespace Cluster.Gateway.Tests.Serving;
 public sealed class ContentRuleTests
 {
     private const int Iterations = 4000;
-    private const string Root = FakeHolder.Root;
+    private const string Root = "bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi";
 
     [Theory]
     [InlineData("example.net:80", "Domain example.net :80 ")]
@@ -29,68 +30,6 @@ public sealed class ContentRuleTests
         Assert.Equal(expected, $"{kind} {name} {port} {label}");
     }
 
-    [Theory]
-    [InlineData("/a//b/", "/a/b/")]
-    [InlineData("//other.example/", "/other.example/")]
-    [InlineData("/a%2Fb%3f%23%5c", "/a/b%3F%23%5C")]
-    [InlineData("/%252e%252e/...", "/%252e%252e/...")]
-    [InlineData("/Portugal%252C+España=Ib%20", "/Portugal%252C+Espa%C3%B1a=Ib%20")]
-    public void A_path_is_encoded_again(string raw, string expected) => Assert.Equal(expected, UpstreamTarget.NormalizePath(raw));
-
-    [Theory]
-    [InlineData("/a/%2e%2E/b")]
-    [InlineData("/a%2f.")]
-    [InlineData("/a%00")]
-    [InlineData("/a%2")]
-    [InlineData("/a% 1")]
-    public void A_path_with_a_dot_segment_or_a_bad_byte_is_rejected(string raw) =>
-        Assert.Equal(400, Assert.Throws<ContentException>(() => UpstreamTarget.NormalizePath(raw)).Status);
-
-    [Theory]
-    [InlineData("", "/ipfs/ROOT/a", "/ipfs/ROOT/a/?format=tar", "/ipfs/ROOT/a/?utm=1")]
-    [InlineData("", "/ipns/docs.example.org/a", "/ipfs/ROOT/a/", "/ipns/docs.example.org/a/?utm=1")]
-    [InlineData("docs.example.org", "/a", "/a/", "/a/?utm=1")]
-    [InlineData("docs.example.org", "/a", "/ipfs/ROOT/b", "/ipfs/ROOT/b")]
-    [InlineData("docs.example.org", "/a", "https://example.com/", "https://example.com/")]
-    public void A_redirect_keeps_the_names_that_the_reader_used(string host, string path, string location, string expected)
-    {
-        using var response = new HttpResponseMessage(HttpStatusCode.MovedPermanently);
-        response.Headers.TryAddWithoutValidation("Location", location.Replace("ROOT", Root));
-        var headers = new HeaderDictionary();
-
-        ResponseRules.CopyHeaders(response, Parse(host, path.Replace("ROOT", Root))!, ContentFixture.Root, "?utm=1", headers);
-
-        Assert.Equal(expected.Replace("ROOT", Root), headers["Location"]);
-    }
-
-    [Theory]
-    [InlineData("text/html", true)]
-    [InlineData("image/svg+xml", true)]
-    [InlineData("video/x+xml", true)]
-    [InlineData("application/pdf", false)]
-    [InlineData("video/mp4", false)]
-    public void A_link_by_path_is_sandboxed_unless_the_browser_has_a_viewer(string type, bool isSandboxed)
-    {
-        using var response = new HttpResponseMessage { Content = new ByteArrayContent([]) { Headers = { ContentType = new(type) } } };
-        var headers = new HeaderDictionary();
-
-        ResponseRules.CopyHeaders(response, Parse("", $"/ipfs/{Root}")!, ContentFixture.Root, "", headers);
-
-        Assert.Equal(isSandboxed, headers.ContainsKey("Content-Security-Policy"));
-    }
-
-    [Fact]
-    public void Links_are_replaced_wherever_a_listing_is_cut()
-    {
-        var page = "<a href=\"//localhost:8080/ą\">ą</a> //localhost:8080"u8.ToArray();
-        for (var size = 1; size <= page.Length; size++)
-        {
-            var replacer = new LinkReplacer([("//localhost:8080", "//example.net")]);
-            byte[] result = [.. page.Chunk(size).SelectMany(part => replacer.Replace(part).ToArray()), .. replacer.Complete().Span];
-            Assert.Equal("<a href=\"//example.net/ą\">ą</a> //example.net", Encoding.UTF8.GetString(result));
-        }
-    }
-
     [Fact]
     public void No_target_leaves_its_root() => FuzzRunner.Run(
         CheckTarget, Texts($"/ipfs/{Root}/a/..%2fb?format=raw&uri=x", "/ipns/a.example/%2e/%ff//", "/ipfs/?uri=ipfs://a"), Iterations, 1);
@@ -100,28 +39,26 @@ public sealed class ContentRuleTests
         CheckHost, Texts($"{Root}.ipfs.example.net:80", "a--b-c.ipns.example.net", "docs.example.net.", "[::1]:1"), Iterations, 2);
 
     [Fact]
-    public void No_header_of_a_holder_admits_another_root_or_breaks_the_response() => FuzzRunner.Run(
+    public void No_header_admits_another_root_and_no_file_name_breaks_a_header() => FuzzRunner.Run(
         CheckHeaders, Texts($"{Root},bafkqaaa", $"\"DirIndex-1_CID-{Root}\"", "bytes 1-2/3", $"/ipfs/{Root}/\u0001"), Iterations, 3);
 
     private static byte[][] Texts(params string[] texts) => [.. texts.Select(Encoding.UTF8.GetBytes)];
-
-    private static ContentRequest? Parse(string host, string path) =>
-        host == "" ? ContentRequest.FromPath(path) : ContentRequest.FromHost(ContentHost.Parse(host, "example.net"), path);
 
     private static void CheckTarget(ReadOnlySpan<byte> data)
     {
         var parts = Encoding.Latin1.GetString(data).Split('?', 2);
         var query = GoQuery.Parse(parts[^1]);
-        Assert.Matches(@"^(\?[A-Za-z0-9%+=&_.~-]+)?\z", UpstreamTarget.FilterQuery(query));
-        Assert.False(GoQuery.Parse(UpstreamTarget.FilterQuery(query).TrimStart('?')).Has("uri"));
+        Assert.Matches(@"^(\?[A-Za-z0-9%+=&_.~-]+)?\z", HolderClient.FilterQuery(query));
+        Assert.False(GoQuery.Parse(HolderClient.FilterQuery(query).TrimStart('?')).Has("uri"));
+        Assert.Matches(@"^[!-~]*\z", UrlPath.FormatQuery(parts[^1]));
         try
         {
-            var path = UpstreamTarget.NormalizePath(parts[0]);
-            Assert.Equal(path, UpstreamTarget.NormalizePath(path));
+            var path = ContentRequest.NormalizePath(parts[0]);
+            Assert.Equal(path, ContentRequest.NormalizePath(path));
             Assert.Matches(@"^/[A-Za-z0-9%/$&+,:;=@_.~-]*\z", path);
             Assert.DoesNotMatch(@"//|/\.\.?(/|\z)|\0", Uri.UnescapeDataString(path));
-            if (ContentRequest.FromPath(path) is { } request && request.ToUpstream(ContentFixture.Root) is var upstream)
-                Assert.StartsWith(upstream.Prefix + "/", upstream.Path + "/");
+            if (ContentRequest.FromPath(path) is { } request)
+                Assert.Equal(path, request.Prefix + request.Path);
             Assert.Matches("^/ip[fn]s/", ContentRedirects.FromUri(query.Get("uri")));
         }
         catch (ContentException error)
@@ -146,25 +83,10 @@ public sealed class ContentRuleTests
 
     private static void CheckHeaders(ReadOnlySpan<byte> data)
     {
-        var value = Encoding.Latin1.GetString(data);
-        using var response = new HttpResponseMessage(HttpStatusCode.PartialContent);
-        foreach (var name in (string[])["X-Ipfs-Roots", "X-Ipfs-Path", "ETag", "Location", "Set-Cookie"])
-            response.Headers.TryAddWithoutValidation(name, value);
-        response.Content.Headers.TryAddWithoutValidation("Content-Range", value);
-        var headers = new HeaderDictionary();
-
-        ResponseRules.CopyHeaders(response, Parse("", "/ipns/a.example/b")!, ContentFixture.Root, "", headers);
-
-        Assert.DoesNotContain("Set-Cookie", headers.Keys);
-        Assert.All(headers, header => Assert.DoesNotMatch(@"[\x00-\x1f\x7f]", header.Value.ToString()));
-        try
-        {
-            if (ResponseRules.GetSources(response, ContentFixture.Root) is [var first, _, ..])
-                Assert.Equal(ContentFixture.Root.Multihash, first.Multihash);
-        }
-        catch (ContentException error)
-        {
-            Assert.Equal(404, error.Status);
-        }
+        var value = Encoding.UTF8.GetString(data);
+        if (KuboAnswers.ParseRoots(value, Cid.Parse(Root)) is { } roots)
+            Assert.Equal(Cid.Parse(Root).Multihash, roots[0].Multihash);
+        Assert.Matches(
+            @"^inline; filename=""[^""\\\s;]*""; filename\*=UTF-8''[!#-:<-~]*\z", ResponseHead.FormatDisposition("inline", value));
     }
 }

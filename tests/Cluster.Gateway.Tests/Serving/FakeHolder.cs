@@ -4,15 +4,14 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Content;
 using Cluster.Gateway.Tests.Http;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Gateway.Tests.Serving;
 
-/// <summary>A peer with the gateway of its IPFS daemon, in which every path is the same file.</summary>
-internal sealed class FakeHolder(string name) : IAsyncDisposable
+/// <summary>A peer with the gateway of its IPFS daemon, which serves blocks, files and CARs by their own CIDs.</summary>
+internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDisposable
 {
-    public const string Root = "bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi";
-
     private TestApiServer? _server;
 
     public static byte[] File { get; } = [.. Enumerable.Range(0, 300_000).Select(index => (byte)(index % 251))];
@@ -27,16 +26,28 @@ internal sealed class FakeHolder(string name) : IAsyncDisposable
     /// <summary>Whether it looks for unknown CIDs, as Kubo does without <c>Gateway.NoFetch</c>.</summary>
     public bool Fetches { get; set; }
 
-    /// <summary>The number of bytes of each response after which it waits for <see cref="Break"/>, and then cuts the connection.</summary>
+    /// <summary>The number of bytes of each file after which it waits for <see cref="Break"/>, and then cuts the connection.</summary>
     public int BreaksAfter { get; set; } = int.MaxValue;
 
     public Task Break { get; set; } = Task.CompletedTask;
 
-    /// <summary>Replaces the file by another response.</summary>
+    /// <summary>Replaces the responses for files and CARs.</summary>
     public RequestHandler? Respond { get; set; }
 
-    /// <summary>The targets and headers of the requests, without the probes.</summary>
-    public ConcurrentQueue<(string Target, Dictionary<string, string> Headers)> Requests { get; } = [];
+    /// <summary>The blocks that it lacks.</summary>
+    public ConcurrentBag<Cid> Lost { get; } = [];
+
+    /// <summary>The blocks for which it sends other bytes.</summary>
+    public ConcurrentBag<Cid> Damaged { get; } = [];
+
+    /// <summary>The CIDs and paths on its denylist, each as "/ipfs/...".</summary>
+    public ConcurrentBag<string> Listed { get; } = [];
+
+    /// <summary>The method and target of each request, without the probes.</summary>
+    public ConcurrentQueue<string> Requests { get; } = [];
+
+    /// <summary>The targets and headers of the requests for files and CARs.</summary>
+    public ConcurrentQueue<(string Target, Dictionary<string, string> Headers)> Streams { get; } = [];
 
     public async Task StartAsync()
     {
@@ -52,26 +63,54 @@ internal sealed class FakeHolder(string name) : IAsyncDisposable
 
     private async ValueTask HandleAsync(RequestContext context)
     {
-        if (context.Method == "HEAD" && context.Path.StartsWith("/ipfs/bafkrei"))
+        var cid = Cid.Parse(context.Path.Split('/')[2]);
+        if (!content.Blocks.TryGetValue(cid, out var block) && context.Method == "HEAD")
         {
             context.SendEmpty(Fetches ? 504 : 404, json: false);
             return;
         }
 
-        Requests.Enqueue((context.RawTarget, context.RequestHeaders.ToDictionary(header => header.Key, header => $"{header.Value}")));
-        await (Respond ?? SendFileAsync)(context);
+        Requests.Enqueue($"{context.Method} {context.RawTarget}");
+        var format = context.Query.Get("format");
+        if (block is null || Listed.Contains(context.Path) || Lost.Contains(cid))
+        {
+            context.SendEmpty(Listed.Contains(context.Path) ? 410 : 404, json: false);
+        }
+        else if (context.Method == "HEAD")
+        {
+            context.SendEmpty(200, json: false);
+            context.ResponseHeaders.ContentType = "text/x-sniffed";
+        }
+        else if (format == "raw")
+        {
+            context.ResponseHeaders.ContentLength = block.Length;
+            await context.Output.WriteAsync(Damaged.Contains(cid) ? new byte[block.Length] : block);
+        }
+        else
+        {
+            Streams.Enqueue((context.RawTarget, context.RequestHeaders.ToDictionary(header => header.Key, header => $"{header.Value}")));
+            await (Respond?.Invoke(context) ?? (format == "car" ? SendCarAsync(context, cid) : SendFileAsync(context, cid)));
+        }
     }
 
-    private async ValueTask SendFileAsync(RequestContext context)
+    /// <summary>Like Kubo, it ends a CAR at a lost block without an error, and applies no denylist inside it.</summary>
+    private async ValueTask SendCarAsync(RequestContext context, Cid root)
     {
-        var (status, offset, length) = FileSelection.FromHeaders(context.RequestHeaders, $"\"{Root}\"", File.Length);
+        var output = context.Output.AsStream(leaveOpen: true);
+        await CarWriter.WriteHeaderAsync(output, [root], default);
+        foreach (var cid in content.Walk(root).TakeWhile(cid => !Lost.Contains(cid)))
+            await CarWriter.WriteBlockAsync(output, cid, Damaged.Contains(cid) ? [1] : content.Blocks[cid], default);
+    }
+
+    private async ValueTask SendFileAsync(RequestContext context, Cid cid)
+    {
+        byte[] file = [.. content.Walk(cid).Where(part => part.Codec == Multicodec.Raw).SelectMany(part => content.Blocks[part])];
+        var (status, offset, length) = FileSelection.FromHeaders(context.RequestHeaders, $"\"{cid}\"", file.Length);
         context.SendEmpty(status, json: false);
-        var headers = context.ResponseHeaders;
-        (headers.ETag, headers.AcceptRanges, headers.ContentLength, headers["X-Ipfs-Roots"]) = ($"\"{Root}\"", "bytes", length, Root);
-        (headers.CacheControl, headers.LastModified) = ("public, max-age=29030400, immutable", "Thu, 01 Jan 1970 00:00:01 GMT");
+        context.ResponseHeaders.ContentLength = length;
         if (status == 206)
-            headers.ContentRange = $"bytes {offset}-{offset + length - 1}/{File.Length}";
-        await context.Output.WriteAsync(File.AsMemory((int)offset, (int)Math.Min(length, BreaksAfter)));
+            context.ResponseHeaders.ContentRange = $"bytes {offset}-{offset + length - 1}/{file.Length}";
+        await context.Output.WriteAsync(file.AsMemory((int)offset, (int)Math.Min(length, BreaksAfter)));
         if (BreaksAfter >= length)
             return;
 

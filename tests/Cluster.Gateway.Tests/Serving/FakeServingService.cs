@@ -21,10 +21,18 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
 
     public ConcurrentDictionary<Cid, byte[]> Blocks { get; } = [];
 
+    public bool HasWebStyle { get; set; }
+
+    /// <summary>Whether it lacks <c>ListDenied</c>, as earlier releases do.</summary>
+    public bool IsOlder { get; set; }
+
+    public int Lookups { get; private set; }
+
     public bool IsDown { get; set; }
 
     public override Task<ContentLocation> Locate(LocateRequest request, ServerCallContext context)
     {
+        Lookups++;
         if (IsDown)
             throw new RpcException(new(StatusCode.Unavailable, "the peer is starting"));
         var root = request.Cid.IsEmpty
@@ -38,6 +46,9 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
             Root = root.ToByteString(),
             Holders = { Holders.Select(holder => holder.Description) },
             HasDenials = Denied.Count > 0,
+            DenialsRevision = IsOlder ? 0 : (ulong)Denied.Count + 1,
+            WebStyle = HasWebStyle && request.Cid.IsEmpty,
+            VersionHost = request.Site.Contains("--"),
         });
     }
 
@@ -46,6 +57,9 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
 
     public override Task<CheckDenialsResponse> CheckDenials(CheckDenialsRequest request, ServerCallContext context) =>
         Task.FromResult(new CheckDenialsResponse { Denied = request.Cids.Any(cid => Denied.Contains(cid.ToCid())) });
+
+    public override Task<ListDeniedResponse> ListDenied(Empty request, ServerCallContext context) =>
+        Task.FromResult(new ListDeniedResponse { Revision = (ulong)Denied.Count + 1, Cids = { Denied.Select(cid => cid.ToByteString()) } });
 
     public override Task<SearchBlockResponse> SearchBlock(SearchBlockRequest request, ServerCallContext context) => Task.FromResult(
         Blocks.TryGetValue(request.Cid.ToCid(), out var data) ? new SearchBlockResponse { Data = ByteString.CopyFrom(data) } : new());

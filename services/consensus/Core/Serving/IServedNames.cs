@@ -29,8 +29,8 @@ public sealed record ServedSite(string Name, Cid? Root)
 /// <summary>The CIDs that must not be served. It reads only memory. Thread-safe.</summary>
 public interface IDenials
 {
-    /// <summary>Whether nothing is denied, which saves the gateway a call for each response.</summary>
-    bool IsEmpty => false;
+    /// <summary>All denied CIDs. The same object is returned until they change.</summary>
+    DenialList Current { get; }
 
     /// <summary>Returns whether the multihash of a CID is denied, whatever its version and codec.</summary>
     bool IsDenied(Cid cid);

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Serving;
 /// Finds a block by its own CID. The pinset knows only roots, so the peers are asked: the local one, then the one that had the reader's
 /// previous block, then the others at once. Thread-safe.
 /// </summary>
-internal sealed class BlockSearch(IPeerCalls calls, ContentLocator locator, TimeProvider timeProvider, ILogger logger)
+internal sealed class BlockSearch(IPeerCalls calls, ContentLocator locator, BlockFetcher fetcher, TimeProvider timeProvider, ILogger logger)
 {
     public const int MaxSearchesPerSecond = 200;
 
@@ -72,6 +72,16 @@ internal sealed class BlockSearch(IPeerCalls calls, ContentLocator locator, Time
             await answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return request.IsCompleted && await request is { HasData: true } found ? found : null;
         }
+    }
+
+    /// <summary>Returns a block of a sharded pin. Its shards may lie on any peer, so the search of healing is used for it.</summary>
+    public async Task<V1.SearchBlockResponse> SearchShardsAsync(Cid cid, Cid pin, CancellationToken cancellationToken)
+    {
+        using var localDeadline = new Deadline(NextStepDelay * 2, timeProvider, cancellationToken);
+        if (await AskAsync(calls.LocalPeer, cid, localDeadline.Token) is { HasData: true } local)
+            return local;
+        var request = new V1.ReadBlockRequest { Cid = cid.ToByteString(), Pin = pin.ToByteString() };
+        return await fetcher.FetchAsync(request, cancellationToken) is { } data ? new() { Data = data } : new();
     }
 
     /// <summary>Returns the verified block, an empty response if the peer lacks it, or null if the peer does not respond.</summary>

@@ -22,13 +22,15 @@ internal sealed class ContentLocator(
 {
     public const int MaxHolders = 8;
 
+    public DenialList Denials => denials?.Current ?? DenialList.Empty;
+
     public bool IsDenied(Cid cid) => denials?.IsDenied(cid) == true;
 
     public async Task<V1.ContentLocation> LocateAsync(V1.LocateRequest request, CancellationToken cancellationToken)
     {
         var site = request.Cid.IsEmpty ? FindSite(request) : null;
         if (request.Cid.IsEmpty && site?.Root is null)
-            return new() { Verdict = site is null ? ServingVerdict.Unknown : ServingVerdict.Unpublished };
+            return new() { Verdict = site is null ? ServingVerdict.Unknown : ServingVerdict.Unpublished, Site = site?.Name ?? "" };
         var root = site?.Root ?? request.Cid.ToCid();
         var pin = FindPin(root);
         if (pin is null && (request.CatchUp || site is not null) && !IsDenied(root))
@@ -43,7 +45,8 @@ internal sealed class ContentLocator(
                 : pin is null && site is not null ? ServingVerdict.Unpublished
                 : Judge(pin),
             Root = (pin?.Cid ?? root).ToByteString(),
-            HasDenials = denials is { IsEmpty: false },
+            HasDenials = Denials.Cids.Count > 0,
+            DenialsRevision = Denials.Revision,
             Site = site?.Name ?? string.Empty,
             WebStyle = site is { HasWebStyle: true },
             VersionHost = site is { IsVersionHost: true },

@@ -34,8 +34,17 @@ internal sealed class ServingApiService(
     public override Task<V1.CheckDenialsResponse> CheckDenials(V1.CheckDenialsRequest request, ServerCallContext context) =>
         Task.FromResult(new V1.CheckDenialsResponse { Denied = request.Cids.Any(cid => locator.IsDenied(cid.ToCid())) });
 
+    public override Task<V1.ListDeniedResponse> ListDenied(V1.Empty request, ServerCallContext context)
+    {
+        var list = locator.Denials;
+        return Task.FromResult(
+            new V1.ListDeniedResponse { Revision = list.Revision, Cids = { list.Cids.Select(static cid => cid.ToByteString()) } });
+    }
+
     public override Task<V1.SearchBlockResponse> SearchBlock(V1.SearchBlockRequest request, ServerCallContext context) =>
-        blocks.SearchAsync(request.Cid.ToCid(), request.LikelyPeer.ToOptionalPeerId(), context.CancellationToken);
+        request.ShardedPin.IsEmpty
+            ? blocks.SearchAsync(request.Cid.ToCid(), request.LikelyPeer.ToOptionalPeerId(), context.CancellationToken)
+            : blocks.SearchShardsAsync(request.Cid.ToCid(), request.ShardedPin.ToCid(), context.CancellationToken);
 
     public override async Task ReadFromHolder(
         V1.HolderRead request, IServerStreamWriter<V1.HolderPart> responseStream, ServerCallContext context)

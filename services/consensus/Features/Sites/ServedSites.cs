@@ -8,7 +8,18 @@ namespace Cluster.Consensus.Sites;
 /// <summary>Tells the content gateway what a name leads to and what is denied. It reads only memory. Thread-safe.</summary>
 internal sealed class ServedSites(PinStore state, ISiteNames names) : IServedNames, IDenials
 {
-    public bool IsEmpty => Catalog.Denials.IsEmpty;
+    private volatile Tuple<object, DenialList>? _denials;
+
+    public DenialList Current
+    {
+        get
+        {
+            var (stored, known) = (Catalog.Denials, _denials);
+            if (known?.Item1 != stored)
+                _denials = known = new(stored, new([.. stored.Values.Select(static denial => denial.Cid)]));
+            return known!.Item2;
+        }
+    }
 
     private SiteCatalog Catalog => state.Sites.Current;
 

@@ -88,7 +88,7 @@ internal sealed class HolderConnections(
         try
         {
             connection = await OpenAsync(holder, deadline.Token);
-            if (!await KuboGateway.IsNoFetchAsync(connection, timeProvider, deadline.Token))
+            if (!await KuboGateway.IsNoFetchAsync(connection, token => OpenAsync(holder, token), timeProvider, deadline.Token))
             {
                 _fetching.Set(holder.Peer, true, timeProvider.GetTimestamp());
                 ContentLog.GatewayFetches(logger, holder.Peer.ToPeerId());

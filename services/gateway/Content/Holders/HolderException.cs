@@ -17,9 +17,6 @@ internal enum HolderFault
 
     /// <summary>The peer runs v1.1.6 or an earlier release.</summary>
     Unsupported,
-
-    /// <summary>The IPFS daemon answered 500, which may be the fault of the copy or of the content itself.</summary>
-    ServerError,
 }
 
 /// <summary>The failure of one peer. The message continues a sentence that begins with the peer's name.</summary>
@@ -29,8 +26,8 @@ internal sealed class HolderException(ContentHolder holder, HolderFault fault, s
 
     public HolderFault Fault => fault;
 
-    /// <summary>The buffered response of a <see cref="HolderFault.ServerError"/>.</summary>
-    public HttpResponseMessage? Response { get; init; }
+    /// <summary>The status of its IPFS daemon, if the content itself may be the cause; otherwise 0.</summary>
+    public int Status { get; init; }
 
     public static HolderException CreateUnavailable(ContentHolder holder, string error) =>
         new(holder, HolderFault.Unavailable, $"is unavailable ({error})");

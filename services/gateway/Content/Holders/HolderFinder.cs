@@ -19,12 +19,14 @@ internal sealed class HolderFinder
 
     private readonly ServingService.ServingServiceClient _serving;
     private readonly ClusterScrubService.ClusterScrubServiceClient _scrubs;
-    private readonly ExpiringCache<LocateRequest, ContentLocation> _locations;
     private readonly ExpiringCache<(ByteString Peer, ByteString Root), bool> _wholeCopies;
-    private readonly ExpiringCache<string, bool> _denials;
     private readonly ExpiringCache<(ByteString Peer, ByteString Root), bool> _scrubbed;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
+    private readonly Lock _lock = new();
+    private volatile ExpiringCache<LocateRequest, ContentLocation> _locations;
+    private volatile DenialSet _denials = new(new());
+    private Task _denialsRead = Task.CompletedTask;
 
     /// <param name="consensus">The channel for short calls.</param>
     /// <param name="bulk">The channel to the same service for content.</param>
@@ -33,7 +35,7 @@ internal sealed class HolderFinder
     public HolderFinder(CallInvoker consensus, CallInvoker bulk, TimeProvider timeProvider, ILogger logger)
     {
         (_serving, _scrubs, Files, Tunnels) = (new(consensus), new(consensus), new(bulk), bulk);
-        (_locations, _wholeCopies, _denials) = (new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider));
+        (_locations, _wholeCopies) = (new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider));
         _scrubbed = new(TimeSpan.FromHours(1), timeProvider);
         (_timeProvider, _logger) = (timeProvider, logger);
         Order = new(timeProvider);
@@ -50,18 +52,31 @@ internal sealed class HolderFinder
     /// <summary>The channel for <c>TunnelService</c>.</summary>
     public CallInvoker Tunnels { get; }
 
+    /// <summary>The denials, which are at least as recent as any result of <see cref="LocateAsync"/>.</summary>
+    public DenialSet Denials => _denials;
+
+    /// <summary>Forgets all verdicts, including those of running look-ups, so that the next request sees a change.</summary>
+    public void ForgetLocations() => _locations = new(AnswerTtl, _timeProvider);
+
     /// <summary>Returns the verdict on a root, and its holders. The caller must change neither the request nor the result.</summary>
     /// <exception cref="RpcException">The consensus service is unavailable.</exception>
     public async ValueTask<ContentLocation> LocateAsync(LocateRequest request, CancellationToken cancellationToken)
     {
-        if (_locations.TryGet(request, out var known))
+        var locations = _locations;
+        if (locations.TryGet(request, out var known))
             return known;
         var started = _timeProvider.GetTimestamp();
         var location = await _serving.LocateAsync(request, Limit(cancellationToken));
+        if (location.DenialsRevision != 0 && location.DenialsRevision != _denials.Revision)
+        {
+            lock (_lock)
+                _denialsRead = ReadDenialsAsync(_denialsRead, location.DenialsRevision);
+            await _denialsRead.WaitAsync(cancellationToken);
+        }
 
         // A CID that is unknown now may be added the next moment, and its link must then work at once.
         if (location.Verdict == ServingVerdict.Unknown ? request.Cid.IsEmpty : location.Verdict != ServingVerdict.Unpublished)
-            _locations.Set(request, location, started);
+            locations.Set(request, location, started);
         return location;
     }
 
@@ -107,16 +122,14 @@ internal sealed class HolderFinder
 
     /// <summary>Returns whether any of some CIDs is denied.</summary>
     /// <exception cref="RpcException">The consensus service is unavailable.</exception>
-    public async ValueTask<bool> IsAnyDeniedAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    public async ValueTask<bool> IsAnyDeniedAsync(ContentLocation location, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
     {
-        var key = string.Join(',', cids);
-        if (_denials.TryGet(key, out var isDenied))
-            return isDenied;
-        var started = _timeProvider.GetTimestamp();
+        if (location.DenialsRevision != 0)
+            return cids.Any(_denials.Contains);
+
+        // An older consensus service in a container of its own cannot list its denials.
         var request = new CheckDenialsRequest { Cids = { cids.Select(static cid => cid.ToByteString()) } };
-        isDenied = (await _serving.CheckDenialsAsync(request, Limit(cancellationToken))).Denied;
-        _denials.Set(key, isDenied, started);
-        return isDenied;
+        return (await _serving.CheckDenialsAsync(request, Limit(cancellationToken))).Denied;
     }
 
     /// <exception cref="RpcException">The consensus service, or a peer that may have the block, is unavailable.</exception>
@@ -133,6 +146,15 @@ internal sealed class HolderFinder
     }
 
     private static CallOptions Limit(CancellationToken cancellationToken) => new(null, DateTime.UtcNow + CallTimeout, cancellationToken);
+
+    /// <summary>Reads the denials after the previous read has ended, so that an older list never replaces a newer one.</summary>
+    private async Task ReadDenialsAsync(Task previous, ulong revision)
+    {
+        // The readers that wait for the previous read get its error.
+        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        if (_denials.Revision != revision)
+            _denials = new(await _serving.ListDeniedAsync(new(), Limit(CancellationToken.None)));
+    }
 
     private async Task ScrubAsync(ContentHolder holder, ByteString root)
     {

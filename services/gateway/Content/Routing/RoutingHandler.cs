@@ -4,6 +4,7 @@ using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
 using Ipld;
 using Libp2p;
@@ -130,7 +131,8 @@ internal sealed class RoutingHandler(ServiceClients clients, string publicUrl, T
         var headers = context.ResponseHeaders;
         headers.CacheControl =
             string.Create(CultureInfo.InvariantCulture, $"public, max-age={maxAge}, stale-if-error={remaining - maxAge}");
-        headers.ContentDisposition = $"attachment; filename=\"{name.ToCidBase36()}.ipns-record\"";
+        var fileName = context.GetParameter("filename") is { Length: > 0 } chosen ? chosen : $"{name.ToCidBase36()}.ipns-record";
+        headers.ContentDisposition = ResponseHead.FormatDisposition("attachment", fileName);
         headers.Expires = record.Expiry.ToString("R", CultureInfo.InvariantCulture);
         headers.ETag = $"\"{Convert.ToHexStringLower(SHA256.HashData(record.Bytes.Span), 0, 16)}\"";
         using var body = new PooledBufferWriter();

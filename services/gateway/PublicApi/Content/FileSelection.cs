@@ -7,20 +7,24 @@ namespace Cluster.Gateway.PublicApi.Content;
 internal readonly record struct FileSelection(int Status, long Offset, long Length)
 {
     /// <summary>Applies If-None-Match, Range and If-Range. Several ranges or a malformed one select the whole file.</summary>
-    public static FileSelection FromHeaders(IHeaderDictionary headers, string etag, long size)
+    /// <param name="headers">The headers of the request.</param>
+    /// <param name="etag">The entity tag of the file.</param>
+    /// <param name="size">The size of the file.</param>
+    /// <param name="takesFirstRange">Whether several ranges select the first one instead, as they do in Kubo's gateway.</param>
+    public static FileSelection FromHeaders(IHeaderDictionary headers, string etag, long size, bool takesFirstRange = false)
     {
         if (EntityTagHeaderValue.TryParseList(headers.IfNoneMatch, out var known) && known.Any(tag => tag.Tag == etag || tag.Tag == "*"))
             return new(304, 0, 0);
         if ((headers.IfRange.Count > 0 && headers.IfRange != etag)
             || !RangeHeaderValue.TryParse(headers.Range.ToString(), out var wanted)
             || !wanted.Unit.Equals("bytes", StringComparison.OrdinalIgnoreCase)
-            || wanted.Ranges.Count != 1)
+            || (wanted.Ranges.Count != 1 && !takesFirstRange))
         {
             return new(200, 0, size);
         }
 
         // A range without a start names the length of the file's end.
-        var range = wanted.Ranges.Single();
+        var range = wanted.Ranges.First();
         var (first, last) = range.From is { } from ? (from, range.To ?? size) : (Math.Max(0, size - (range.To ?? 0)), size);
         return first < size ? new(206, first, Math.Min(last, size - 1) - first + 1) : new(416, 0, 0);
     }

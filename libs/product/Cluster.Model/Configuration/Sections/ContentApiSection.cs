@@ -14,12 +14,14 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
 
     private const string Component = "content";
     private const int MinHeaderBytes = 4096;
+    private const long MinCacheBytes = 1 << 20;
 
     private static readonly Schema Keys = new("api", Component, "CLUSTER_CONTENT", "content",
     [
         new("listen_multiaddress", SettingKind.TextOrList),
         new("ipfs_gateway_multiaddress", SettingKind.Text, OmitWhen.WhenEmpty),
         new("serve", SettingKind.Text, OmitWhen.WhenEmpty),
+        new("cache_bytes", SettingKind.Integer, OmitWhen.WhenDefault),
         new("public_url", SettingKind.Text),
         new("domain", SettingKind.Text),
         new("peer_gateways", SettingKind.Map, OmitWhen.WhenEmpty),
@@ -42,6 +44,9 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
 
     /// <summary>The value in the file; null if the network decides. See <see cref="GetServe"/>.</summary>
     public ServedContent? Serve { get; init; }
+
+    /// <summary>The memory for directories and small files, including those that are being read or sent.</summary>
+    public long CacheBytes { get; init; } = 64 << 20;
 
     /// <summary>The URL under which readers reach the gateway, without a slash at the end; empty if there is none.</summary>
     public string PublicUrl { get; init; } = "";
@@ -121,6 +126,12 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
                 ? MultiaddrSettings.Parse(gateway, "error parsing content.ipfs_gateway_multiaddress")
                 : null,
             Serve = ParseServe(raw.Text("serve")),
+            CacheBytes = raw.Integer("cache_bytes") switch
+            {
+                0 => CacheBytes,
+                >= MinCacheBytes and var bytes => bytes,
+                _ => throw new ConfigurationException($"content.cache_bytes is too small; use at least {MinCacheBytes}"),
+            },
             PublicUrl = raw.Text("public_url") is { Length: > 0 } url ? Format(ParseUrl(url, "public_url")) : "",
             Domain = ParseDomain(raw.TextOr("domain", LocalDomain)),
             PeerGateways = ParsePeerGateways(raw.Map("peer_gateways")),
@@ -146,6 +157,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
         ["listen_multiaddress"] = MultiaddrSettings.ToTexts(ListenAddresses),
         ["ipfs_gateway_multiaddress"] = IpfsGatewayAddress?.ToString() ?? "",
         ["serve"] = Serve?.ToString().ToLowerInvariant() ?? "",
+        ["cache_bytes"] = CacheBytes,
         ["public_url"] = PublicUrl,
         ["domain"] = Domain,
         ["peer_gateways"] = PeerGateways.Count == 0
@@ -172,7 +184,8 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
         "sites" => ServedContent.Sites,
         "pins" => ServedContent.Pins,
         "blocks" => ServedContent.Blocks,
-        _ => throw new ConfigurationException($"content.serve: {GoQuote.Quote(text)} is unknown; use sites, pins or blocks"),
+        "stored" => ServedContent.Stored,
+        _ => throw new ConfigurationException($"content.serve: {GoQuote.Quote(text)} is unknown; use sites, pins, blocks or stored"),
     };
 
     private static string ParseDomain(string text) =>

@@ -11,4 +11,7 @@ public enum ServedContent
 
     /// <summary>Single blocks by their own CIDs, and routing.</summary>
     Blocks,
+
+    /// <summary>Whatever the IPFS daemons store, such as a file inside a pin by its own CID, until it is collected as garbage.</summary>
+    Stored,
 }

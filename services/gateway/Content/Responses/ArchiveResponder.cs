@@ -1,0 +1,97 @@
+using System.Text;
+using Cluster.Gateway.Content.Reading;
+using Cluster.Gateway.PublicApi.Content;
+using Ipld;
+
+namespace Cluster.Gateway.Content.Responses;
+
+/// <summary>Sends tar archives and CARs. Each block is hashed and checked for takedowns before any of it is sent. Thread-safe.</summary>
+internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Takedowns takedowns, TimeProvider timeProvider)
+{
+    private const int TarBlockBytes = 512;
+
+    public async Task SendTarAsync(Download download, Cid top, string roots)
+    {
+        var context = download.Context;
+        if (top.Codec is not (Multicodec.Raw or Multicodec.DagPb))
+            throw new ContentException(406, $"{top} is neither a file nor a directory: request it with ?format=car");
+        var tag = $"\"{top}.x-tar\"";
+        var isKnown = FileSelection.FromHeaders(context.RequestHeaders, tag, 0).Status == 304;
+        ResponseHead.Begin(download, isKnown ? 304 : 200, ResponseFormats.TarType, "W/" + tag, roots);
+        ResponseHead.SetAttachment(download, $"{top}.tar");
+        if (isKnown || context.Method == "HEAD")
+            return;
+
+        await using var body = new ResponseBody(context);
+        await walks.RunAsync(download, top, true, takedowns.CreateArchiveCheck(download), async reader =>
+        {
+            // Another attempt would end at the same name. A text in place of a header makes tar fail, and tells the reader why.
+            if (await reader.WriteTarUntilBadNameAsync(top, top.ToString(), body, context.Aborted) is { } error)
+                await body.WriteAsync(Encoding.UTF8.GetBytes($"\n{error}\n".PadRight(2 * TarBlockBytes, '\n')), context.Aborted);
+        });
+        await body.FlushAsync(context.Aborted);
+    }
+
+    /// <summary>Relays Kubo's CAR for the reader's path, which also has the blocks that prove the path or its absence.</summary>
+    public async Task SendCarAsync(Download download, string roots, bool mayBeAbsent)
+    {
+        var context = download.Context;
+        if (!download.HasHolders)
+        {
+            await BuildCarAsync(download, roots);
+            return;
+        }
+
+        var request = HolderClient.Forward(context, download.Root, download.Request.Path);
+        var (_, response) = await client.OpenAsync(download, request, mayBeAbsent, context.Aborted);
+        using var car = new CarBody(response, timeProvider);
+        if (!await KuboAnswers.BeginAsync(download, response, roots, timeProvider))
+            return;
+        context.ResponseHeaders.ContentLength = null;
+        await using var body = new ResponseBody(context);
+        var checkAsync = takedowns.CreateArchiveCheck(download);
+        try
+        {
+            var block = await car.ReadAsync(context.Aborted);
+            await CarWriter.WriteHeaderAsync(body, car.Roots, context.Aborted);
+            for (; block is var (cid, data); block = await car.ReadAsync(context.Aborted))
+            {
+                await checkAsync(cid, data);
+                await CarWriter.WriteBlockAsync(body, cid, data, context.Aborted);
+            }
+        }
+        catch (IOException error)
+        {
+            throw new ContentException(503, $"the CAR of {download.Root} broke off ({error.Message}): try again later");
+        }
+
+        await body.FlushAsync(context.Aborted);
+    }
+
+    private static Task<IReadOnlyList<Cid>> GetLinksAsync(Cid cid, byte[] block) => Task.FromResult(cid.Codec switch
+    {
+        Multicodec.DagPb => [.. DagPbNode.Decode(block).Links.Select(static link => link.Cid)],
+        Multicodec.DagCbor => DagCbor.Links(block),
+        _ => throw new ContentException(501, $"the links of {cid} cannot be read: request its blocks with ?format=raw"),
+    });
+
+    /// <summary>Builds the CAR of a root that no Kubo has whole.</summary>
+    private async Task BuildCarAsync(Download download, string roots)
+    {
+        var (context, root) = (download.Context, download.Root);
+        if (download.Request.Path is not ("" or "/") || context.GetParameter("dag-scope") is not ("" or "all")
+            || context.GetParameter("entity-bytes").Length > 0)
+        {
+            throw new ContentException(501, $"no peer has all of {root}, so only its whole CAR is served: omit the path and the scope");
+        }
+
+        ResponseHead.Begin(download, 200, $"{ResponseFormats.CarType}; version=1; order=dfs; dups=n", $"W/\"{root}.car\"", roots);
+        ResponseHead.SetAttachment(download, $"{root}.car");
+        if (context.Method == "HEAD")
+            return;
+        await using var body = new ResponseBody(context);
+        var checkAsync = takedowns.CreateArchiveCheck(download);
+        await walks.RunAsync(download, root, true, checkAsync, reader => reader.WriteCarAsync(root, GetLinksAsync, body, context.Aborted));
+        await body.FlushAsync(context.Aborted);
+    }
+}

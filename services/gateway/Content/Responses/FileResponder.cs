@@ -1,0 +1,115 @@
+using System.Globalization;
+using Cluster.Gateway.Content.Caching;
+using Cluster.Gateway.Content.Reading;
+using Cluster.Gateway.Http;
+using Cluster.Gateway.PublicApi.Content;
+using Cluster.Web;
+using Cluster.Web.Routing;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
+
+namespace Cluster.Gateway.Content.Responses;
+
+/// <summary>Sends the file that the router has chosen: from memory if it is small, and otherwise as a stream. Thread-safe.</summary>
+internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentRelay relay, DagWalks walks)
+{
+    // Compression would save such a file less than its headers cost.
+    private const int MinCompressedBytes = 256;
+
+    /// <param name="download">The request.</param>
+    /// <param name="route">The file, which has passed the checks for takedowns.</param>
+    /// <param name="outerRoots">The CIDs of the path before the router's root, each with a comma after it.</param>
+    public async ValueTask SendAsync(Download download, FileRoute route, string outerRoots)
+    {
+        var (context, file) = (download.Context, route.File);
+        var isWeb = download.Style == SiteStyle.Web;
+        var chosenName = isWeb ? "" : context.GetParameter("filename");
+        var type = await types.GetAsync(download, file, chosenName.Length > 0 ? chosenName : file.Name);
+        var size = file.Node!.Size;
+
+        // The specification tags an index page with the CID of its directory.
+        var tagged = route.IsIndex && !isWeb ? file.Parent! : file;
+        var name = tagged.Cid.ToString();
+        var varies = isWeb && size is >= MinCompressedBytes and <= FileBodies.MaxCompressedBytes && FileTypes.IsCompressible(type);
+        var coding = varies ? ChooseCoding(context.RequestHeaders) : null;
+        var selection = Select(context, route.Status, GetTag(name, coding), size);
+        using var compressed = coding is null || selection.Status == 304
+            ? null
+            : await bodies.GetCompressedAsync(download, file, coding == "br" ? CacheForm.Brotli : CacheForm.Gzip);
+        if (compressed is { Bytes.Length: var length })
+            selection = selection with { Length = length };
+        else if (coding is not null && selection.Status != 304)
+            (coding, selection) = (null, Select(context, route.Status, GetTag(name, null), size));
+
+        var roots = isWeb ? "" : outerRoots + (tagged.Parent is null ? name : $"{ResponseHead.FormatRoots(tagged.Parent)},{name}");
+        var headers = ResponseHead.Begin(download, selection.Status, type, GetTag(name, coding), roots);
+        ResponseHead.SetRange(headers, selection, size);
+        if (compressed is not null)
+            headers.ContentEncoding = coding;
+        if (chosenName.Length > 0)
+            headers.ContentDisposition = ResponseHead.FormatDisposition(IsDownload(context) ? "attachment" : "inline", chosenName);
+        if (!download.Request.IsSite && file.Node.Fields.Mtime is (> 0 and <= uint.MaxValue and var seconds, _))
+            headers.LastModified = DateTimeOffset.FromUnixTimeSeconds(seconds).ToString("R", CultureInfo.InvariantCulture);
+        if (selection.Status != 416)
+            ResponseHead.Apply(headers, route.Headers);
+        if (varies)
+            headers.Append("Vary", "Accept-Encoding");
+        ResponseHead.HideVersion(download);
+
+        if (context.Method == "HEAD" || selection.Length == 0)
+            return;
+        if (selection.Length > BudgetLease.FreeBytes)
+            download.BeginReading();
+        using var plain = compressed is null ? await bodies.GetAsync(download, file, FileBodies.MaxPlainBytes) : null;
+        if ((compressed ?? plain) is { Bytes: var bytes })
+            await ResponseBody.SendAsync(context, bytes.Slice((int)selection.Offset, (int)selection.Length));
+        else
+            await StreamAsync(download, file, selection);
+    }
+
+    /// <summary>Returns "br" or "gzip" if the reader accepts it; otherwise null. A range always refers to the plain bytes.</summary>
+    internal static string? ChooseCoding(IHeaderDictionary request)
+    {
+        if (request.Range.Count > 0)
+            return null;
+        string? chosen = null;
+        var accepted = request.AcceptEncoding.ToString().AsSpan();
+        foreach (var range in accepted.Split(','))
+        {
+            var entry = accepted[range];
+            var end = entry.IndexOf(';') is >= 0 and var found ? found : entry.Length;
+            if (end < entry.Length && StringWithQualityHeaderValue.TryParse(entry.ToString(), out var weighed) && weighed.Quality == 0)
+                continue;
+            if (entry[..end].Trim().Equals("br", StringComparison.OrdinalIgnoreCase))
+                return "br";
+            if (entry[..end].Trim().Equals("gzip", StringComparison.OrdinalIgnoreCase))
+                chosen = "gzip";
+        }
+
+        return chosen;
+    }
+
+    private static bool IsDownload(RequestContext context) => context.GetParameter("download") == "true";
+
+    private static string GetTag(string cid, string? coding) => coding is null ? $"\"{cid}\"" : $"\"{cid}.{coding}\"";
+
+    /// <summary>Conditions and ranges do not apply to an error page.</summary>
+    private static FileSelection Select(RequestContext context, int status, string etag, long size) =>
+        status == 200 ? FileSelection.FromHeaders(context.RequestHeaders, etag, size, takesFirstRange: true) : new(status, 0, size);
+
+    private async Task StreamAsync(Download download, SiteEntry file, FileSelection selection)
+    {
+        download.BeginReading();
+        if (download.HasHolders)
+        {
+            await relay.SendAsync(download, file.Cid, selection.Offset, selection.Length);
+            return;
+        }
+
+        var aborted = download.Context.Aborted;
+        await using var body = new ResponseBody(download.Context);
+        await walks.RunAsync(
+            download, file.Cid, false, null, reader => reader.WriteFileAsync(file.Cid, selection.Offset, selection.Length, body, aborted));
+        await body.FlushAsync(aborted);
+    }
+}

@@ -1,0 +1,97 @@
+using System.Net;
+using Cluster.Gateway.Content.Caching;
+using Cluster.Gateway.Content.Reading;
+using Cluster.Gateway.PublicApi.Content;
+using Cluster.Web;
+using Cluster.Web.Routing;
+
+namespace Cluster.Gateway.Content.Responses;
+
+/// <summary>Finds the media type of a file by its name, or else asks Kubo, which examines the content. Thread-safe.</summary>
+internal sealed class FileTypes(HolderClient client, FileBodies bodies, ContentCache cache, TimeProvider timeProvider)
+{
+    private const string Utf8 = "; charset=utf-8";
+    private const int MaxExtensionLength = 16;
+
+    private readonly SharedReads<string> _reads = new(timeProvider);
+
+    /// <summary>Returns whether a type is text or WebAssembly. Other formats are compressed already.</summary>
+    public static bool IsCompressible(string type) => type.StartsWith("text/", StringComparison.Ordinal)
+        || type is "application/json" or "application/xml" or "application/wasm"
+        || type.EndsWith("+json", StringComparison.Ordinal) || type.EndsWith("+xml", StringComparison.Ordinal);
+
+    /// <summary>Returns the type of a file that is sent under some name.</summary>
+    public async ValueTask<string> GetAsync(Download download, SiteEntry file, string name)
+    {
+        if (file.Node!.IsSymbolicLink)
+            return "inode/symlink";
+        var written = Path.GetExtension(name);
+        var isUsable = written.Length <= MaxExtensionLength && written.Skip(1).All(char.IsAsciiLetterOrDigit);
+        var extension = isUsable ? written.ToLowerInvariant() : "";
+
+        // Kubo leaves the character set of a page to the page, and existing links rely on that.
+        if (extension is ".html" or ".htm")
+            return download.Style == SiteStyle.Web ? "text/html" + Utf8 : "text/html";
+        if (FindByExtension(extension) is { } listed)
+            return listed;
+        var key = new CacheKey(file.Cid, CacheForm.MediaType, extension);
+        if (!cache.TryGet<string>(key, out var type))
+            type = await AskAsync(download, file, key);
+        return download.Style == SiteStyle.Web && type.StartsWith("text/", StringComparison.Ordinal) && !type.Contains(';')
+            ? type + Utf8
+            : type;
+    }
+
+    private static string? FindByExtension(string extension) => extension switch
+    {
+        "" => null,
+        ".css" => "text/css" + Utf8,
+        ".js" or ".mjs" or ".cjs" => "text/javascript" + Utf8,
+        ".txt" => "text/plain" + Utf8,
+        ".md" => "text/markdown" + Utf8,
+        ".csv" => "text/csv" + Utf8,
+        ".vtt" => "text/vtt" + Utf8,
+        ".ics" => "text/calendar" + Utf8,
+        ".map" => "application/json",
+        ".webmanifest" => "application/manifest+json",
+        ".xml" => "application/xml",
+        ".rss" => "application/rss+xml",
+        ".atom" => "application/atom+xml",
+        ".xhtml" => "application/xhtml+xml",
+        ".wasm" => "application/wasm",
+        ".woff" => "font/woff",
+        ".woff2" => "font/woff2",
+        ".ttf" => "font/ttf",
+        ".otf" => "font/otf",
+        ".zip" => "application/zip",
+        ".gz" => "application/gzip",
+        _ => MediaTypes.FindByName(extension),
+    };
+
+    private Task<string> AskAsync(Download download, SiteEntry file, CacheKey key) => _reads.RunAsync(key, download, async token =>
+    {
+        if (!download.HasHolders)
+            return MediaTypes.Guess((await bodies.ReadStartAsync(download, file, MediaTypes.SampleLength, token)).Span);
+        var query = key.Detail.Length > 0 ? $"?filename=file{key.Detail}" : "";
+        var (_, head) = await client.AskAsync(download, AskAtAsync, token);
+        using (head)
+        {
+            var type = head.GetHeader("Content-Type") is { Length: > 0 } given ? given : MediaTypes.Binary;
+            cache.Add(key, type, 2 * type.Length);
+            return type;
+        }
+
+        // A holder that can answer has the start of the file, so it is asked about its copy only if it fails.
+        async Task<HttpResponseMessage> AskAtAsync(Contracts.V1.ContentHolder holder, CancellationToken cancellationToken)
+        {
+            var response = await client.SendAsync(holder, HolderClient.CreateRequest(HttpMethod.Head, file.Cid, query), cancellationToken);
+            if (response.StatusCode == HttpStatusCode.OK)
+                return response;
+            response.Dispose();
+            if (response.StatusCode == HttpStatusCode.Gone)
+                throw ContentException.CreateDenied();
+            await client.RequireWholeAsync(holder, download, cancellationToken);
+            throw client.ReportDamage(holder, download);
+        }
+    });
+}
