@@ -37,7 +37,8 @@ export async function changePins(method: BatchMethod, all: string[], control?: B
   async function send(cids: string[]) {
     const { results } = await call(method, { cids });
     for (const { cid, error } of results) if (error?.status === 'NOT_FOUND') gone.add(cid);
-    return { results: results.map((result) => (gone.has(result.cid) ? { cid: result.cid, keepsMoreCopies: false } : result)) };
+    const succeed = (cid: string) => ({ cid, keepsMoreCopies: false, contentUnconfirmed: false });
+    return { results: results.map((result) => (gone.has(result.cid) ? succeed(result.cid) : result)) };
   }
   const outcome = await sendBatches(all, send, control);
   throwIfFailed(outcome);

@@ -32,10 +32,21 @@ internal sealed partial class Users
         }
     });
 
-    /// <summary>Pins a sharded file by its CID. Half of the calls only give it a new name.</summary>
-    public Task ChangeShardedAsync() => CallAsync("changes of sharded files", PickFile(isUnused: false), async (file, calls) =>
+    public Task ChangeShardedAsync() => ChangeAsync(PickFile(isUnused: false));
+
+    /// <summary>Unpins a sharded file. At times it is then changed through a peer that has not heard of that, if there is one.</summary>
+    public async Task UnpinShardedAsync()
     {
-        var options = _random.OneIn(2) ? PickOptions() : new PinOptions { Name = $"name {_random.Next(100)}" };
+        var file = PickFile(isUnused: false);
+        await UnpinAsync(file);
+        for (var tries = _random.OneIn(3) ? 0 : 5; tries > 0 && !_oracle.GetLedger(file.Root).IsWanted; tries--)
+            await ChangeAsync(file);
+    }
+
+    /// <summary>Pins a sharded file by its CID. Most calls only give it a new name.</summary>
+    private Task ChangeAsync(ShardedFile changed) => CallAsync("changes of sharded files", changed, async (file, calls) =>
+    {
+        var options = _random.OneIn(3) ? PickOptions() : new PinOptions { Name = $"name {_random.Next(100)}" };
         calls[0].Text = $"{Wish.Administrator} pins {file} again";
         if (calls[0].Peer.Consensus.State.Find(file.Root.Root.Cid) is null)
             throw new RpcException(new Status(StatusCode.NotFound, "the peer does not list it"));
@@ -45,7 +56,7 @@ internal sealed partial class Users
         AddWishes(file, calls, pin);
     });
 
-    public Task UnpinShardedAsync() => CallAsync("unpins of sharded files", PickFile(isUnused: false), (file, calls) =>
+    private Task UnpinAsync(ShardedFile unpinned) => CallAsync("unpins of sharded files", unpinned, (file, calls) =>
     {
         var peer = calls[0].Peer;
         calls[0].Text = $"{Wish.Administrator} unpins {file}";
