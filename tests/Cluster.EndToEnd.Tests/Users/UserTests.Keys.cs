@@ -34,6 +34,10 @@ public sealed partial class UserTests
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await PostAsync(url, new ByteArrayContent(new byte[100_001])));
         Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(url, new ByteArrayContent(IpfsContent.CreateFile(90_000))));
         Assert.Equal(HttpStatusCode.OK, await PostAsync(url, new StringContent("small")));
+
+        // The names of empty files count, against the limit of a URL and against the quota.
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await PostAsync(url, CreateNames(30)));
+        Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(url, CreateNames(20)));
         Assert.Equal(HttpStatusCode.Unauthorized, await PostAsync(new(url.AbsoluteUri[..^4]), new StringContent("small")));
         await WaitAsync(key, $"{First.Rest}api/v1/caller", "\"usedPins\": \"2\"");
 
@@ -43,6 +47,14 @@ public sealed partial class UserTests
 
         static MultipartFormDataContent CreateForm(byte[] content) =>
             new() { { new StringContent("a field"), "note" }, { new ByteArrayContent(content), "file", "me.png" } };
+
+        static MultipartFormDataContent CreateNames(int count)
+        {
+            var form = new MultipartFormDataContent();
+            for (var number = 0; number < count; number++)
+                form.Add(new ByteArrayContent([]), "file", $"folder/{number}{new string('x', 4000)}");
+            return form;
+        }
 
         async Task<HttpStatusCode> PostAsync(Uri target, HttpContent content) =>
             (await SendFromPageAsync(HttpMethod.Post, target, content)).Status;

@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Pins;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -25,7 +26,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         if (!await requestStream.MoveNext(cancellationToken))
             throw ApiStatus.InvalidArgument("path", "there is nothing to add");
         var options = requestStream.Current.Options ?? new();
-        var roots = await ImportAsync(requestStream, ToParameters(options), context.GetRequest().ReserveMessage, cancellationToken);
+        var roots = await ImportAsync(requestStream, ToParameters(options), context.GetRequest(), cancellationToken);
         if (options.Wait is { } wait)
         {
             var statuses = await new PinStatusReader(peer).ReadAsync(roots.Select(root => root.Cid), wait, cancellationToken);
@@ -97,17 +98,21 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     }
 
     private async Task<AddedRoot[]> ImportAsync(
-        IAsyncStreamReader<AddRequest> requests, AddParameters parameters, Action<long> reserve, CancellationToken cancellationToken)
+        IAsyncStreamReader<AddRequest> requests, AddParameters parameters, RequestContext request, CancellationToken cancellationToken)
     {
         await using var reader = new AddRequestReader(requests);
         await using var session = new SingleDagService(peer, parameters, logger);
         var output = new RootCollector(session);
         try
         {
-            var importer = new Importer(AddEndpoint.Options(parameters) with { OnSectionBytes = reserve }, session, output);
+            // Only the request to an upload URL has a limit.
+            var limit = request.Features.Get<StoredBytesLimit>();
+            var options = AddEndpoint.Options(parameters) with { OnSectionBytes = request.ReserveMessage };
+            var importer = new Importer(options, limit?.Guard(session) ?? session, output);
             session.Roots = importer.Roots;
             await importer.RunAsync(reader.ReadPartsAsync(cancellationToken), cancellationToken);
             await reader.CompleteAsync(cancellationToken);
+            limit?.ThrowIfExceeded(pins: session.Roots.Distinct().Count());
             await session.FinishAsync(cancellationToken);
         }
         catch (Exception error) when (error is not RpcException && AddEndpoint.GetErrorMessage(error) is { } message)

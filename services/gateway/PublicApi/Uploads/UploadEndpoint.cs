@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Operations;
@@ -68,7 +69,10 @@ internal sealed class UploadEndpoint(ServiceClients peer, KeyRing keys, ApiMetho
             return;
         }
 
-        using var body = new UploadBodyReader(context, AddOptions.Parser.ParseFrom(upload.Terms.Options), upload.Terms.MaxBytes);
+        // The body shows only the content of the files. Their names are counted where they have become blocks.
+        var options = AddOptions.Parser.ParseFrom(upload.Terms.Options);
+        context.Features.Set(new StoredBytesLimit(upload.Terms.MaxBytes, options.Pin?.CalculateSize() ?? 0));
+        using var body = new UploadBodyReader(context, options, upload.Terms.MaxBytes);
         await JsonRoutes.InvokeAsync(context, add, body, bytesField: "", peer.Time);
     }
 
