@@ -62,6 +62,7 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
         {
             PeerName = service.Configuration.Cluster.PeerName,
+            Healer = parts.GetRequiredService<UploadHealer>(),
         });
     }
 

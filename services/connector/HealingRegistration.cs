@@ -15,7 +15,8 @@ internal static class HealingRegistration
     public static void AddHealing(this ServiceBuilder service, ILogger logger)
     {
         var rate = service.Configuration.Replicas.ScrubBytesPerSecond;
-        var peers = new PeerBlockClient(service.Context.Channels.For(ServiceName.Consensus));
+        var consensus = service.Context.Channels.For(ServiceName.Consensus);
+        var peers = new PeerBlockClient(consensus);
         service.Services.AddSingleton<IBlockRepository, KuboBlockRepository>();
         service.Services.AddSingleton<IHealingJournal>(_ => new HealingJournal(Path.Combine(service.Context.Folder, "healing"), logger));
         service.Services.AddSingleton<PinSuspender>();
@@ -23,13 +24,19 @@ internal static class HealingRegistration
         service.Services.AddSingleton(parts => new ScrubThrottle(rate, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts =>
         {
-            var healer = new ContentHealer(
-                parts.GetRequiredService<IBlockRepository>(), parts.GetRequiredService<PinSuspender>(), peers.FetchAsync);
+            var source = parts.GetRequiredService<SpareBlocks>().Before(peers.FetchAsync);
+            var healer = new ContentHealer(parts.GetRequiredService<IBlockRepository>(), parts.GetRequiredService<PinSuspender>(), source);
             var healed = parts.GetRequiredService<Meter>().CreateCounter<long>(
                 "ipfscluster_blocks_healed_total", description: "Total number of missing or corrupt blocks that were replaced");
             healer.BlockHealed += () => healed.Add(1);
             return healer;
         });
+        service.Services.AddSingleton<SpareBlocks>();
+        service.Services.AddSingleton(parts => new UploadHealer(
+            parts.GetRequiredService<ContentVerifier>(),
+            parts.GetRequiredService<ContentHealer>(),
+            parts.GetRequiredService<SpareBlocks>(),
+            new ScrubTrigger(consensus, parts.GetRequiredService<TimeProvider>(), logger).StartAsync));
         service.Services.AddSingleton(parts => new ShardedContentReader(
             parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<IBlockRepository>(), peers.FetchAsync));
         service.Services.AddHostedService(parts =>

@@ -60,6 +60,17 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     }
 
     [KuboFact]
+    public async Task The_status_of_a_root_tells_of_its_parts_until_it_is_unpinned()
+    {
+        var request = new PinStatusRequest { Cid = Root.ToByteString(), MaxDepth = -1 };
+        await UploadAsync(UploadPinning.Blocks, _blocks[..2]);
+        await RestartAsync();
+        Assert.True(await _connector.Client.PinStatusAsync(request) is { HasUpload: true, Pin: not DaemonPin.Recursive });
+        await _pins.UnpinAsync(Root, default);
+        Assert.False((await _connector.Client.PinStatusAsync(request)).HasUpload);
+    }
+
+    [KuboFact]
     public async Task Nothing_expires_before_the_pinset_could_be_received_and_read()
     {
         await UploadAsync(UploadPinning.Blocks);

@@ -31,6 +31,10 @@ public sealed partial class KuboClient
 
     // Whether the IPFS daemon has been seen to import CAR files.
     private volatile bool _imports;
+    private volatile bool _lacksImport;
+
+    /// <summary>Whether <see cref="StoreBlocksAsync"/> has found an IPFS daemon that cannot import CAR files.</summary>
+    public bool LacksImport => _lacksImport;
 
     /// <summary>Returns the time that a slow IPFS daemon needs to pin an upload, for which it reads all blocks again without a response.</summary>
     public static TimeSpan GetPinningTime(long bytes, int roots = 0) => TimeSpan.FromSeconds(bytes / 20_000_000 + roots / 20);
@@ -65,7 +69,8 @@ public sealed partial class KuboClient
     public async IAsyncEnumerable<long> StoreBlocksAsync(
         IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        if (!_imports && !(_imports = await CanImportAsync(cancellationToken)))
+        _lacksImport = !_imports && !(_imports = await CanImportAsync(cancellationToken));
+        if (_lacksImport)
         {
             await foreach (var written in PutAndPinAsync(blocks, selectPins, cancellationToken))
                 yield return written;

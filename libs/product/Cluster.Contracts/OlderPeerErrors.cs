@@ -40,6 +40,7 @@ public static partial class OlderPeerErrors
     [
         ("no link named", ErrorCause.PathNotFound),
         (" is full: its IPFS daemon uses ", ErrorCause.PeerFull),
+        (" is damaged, and is not fully healed: ", ErrorCause.CopyNotHealed),
         (": unknown field; known are: ", ErrorCause.UnknownField),
         ("failed to dial", ErrorCause.PeerUnreachable),
         ("failed to find any peer in table", ErrorCause.PeerUnreachable),

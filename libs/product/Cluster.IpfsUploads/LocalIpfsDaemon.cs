@@ -126,19 +126,27 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         using var reporter = new UploadReporter(connector, time, logger);
         await reporter.BeginAsync(cancellationToken).ConfigureAwait(false);
         var claims = new UploadClaims(getEnd);
+        var comparison = new BlockComparison(client, time);
         KuboImportResult? stored = null;
         try
         {
             stored = await client.ImportAsync(
-                claims.ObserveAsync(blocks, cancellationToken),
+                comparison.ObserveAsync(claims.ObserveAsync(blocks, cancellationToken), cancellationToken),
                 (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
                 cancellationToken).ConfigureAwait(false);
-            return stored.Value.Blocks;
         }
         finally
         {
             await reporter.EndAsync(stored).ConfigureAwait(false);
         }
+
+        if (comparison.CreateRequest(reporter.End, reporter.KnownRoots) is { } healing)
+        {
+            DateTime deadline = time.GetUtcNow().UtcDateTime + UploadReporter.Deadline;
+            await connector.HealUploadAsync(healing, null, deadline, cancellationToken).ConfigureAwait(false);
+        }
+
+        return stored.Value.Blocks;
     }
 
     private async Task<(string? Obstacle, bool IsSilent)> FindObstacleAsync(CancellationToken cancellationToken)

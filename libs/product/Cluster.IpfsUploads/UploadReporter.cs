@@ -20,6 +20,12 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
 
     private AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse>? _call;
 
+    /// <summary>The end of the upload, once it has been claimed.</summary>
+    public UploadEnd? End { get; private set; }
+
+    /// <summary>The roots that the IPFS daemon had pinned before the upload.</summary>
+    public IReadOnlyList<Cid> KnownRoots { get; private set; } = [];
+
     /// <summary>Waits until the blocks may be sent.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
@@ -50,6 +56,8 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
             response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
+        End = claim.End;
+        KnownRoots = [.. response.KnownRoots.Select(static root => root.ToCid())];
         return [.. response.Pins.Select(static pin => pin.ToCid())];
     }
 

@@ -1,3 +1,4 @@
+using Cluster.IpfsUploads;
 using Ipld;
 using KuboRpc;
 
@@ -33,11 +34,7 @@ internal sealed class BlockReplacer(IBlockRepository repository, PinSuspender pi
     }
 
     /// <summary>Returns a good node under another hash. It keeps the blocks below reachable while the corrupt node is deleted.</summary>
-    private static KuboBlock CreateAlias(KuboBlock block)
-    {
-        var hash = CidPrefix.Of(block.Cid).HashCode == MultihashCode.Sha2_512 ? MultihashCode.Sha2_256 : MultihashCode.Sha2_512;
-        return block with { Cid = new CidPrefix(1, hash).Sum(block.Cid.Codec, block.Data.Span) };
-    }
+    private static KuboBlock CreateAlias(KuboBlock block) => block with { Cid = BlockComparison.GetAlias(block, block.Cid.Codec) };
 
     /// <summary>Replaces all corrupt blocks of the repository or none. It needs no walk of the pins, which other damage can fail.</summary>
     private async Task<string?> ReplaceAllAsync(Cid root, IReadOnlyList<KuboBlock> blocks, CancellationToken cancellationToken)

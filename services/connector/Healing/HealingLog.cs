@@ -16,4 +16,7 @@ internal static partial class HealingLog
 
     [LoggerMessage(2613, LogLevel.Debug, "could not read Datastore.Spec of the IPFS daemon: {Reason}")]
     public static partial void DatastoreUnknown(ILogger logger, string reason);
+
+    [LoggerMessage(2614, LogLevel.Information, "an upload has made the copy of {Cid} whole, but its check was not started: {Reason}")]
+    public static partial void CheckNotStarted(ILogger logger, Cid cid, string reason);
 }

@@ -8,10 +8,9 @@ using KuboRpc;
 namespace Cluster.Connector.Services;
 
 /// <summary>Handles the pins, unpins and checks of one stream of batched calls.</summary>
-/// <param name="client">The IPFS daemon.</param>
-/// <param name="pins">Changes its pins.</param>
+/// <param name="pins">Reads and changes the pins of the IPFS daemon.</param>
 /// <param name="health">Decides whether a request failed because the IPFS daemon is away.</param>
-internal sealed class ConnectorCallHandler(KuboClient client, PinKeeper pins, IpfsHealthWatcher health) : IDisposable
+internal sealed class ConnectorCallHandler(PinKeeper pins, IpfsHealthWatcher health) : IDisposable
 {
     /// <summary>Maximum number of calls of a stream without a result; further ones are rejected with RESOURCE_EXHAUSTED.</summary>
     public const int MaxPendingCalls = 65_536;
@@ -53,8 +52,7 @@ internal sealed class ConnectorCallHandler(KuboClient client, PinKeeper pins, Ip
                     await pins.UnpinAsync(call.Unpin, cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
                 case ConnectorCall.CallOneofCase.Status:
-                    var status = await client.FindPinAsync(call.Status.Cid.ToCid(), call.Status.MaxDepth, cancellationToken);
-                    return new ConnectorCallResult { Status = new PinStatusResponse { Pin = ConnectorMapper.PinKind(status) } };
+                    return new ConnectorCallResult { Status = await pins.GetStatusAsync(call.Status, cancellationToken) };
                 default:
                     throw GrpcErrors.BadArgument("the call is empty");
             }

@@ -1,3 +1,4 @@
+using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
@@ -33,6 +34,9 @@ public sealed class ConnectorService(
 
     /// <summary>The name of this peer, for errors that reach the users of other peers.</summary>
     public string PeerName { get; init; } = "";
+
+    /// <summary>Heals the damaged copies that uploads meet; null without healing.</summary>
+    public UploadHealer? Healer { get; init; }
 
     /// <inheritdoc/>
     public override Task<IpfsId> Id(ConnectorIdRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
@@ -77,11 +81,8 @@ public sealed class ConnectorService(
         ServeCallsAsync(requestStream, responseStream, context.CancellationToken);
 
     /// <inheritdoc/>
-    public override Task<PinStatusResponse> PinStatus(PinStatusRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
-        new PinStatusResponse
-        {
-            Pin = ConnectorMapper.PinKind(await client.FindPinAsync(request.Cid.ToCid(), request.MaxDepth, cancelled)),
-        });
+    public override Task<PinStatusResponse> PinStatus(PinStatusRequest request, ServerCallContext context) =>
+        CallAsync(context, cancelled => pins.GetStatusAsync(request, cancelled));
 
     /// <inheritdoc/>
     public override Task ListPins(ListPinsRequest request, IServerStreamWriter<ListPinsResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
@@ -119,25 +120,8 @@ public sealed class ConnectorService(
     public override Task PutBlocks(
         IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        using var upload = await uploads.BeginAsync(cancelled);
-        await ThrowIfFullAsync(cancelled);
-        using var session = pins.BeginUpload();
-        UploadEnd? end = null;
-        var claims = new UploadClaims(() => end);
-        try
-        {
-            var storing = client.StoreBlocksAsync(
-                claims.ObserveAsync(ReadBlocksAsync(requestStream, received => end = received, cancelled), cancelled),
-                (anchor, isLast, token) => ClaimAsync(session, claims.Create(anchor, isLast), token),
-                cancelled);
-            await foreach (var written in storing)
-                await responseStream.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
-        }
-        catch
-        {
-            await pins.FailAsync(session, stopping);
-            throw;
-        }
+        var (end, healing) = await StoreBlocksAsync(requestStream, responseStream, cancelled);
+        await HealAsync(healing, cancelled);
         if (end is not null)
             await responseStream.WriteAsync(new PutBlocksResponse { Pinned = true }, CancellationToken.None);
         return EmptyResponse;
@@ -164,6 +148,8 @@ public sealed class ConnectorService(
                     observer.BlocksWritten(stored.Blocks, (long)stored.Bytes);
                 else if (request.Failed is not null)
                     await pins.FailAsync(session, cancelled);
+                if (request.Claim is { End: not null })
+                    response.KnownRoots.Add(session.KnownRoots.Select(static root => root.ToByteString()));
                 await responseStream.WriteAsync(response, CancellationToken.None);
             }
         }
@@ -178,6 +164,13 @@ public sealed class ConnectorService(
     public override Task<Empty> AbortUpload(AbortUploadRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         await pins.AbortAsync(request.UploadId, cancelled);
+        return EmptyResponse;
+    });
+
+    /// <inheritdoc/>
+    public override Task<Empty> HealUpload(HealUploadRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
+    {
+        await HealAsync(request, cancelled);
         return EmptyResponse;
     });
 
@@ -303,7 +296,7 @@ public sealed class ConnectorService(
     private async Task ServeCallsAsync(
         IAsyncStreamReader<ConnectorCallBatch> requests, IServerStreamWriter<ConnectorCallResultBatch> responses, CancellationToken cancellationToken)
     {
-        using var handler = new ConnectorCallHandler(client, pins, health);
+        using var handler = new ConnectorCallHandler(pins, health);
         await BatchServer.ServeAsync(
             BatchAdapters.Connector, requests, responses, HandleAsync, ConnectorCallHandler.MaxPendingCalls, stopping, cancellationToken,
             logger);
@@ -312,31 +305,84 @@ public sealed class ConnectorService(
             call.StoreUpload is { } upload ? StoreUploadAsync(upload, token) : handler.HandleAsync(call, sendInterim, token);
     }
 
+    /// <returns>The end that the sender has named, and the healing that the stored copies need.</returns>
+    private async Task<(UploadEnd? End, HealUploadRequest? Healing)> StoreBlocksAsync(
+        IAsyncStreamReader<PutBlocksRequest> requests, IServerStreamWriter<PutBlocksResponse> responses, CancellationToken cancelled)
+    {
+        using var upload = await uploads.BeginAsync(cancelled);
+        await ThrowIfFullAsync(cancelled);
+        using var session = pins.BeginUpload();
+        UploadEnd? end = null;
+        var claims = new UploadClaims(() => end);
+        var comparison = new BlockComparison(client, TimeProvider.System);
+        try
+        {
+            var blocks = claims.ObserveAsync(ReadBlocksAsync(requests, received => end = received, cancelled), cancelled);
+            var storing = client.StoreBlocksAsync(
+                comparison.ObserveAsync(blocks, cancelled),
+                (anchor, isLast, token) => ClaimAsync(session, claims.Create(anchor, isLast), token),
+                cancelled);
+            await foreach (var written in storing)
+                await responses.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
+        }
+        catch
+        {
+            await pins.FailAsync(session, stopping);
+            throw;
+        }
+        return (end, comparison.CreateRequest(end, session.KnownRoots));
+    }
+
+    /// <summary>Heals the copies that an ended upload has met. The upload fails, and loses its pins, if one stays damaged.</summary>
+    private async Task HealAsync(HealUploadRequest? request, CancellationToken cancellationToken)
+    {
+        if (request is null || Healer is null || await Healer.HealAsync(request, cancellationToken) is not { } damage)
+            return;
+        await pins.AbortAsync(request.UploadId, cancellationToken);
+        throw damage;
+    }
+
     private async ValueTask<ConnectorCallResult> StoreUploadAsync(PutBlocksRequest request, CancellationToken cancellationToken)
     {
         var small = SmallUpload.Parse(request);
         using var place = _imports.Reserve();
+        try
+        {
+            await HealAsync(await ImportAsync(small, cancellationToken), cancellationToken);
+            return new ConnectorCallResult { Done = EmptyResponse };
+        }
+        catch (KuboException error)
+        {
+            // The error does not mark the peer as full, as that of a larger upload does not: adds work again as soon as the disk has room.
+            throw GrpcErrors.Rpc(error);
+        }
+    }
+
+    /// <returns>The healing that the stored copies need, or null.</returns>
+    private async Task<HealUploadRequest?> ImportAsync(SmallUpload small, CancellationToken cancellationToken)
+    {
         using var upload = await uploads.BeginAsync(cancellationToken);
         using var session = pins.BeginUpload();
         observer.BlockStreamOpened();
         try
         {
             var import = small.CreateImport(await ClaimAsync(session, small.Claim, cancellationToken));
+
+            // The roots are known before the import, so new content needs no comparison at all.
+            var comparison = new BlockComparison(client, TimeProvider.System);
+            foreach (var block in session.KnownRoots.Count > 0 ? small.Blocks : [])
+                await comparison.AddAsync(block, cancellationToken);
             if (small.CanShareImport)
                 await _imports.ImportAsync(import, cancellationToken);
             else
                 await _imports.ImportAloneAsync(import, cancellationToken);
             observer.BlocksWritten(small.BlockCount, small.Bytes);
-            return new ConnectorCallResult { Done = EmptyResponse };
+            return comparison.CreateRequest(small.Claim.End, session.KnownRoots);
         }
-        catch (Exception error)
+        catch
         {
             observer.BlockStreamFailed();
             await pins.FailAsync(session, stopping);
-
-            // The error does not mark the peer as full, as that of a larger upload does not: adds work again as soon as the disk has room.
-            if (error is KuboException)
-                throw GrpcErrors.Rpc(error);
             throw;
         }
         finally

@@ -1,4 +1,5 @@
 using Cluster.Connector.Healing;
+using Cluster.Connector.Services;
 using Cluster.Connector.Space;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -113,6 +114,16 @@ public sealed class PinKeeper
             await _client.UnpinAsync(block, cancellationToken);
     }
 
+    /// <summary>Returns the pin of a CID, and whether an upload that has not failed keeps blocks for it.</summary>
+    public async Task<PinStatusResponse> GetStatusAsync(PinStatusRequest request, CancellationToken cancellationToken)
+    {
+        // In this order, blocks that pass from an upload's pin to that of their root are seen in one of the two.
+        var cid = request.Cid.ToCid();
+        var hasUpload = _journal.GetByRoot(cid).Any(static entry => !entry.IsAbandoned);
+        var pin = await _client.FindPinAsync(cid, request.MaxDepth, cancellationToken);
+        return new PinStatusResponse { Pin = ConnectorMapper.PinKind(pin), HasUpload = hasUpload };
+    }
+
     /// <summary>Removes the pins of an upload, unless the pinset needs them.</summary>
     public Task AbortAsync(ByteString uploadId, CancellationToken cancellationToken)
     {
@@ -138,7 +149,8 @@ public sealed class PinKeeper
     internal Task SweepAsync(CancellationToken cancellationToken) => SweepAsync(_journal.GetAll(), cancellationToken);
 
     /// <summary>Starts an upload.</summary>
-    internal UploadSession BeginUpload() => new(_client, _journal, _gate, _timeProvider);
+    internal UploadSession BeginUpload() =>
+        new(_client, _journal, _gate, _timeProvider) { IsSuspended = cid => Suspended?.Find(cid) is { IsDirect: false } };
 
     /// <summary>Ends an upload that has failed, and removes its pins.</summary>
     internal Task FailAsync(UploadSession session, CancellationToken cancellationToken)

@@ -34,6 +34,9 @@ internal sealed class SmallUpload
     /// </summary>
     public bool CanShareImport { get; }
 
+    /// <summary>The blocks.</summary>
+    public IReadOnlyList<KuboBlock> Blocks => _blocks;
+
     /// <summary>Number of blocks.</summary>
     public int BlockCount => _blocks.Length;
 

@@ -29,7 +29,14 @@ internal sealed class UploadSession(KuboClient client, UploadJournal journal, Pi
 
     private readonly ConcurrentQueue<IDisposable> _holds = new();
     private readonly ConcurrentQueue<UploadPin> _entries = new();
+    private readonly ConcurrentQueue<Cid> _knownRoots = new();
     private readonly HashSet<Cid> _heldAnchors = [];
+
+    /// <summary>Returns whether healing has removed the pin of a CID for a while.</summary>
+    public Func<Cid, bool> IsSuspended { get; init; } = static _ => false;
+
+    /// <summary>The claimed roots that the IPFS daemon had pinned before this upload.</summary>
+    public IReadOnlyCollection<Cid> KnownRoots => _knownRoots;
 
     /// <summary>The entries that this upload has written to the journal.</summary>
     public IEnumerable<UploadPin> Entries => _entries;
@@ -121,6 +128,8 @@ internal sealed class UploadSession(KuboClient client, UploadJournal journal, Pi
 
         // Candidates are only guesses at the root, and there may be thousands, so their pins are not looked up.
         var existing = end.Pinning == UploadPinning.Candidates ? default : await FindPinsAsync(root, cancellationToken);
+        if (existing.RecursiveName is not null || IsSuspended(root))
+            _knownRoots.Enqueue(root);
 
         // A pin on the root cannot be relied on if an unpin is about to remove it, or if it belongs to another upload that may yet fail.
         var isRootUndisputed = !isBeingUnpinned && journal.Get(root, root) is null;

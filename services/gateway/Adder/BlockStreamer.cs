@@ -174,7 +174,9 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private void ThrowIfAllFailed()
     {
         if (_destinations.Exists(destination => destination.HasActivePeer)) return;
-        // A lack of space is the one reason that the user can do something about.
+        // Damage and a lack of space are the reasons that the user can do something about.
+        if (Failures.FirstOrDefault(failure => OlderPeerErrors.Recognize(failure.Reason) == ErrorCause.CopyNotHealed).Reason is { } damage)
+            throw new AddException($"{AllFailed}: {damage}") { Cause = ErrorCause.CopyNotHealed };
         string[] fullPeers = [.. Failures.Select(failure => failure.Reason).Where(IpfsUploads.FullPeerError.Matches).Take(MaxNamedPeers)];
         if (fullPeers.Length > 0) throw new AddException($"{AllFailed}: {string.Join("; ", fullPeers)}");
         string? full = Failures.Select(failure => failure.Reason).FirstOrDefault(IsDiskFull);

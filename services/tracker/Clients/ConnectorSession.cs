@@ -14,7 +14,11 @@ namespace Cluster.Tracker.Clients;
 /// <summary>Status of one CID in the IPFS daemon, or the error.</summary>
 /// <param name="Error">Null when it answered.</param>
 /// <param name="IsAway">Whether the error is that the daemon is away.</param>
-public readonly record struct PinCheckResult(IpfsPinStatus Kind, string? Error, bool IsAway = false);
+public readonly record struct PinCheckResult(IpfsPinStatus Kind, string? Error, bool IsAway = false)
+{
+    /// <summary>Whether the pins of an upload keep blocks for the CID, which may be only some parts of its DAG.</summary>
+    public bool HasUpload { get; init; }
+}
 
 /// <summary>The tracker's operations and status checks on one stream to the connector.</summary>
 internal sealed class ConnectorSession : IRequestSink
@@ -168,7 +172,7 @@ internal sealed class ConnectorSession : IRequestSink
         public Task<PinCheckResult> Result => _result.Task;
 
         protected override void Complete(ConnectorCallResult result) => _result.TrySetResult(result.Status is { } status
-            ? new PinCheckResult((IpfsPinStatus)(int)status.Pin, null)
+            ? new PinCheckResult((IpfsPinStatus)(int)status.Pin, null) { HasUpload = status.HasUpload }
             : new PinCheckResult(
                 IpfsPinStatus.Unpinned, result.Error?.Message ?? "the connector returned no status", result.Error?.Code == (int)StatusCode.Unavailable));
 

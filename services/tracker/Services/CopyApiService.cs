@@ -31,7 +31,10 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
             ? new GetLocalCopyResponse { Pinned = true, Damaged = pin.IsDamaged }
             : new GetLocalCopyResponse());
 
-    /// <summary>Tells whether the IPFS daemon has a pin. An add pins its content before the tracker learns of it.</summary>
+    /// <summary>
+    /// Tells whether the IPFS daemon keeps content of a CID. An add pins its content before the tracker learns of it, and the parts of a
+    /// split CAR file are kept by other pins until the last one arrives.
+    /// </summary>
     private async Task<Confirmation> ProbeAsync(Cid cid, CancellationToken cancellationToken)
     {
         var row = tracker.View(cid).Pin;
@@ -42,7 +45,7 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         var result = await connector.CallAsync(cid, row.MaxDepth == 0 ? 0 : -1, cancellationToken);
         return result.Error is { } error
             ? new Confirmation { Reason = error }
-            : new Confirmation { Pinned = result.Kind is IpfsPinStatus.Recursive or IpfsPinStatus.Direct };
+            : new Confirmation { Pinned = result.HasUpload || result.Kind is IpfsPinStatus.Recursive or IpfsPinStatus.Direct };
     }
 
     private async Task<Confirmation> ConfirmAsync(Cid cid, bool direct, StopTerms? stop, CancellationToken cancellationToken)

@@ -11,6 +11,6 @@ public interface ICopyConfirmer
     Task<IReadOnlyList<bool>> ConfirmForStopAsync(
         PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop terms, CancellationToken cancellationToken);
 
-    /// <summary>Returns for each pin whether the peer's IPFS daemon has pinned it; null if the peer cannot tell.</summary>
+    /// <summary>Returns for each pin whether the peer has pinned it or uploaded parts of it; null if the peer cannot tell.</summary>
     Task<IReadOnlyList<bool?>> ProbeAsync(PeerId peer, IReadOnlyList<Pin> pins, CancellationToken cancellationToken);
 }

@@ -45,7 +45,7 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
         CensusQuery query, Func<PinCensus, StopRisk, ValueTask<bool>> visit, CancellationToken cancellationToken)
     {
         var page = new List<PinCensus>();
-        var concerned = query with { Filter = count => IsConcerned(count) && query.Filter?.Invoke(count) != false };
+        var concerned = query with { Filter = count => (IsConcerned(count) || count.Good == 0) && query.Filter?.Invoke(count) != false };
         var summary = await census.TakeAsync(concerned, AddAsync, cancellationToken);
         await VisitPageAsync();
         return summary;
@@ -116,7 +116,7 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
     {
         var confirmed = await ConfirmAsync(pins.Where(pin => HasReliableCopy(pin) && options.NeedsHash(pin)), cancellationToken);
         var probes = await ProbeAsync(pins.Where(static pin => !HasReliableCopy(pin)), leaving, cancellationToken);
-        return pins.ConvertAll(pin => new Assessment(pin, GetRisk(pin)));
+        return [.. pins.Where(pin => IsConcerned(pin.Count) || HasUpload(pin)).Select(pin => new Assessment(pin, GetRisk(pin)))];
 
         static bool HasReliableCopy(PinCensus pin) => pin.Copies.Any(static copy => copy.IsReliable);
 
@@ -124,11 +124,15 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
         {
             if (HasReliableCopy(pin))
                 return !options.NeedsHash(pin) || confirmed.Contains(pin.Pin.Cid) ? StopRisk.None : StopRisk.Verifying;
-            if (!pin.Count.MayBeRetained && !pin.Copies.Any(copy => leaving.Contains(copy.Peer) && MayHaveContent(pin, copy)))
+            var mayBeOnLeaving = pin.Copies.Any(copy => leaving.Contains(copy.Peer) && MayHaveContent(pin, copy));
+            if (!pin.Count.MayBeRetained && !mayBeOnLeaving && !HasUpload(pin))
                 return StopRisk.NothingStored;
             var isHealing = pin.Copies.Any(copy => !leaving.Contains(copy.Peer) && IsHealing(copy));
             return isHealing && options.NeedsHash(pin) ? StopRisk.Verifying : StopRisk.LastCopy;
         }
+
+        // No report lists the parts of a DAG, and they may have been uploaded to a peer that the pin is not allocated to.
+        bool HasUpload(PinCensus pin) => leaving.Any(peer => probes.GetValueOrDefault((pin.Pin.Cid, peer)) == true);
 
         // A waiting copy may be an acknowledged add that the tracker has not looked at yet. A failed one was looked at.
         bool MayHaveContent(PinCensus pin, PeerCopy copy) =>
@@ -157,13 +161,12 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
         return [.. responses.SelectMany(static cids => cids)];
     }
 
-    /// <summary>Asks the leaving peers whether their IPFS daemons have the pins that their trackers are still trying to fetch.</summary>
+    /// <summary>Asks the leaving peers whether their IPFS daemons keep content that their reports do not show.</summary>
     private async Task<Dictionary<(Cid Cid, PeerId Peer), bool?>> ProbeAsync(
         IEnumerable<PinCensus> pins, IReadOnlyCollection<PeerId> leaving, CancellationToken cancellationToken)
     {
-        var requests = pins.SelectMany(static pin => pin.Copies, static (pin, copy) => (pin.Pin, Copy: copy))
-            .Where(each => each.Copy.State is CopyState.Waiting or CopyState.Failed && leaving.Contains(each.Copy.Peer))
-            .GroupBy(static each => each.Copy.Peer, static each => each.Pin);
+        var requests = pins.SelectMany(pin => leaving.Where(peer => NeedsProbe(pin, peer)), static (pin, peer) => (pin.Pin, Peer: peer))
+            .GroupBy(static each => each.Peer, static each => each.Pin);
         var results = new Dictionary<(Cid Cid, PeerId Peer), bool?>();
         foreach (var request in requests)
         {
@@ -173,6 +176,11 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
         }
 
         return results;
+
+        // If the peer's report is missing, the pin counts as its last copy anyway.
+        static bool NeedsProbe(PinCensus pin, PeerId peer) => pin.Copies.FirstOrDefault(copy => copy.Peer == peer) is { } copy
+            ? copy.State is CopyState.Waiting or CopyState.Failed
+            : pin.Count is { Good: 0, MayBeRetained: false };
     }
 
     private sealed record Assessment(PinCensus Pin, StopRisk Risk);

@@ -1,0 +1,118 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.IpfsUploads;
+
+/// <summary>
+/// Compares the blocks of one upload with those that the IPFS daemon has stored already. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// Kubo ignores a block that it has, even if its own bytes are corrupt, and it deletes no block while an import runs. The good bytes
+/// are therefore stored as a <i>spare</i>, under another hash, from which the connector heals the copy after the import.
+/// New content costs only a few requests, because the distance between two comparisons grows while the blocks are not found.
+/// </remarks>
+public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider)
+{
+    /// <summary>Maximum number of spares of an upload, whose CIDs must fit into one message. Repeating the upload heals more.</summary>
+    public const int MaxSpares = 16_384;
+
+    private const int Growth = 4;
+    private const int MaxDistance = 1024;
+
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly ArrayBufferWriter<byte> _stored = new();
+    private readonly Dictionary<Cid, Cid> _spares = [];
+    private int _distance = 1;
+    private int _toSkip;
+    private bool _hasDoubts;
+    private bool _hasTimedOut;
+    private bool _isUnsupported;
+
+    /// <summary>Returns a CID of the same bytes under another hash function.</summary>
+    public static Cid GetAlias(KuboBlock block, ulong codec)
+    {
+        var hash = CidPrefix.Of(block.Cid).HashCode == MultihashCode.Sha2_512 ? MultihashCode.Sha2_256 : MultihashCode.Sha2_512;
+        return new CidPrefix(1, hash).Sum(codec, block.Data.Span);
+    }
+
+    /// <summary>Passes the blocks on, each after its comparison.</summary>
+    public async IAsyncEnumerable<KuboBlock> ObserveAsync(
+        IAsyncEnumerable<KuboBlock> blocks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await foreach (var block in blocks.WithCancellation(cancellationToken))
+        {
+            await AddAsync(block, cancellationToken);
+            yield return block;
+        }
+    }
+
+    /// <summary>Takes the next block of the upload, and compares it if its turn has come.</summary>
+    /// <exception cref="KuboException">The IPFS daemon is away, or cannot store a spare.</exception>
+    public async ValueTask AddAsync(KuboBlock block, CancellationToken cancellationToken)
+    {
+        // An IPFS daemon that is too old to import would search the network for a block that it lacks.
+        _isUnsupported |= client.LacksImport;
+        if (_isUnsupported || _hasTimedOut || _toSkip-- > 0)
+            return;
+        var isStored = await TryReadAsync(block.Cid, cancellationToken);
+        _distance = isStored ? 1 : Math.Min(_distance * Growth, MaxDistance);
+        _toSkip = _distance - 1;
+        _hasDoubts |= !isStored;
+        if (!isStored || _stored.WrittenSpan.SequenceEqual(block.Data.Span))
+            return;
+
+        // The upload's own bytes may be the wrong ones, and then the import rejects them.
+        if (_spares.Count < MaxSpares && !_spares.ContainsKey(block.Cid) && BlockHash.Matches(block.Cid, block.Data.Span) == true)
+        {
+            var spare = block with { Cid = GetAlias(block, Multicodec.Raw) };
+            await client.PutBlockAsync(spare, cancellationToken);
+            _spares[block.Cid] = spare.Cid;
+        }
+    }
+
+    /// <summary>Returns the request that makes the stored copies whole after the import; null if nothing speaks against them.</summary>
+    /// <param name="end">The end of the upload; null if it was not reached.</param>
+    /// <param name="knownRoots">The roots that the IPFS daemon had pinned before the upload.</param>
+    public HealUploadRequest? CreateRequest(UploadEnd? end, IEnumerable<Cid> knownRoots)
+    {
+        if (end is null || (_spares.Count == 0 && (_isUnsupported || !_hasDoubts)))
+            return null;
+
+        // Blocks that were skipped may be corrupt too. That matters only for old copies, because new content has no stored blocks.
+        var request = new HealUploadRequest
+        {
+            UploadId = end.UploadId,
+            Roots = { _spares.Count > 0 ? end.Roots : knownRoots.Select(static root => root.ToByteString()) },
+        };
+        foreach (var (block, spare) in _spares)
+            request.Spares.Add(new HealUploadRequest.Types.Spare { Block = block.ToByteString(), StoredAs = spare.ToByteString() });
+        return request.Roots.Count > 0 ? request : null;
+    }
+
+    private async Task<bool> TryReadAsync(Cid block, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(ReadTimeout, timeProvider, cancellationToken);
+        try
+        {
+            return await client.TryReadLocalBlockAsync(block, _stored, deadline.Token);
+        }
+        catch (OperationCanceledException) when (deadline.HasExpired)
+        {
+            // The IPFS daemon is overloaded, or searches the network although it was told not to. The upload must not wait again.
+            _hasTimedOut = true;
+            return false;
+        }
+        catch (KuboException error) when (!error.IsDaemonAway)
+        {
+            // A proxy before the IPFS daemon may forbid the request. Its copies cannot be healed then, but uploads must still work.
+            _isUnsupported = true;
+            return false;
+        }
+    }
+}
