@@ -85,6 +85,7 @@ internal static class KeyCommands
     {
         var request = new RevokeKeyRequest { Id = ApiCommand.GetArgument(invocation, "the ID of one key, as 'keys ls' shows it") };
         var key = await context.Client.CallAsync<Key>(request, cancellationToken);
-        await ApiCommand.PrintAsync(invocation, context, key, $"Revoked the key {request.Id} of {TerminalText.Escape(key.User)}.\n");
+        var reach = key.RevocationPending ? " on this peer. The others accept it until the cluster has a leader again" : string.Empty;
+        await ApiCommand.PrintAsync(invocation, context, key, $"Revoked the key {request.Id} of {TerminalText.Escape(key.User)}{reach}.\n");
     }
 }

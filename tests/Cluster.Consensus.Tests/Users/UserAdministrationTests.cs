@@ -21,7 +21,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     {
         _peerset = new(_peer.Consensus, TestPeer.Self) { HasExplicitPeerset = true };
         var known = new KnownMembers(_peerset, _peer.Clock);
-        _users = new(_peer.Consensus, known, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
+        var pending = _peer.Get<PendingRevocations>();
+        _users = new(_peer.Consensus, known, pending, _peer.Operations, _peer.Planner, _ => _checksKeys, _peer.Clock, NullLogger.Instance);
     }
 
     private AccessList Access => _peer.State.Access.Current;
@@ -75,7 +76,6 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
     public async Task A_peer_that_has_not_caught_up_changes_users_and_keys_only_for_a_password()
     {
         var caller = await CreateAdminAsync();
-        var leaked = await CreateAdminAsync();
         Func<Task>[] changes =
         [
             () => _users.CreateKeyAsync(caller, new() { User = "root" }, default),
@@ -87,17 +87,38 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
         Consensus.CatchUp = () => Task.FromResult(PeerContact.None);
         await _users.CreateUserAsync(caller, new() { Name = "alone" }, default);
         _peerset.Members.Add(TestPeer.Id(1));
-        foreach (var change in changes.Append(RevokeAsync))
-            await AssertFailsAsync(ClusterErrorKind.Unavailable, "has not caught up", change());
-        await _users.CreateUserAsync(new V1.Caller { User = "operator" }, new() { Name = "bob" }, default);
-
-        Consensus.CatchUp = () => Task.FromResult(PeerContact.Lost);
         foreach (var change in changes)
-            await AssertFailsAsync(ClusterErrorKind.Unavailable, "has not caught up", change());
-        await RevokeAsync();
-        Assert.Equal(caller.KeyId, Assert.Single(Access.Keys).Id);
+            await AssertFailsAsync(ClusterErrorKind.Unavailable, "say so with 'peers drain NAME...'", change());
+        await _users.CreateUserAsync(new V1.Caller { User = "operator" }, new() { Name = "bob" }, default);
+    }
 
-        Task RevokeAsync() => _users.RevokeKeyAsync(caller, leaked.KeyId, default);
+    [Fact]
+    public async Task In_CRDT_mode_a_peer_that_has_met_no_other_revokes_a_key()
+    {
+        var (caller, leaked) = (await CreateAdminAsync(), await CreateAdminAsync());
+        Consensus.CatchUp = () => Task.FromResult(PeerContact.None);
+        var crdt = new PeerRpc.FakePeersetConsensus(_peer.Consensus, TestPeer.Self) { Members = { TestPeer.Id(1) } };
+        using var users = _peer.Create<UserAdministration>(crdt, (Libp2p.PeerId _) => true);
+
+        Assert.False((await users.RevokeKeyAsync(caller, leaked.KeyId, default)).RevocationPending);
+        Assert.Equal(caller.KeyId, Assert.Single(Access.Keys).Id);
+    }
+
+    [Fact]
+    public async Task Without_a_Raft_leader_a_key_ends_on_this_peer_and_later_on_all()
+    {
+        var (caller, leaked) = (await CreateAdminAsync(), await CreateAdminAsync());
+        Consensus.CatchUp = () => throw new ClusterException(ClusterErrorKind.Unavailable, "timed out waiting for leader");
+
+        Assert.True((await _users.RevokeKeyAsync(caller, leaked.KeyId, default)).RevocationPending);
+        Assert.Equal(caller.KeyId, Assert.Single(_users.Keys).Id);
+        await AssertFailsAsync(ClusterErrorKind.Denied, "revoked", _users.RevokeKeyAsync(leaked, caller.KeyId, default));
+        await RejectAsync("no administrator", _users.RevokeKeyAsync(caller, caller.KeyId, default));
+
+        var restarted = new PendingRevocations(_peer.State);
+        await _peer.Create<RevocationWorker>(restarted).StepAsync(default);
+        Assert.Equal(caller.KeyId, Assert.Single(Access.Keys).Id);
+        Assert.Empty(new PendingRevocations(_peer.State).Current.Ids);
     }
 
     [Fact]

@@ -11,6 +11,7 @@ namespace Cluster.Consensus.Users;
 public sealed class AccessApiService(
     IConsensus consensus,
     PinStore state,
+    PendingRevocations pending,
     IClosureWatcher closure,
     INetworkView network,
     IHostApplicationLifetime lifetime,
@@ -34,12 +35,17 @@ public sealed class AccessApiService(
             await GetCatchUp().WaitAsync(cancellationToken);
             while (true)
             {
+                // A pending revocation is read before the keys, because it is forgotten when its key has left the pinset.
+                var revoked = pending.Current;
+
                 // In this order: the keys are in the pinset before the watcher stops missing them.
                 var (changed, lacksKeys, access) = (closure.WhenChanged, closure.LacksKeys, state.Access.Current);
-                var response = new WatchAccessResponse { Closed = access.IsClosed || lacksKeys, Run = _run, Version = access.Version };
-                response.Grants.Add(access.Keys.Select(key => ToMessage(key, access.Users[key.User])));
+                var response = new WatchAccessResponse { Closed = access.IsClosed || lacksKeys, Run = _run };
+                response.Version = access.Version + revoked.Version;
+                var valid = access.Keys.Where(key => !revoked.Ids.Contains(key.Id));
+                response.Grants.Add(valid.Select(key => ToMessage(key, access.Users[key.User])));
                 await responseStream.WriteAsync(response, cancellationToken);
-                await Task.WhenAny(access.WhenReplaced, changed).WaitAsync(cancellationToken);
+                await Task.WhenAny(access.WhenReplaced, changed, revoked.WhenAdded).WaitAsync(cancellationToken);
             }
         });
 

@@ -14,6 +14,7 @@ namespace Cluster.Consensus.Users;
 public sealed class UserAdministration(
     IConsensus consensus,
     KnownMembers known,
+    PendingRevocations pending,
     PinOperations pins,
     PinPlanner planner,
     Func<PeerId, bool> checksKeys,
@@ -29,6 +30,9 @@ public sealed class UserAdministration(
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(52);
 
     private readonly SemaphoreSlim _lock = new(1);
+
+    /// <summary>The keys that this peer has not revoked.</summary>
+    public IEnumerable<ApiKey> Keys => Access.Keys.ExceptBy(pending.Current.Ids, static key => key.Id);
 
     private AccessList Access => consensus.State.Access.Current;
 
@@ -75,20 +79,42 @@ public sealed class UserAdministration(
         Caller? caller, Api.CreateKeyRequest request, CancellationToken cancellationToken) =>
         ChangeAsync(caller, () => AddKeyAsync(caller, request, cancellationToken), cancellationToken);
 
-    public Task<Api.Key> RevokeKeyAsync(Caller? caller, string id, CancellationToken cancellationToken) => ChangeAsync(
-        caller,
-        async () =>
+    /// <summary>Revokes a key. That only takes rights away, so it needs no other peer.</summary>
+    public async Task<Api.Key> RevokeKeyAsync(Caller? caller, string id, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        var wasClosed = Access.IsClosed;
+        try
         {
-            // The text may be a secret, so it is not repeated.
-            var key = Access.Keys.FirstOrDefault(each => each.Id == id)
-                ?? throw new ClusterException(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
-            ThrowIfLockedOut(caller, each => each == key);
+            if (await CatchUpAsync(cancellationToken) == PeerContact.Current || !consensus.HasExplicitPeerset)
+                return await ChangeInTurnAsync(caller, wasClosed, CommitAsync, cancellationToken);
+        }
+        catch (ClusterException error) when (error.Kind == ClusterErrorKind.Unavailable && consensus.HasExplicitPeerset)
+        {
+            UsersLog.RevocationNotCommitted(logger, error.Message);
+        }
+
+        // Raft commits nothing without a leader.
+        return await ChangeInTurnAsync(caller, wasClosed, RevokeLocallyAsync, cancellationToken);
+
+        async Task<Api.Key> CommitAsync()
+        {
+            var key = GetRevocableKey(caller, id);
             StateOperation[] removal = [StateOperation.Remove(key.ToPin().Cid)];
             await WriteAsync(caller, $"revoked the key {key.Id} of {key.User}", removal, cancellationToken);
             return key.ToMessage();
-        },
-        cancellationToken,
-        PeerContact.Lost); // A leaked key must not stay valid because the other peers have just gone down.
+        }
+
+        Task<Api.Key> RevokeLocallyAsync()
+        {
+            var key = GetRevocableKey(caller, id);
+            pending.Add(key.Id);
+            LogChange(caller, $"revoked the key {key.Id} of {key.User} on this peer");
+            var message = key.ToMessage();
+            message.RevocationPending = true;
+            return Task.FromResult(message);
+        }
+    }
 
     /// <exception cref="ClusterException">There is no such user.</exception>
     public User GetUser(string name) => Access.Users.GetValueOrDefault(UserMapper.CheckName(name))
@@ -102,21 +128,37 @@ public sealed class UserAdministration(
 
     private static bool IsLastingAdminKey(ApiKey key, User user) => key.Expires is null && user.Role == UserRole.Admin;
 
-    private async Task<T> ChangeAsync<T>(
-        Caller? caller, Func<Task<T>> change, CancellationToken cancellationToken, PeerContact needed = PeerContact.Current)
+    private ApiKey GetRevocableKey(Caller? caller, string id)
+    {
+        // The text may be a secret, so it is not repeated.
+        var key = Access.Keys.FirstOrDefault(each => each.Id == id)
+            ?? throw new ClusterException(ClusterErrorKind.NotFound, "there is no key with this ID: see 'keys ls'");
+        ThrowIfLockedOut(caller, each => each == key);
+        return key;
+    }
+
+    private async Task<T> ChangeAsync<T>(Caller? caller, Func<Task<T>> change, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
         var wasClosed = Access.IsClosed;
 
         // Another peer may have revoked the caller's key. A password is this peer's own, so it needs no other peer.
-        if (await CatchUpAsync(cancellationToken) < needed && !HasPassword(caller) && await HasOtherMembersAsync(cancellationToken))
+        if (await CatchUpAsync(cancellationToken) != PeerContact.Current && !HasPassword(caller)
+            && await HasOtherMembersAsync(cancellationToken))
         {
             throw new ClusterException(
                 ClusterErrorKind.Unavailable,
-                "this peer has not caught up with its cluster, so it cannot change users or keys. Try again when it reaches another peer, "
-                + "or sign in with a password from basic_auth_credentials");
+                "this peer has not caught up with its cluster, so it cannot change users or create keys. Start another peer and try again. "
+                + "If the others are gone for good, say so with 'peers drain NAME...'; 'health' lists them. "
+                + "A password from basic_auth_credentials needs no other peer, and neither does 'keys revoke'");
         }
 
+        return await ChangeInTurnAsync(caller, wasClosed, change, cancellationToken);
+    }
+
+    /// <summary>Makes a change while no other one runs, if the caller still has the right.</summary>
+    private async Task<T> ChangeInTurnAsync<T>(Caller? caller, bool wasClosed, Func<Task<T>> change, CancellationToken cancellationToken)
+    {
         await _lock.WaitAsync(cancellationToken);
         try
         {
@@ -153,7 +195,7 @@ public sealed class UserAdministration(
         if (caller is null && access.IsClosed && !wasClosed)
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the cluster requires credentials now");
         if (caller is { KeyId.Length: > 0 }
-            && !access.Keys.Any(key => key.Id == caller.KeyId && access.Users[key.User].Role == UserRole.Admin))
+            && !Keys.Any(key => key.Id == caller.KeyId && access.Users.GetValueOrDefault(key.User)?.Role == UserRole.Admin))
         {
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}the key is revoked, or no longer an administrator's");
         }
@@ -242,8 +284,8 @@ public sealed class UserAdministration(
 
     private void ThrowIfLockedOut(Caller? caller, Func<ApiKey, bool> isLost)
     {
-        var access = Access;
-        var lasting = access.Keys.Where(key => IsLastingAdminKey(key, access.Users[key.User])).ToArray();
+        var users = Access.Users;
+        var lasting = Keys.Where(key => users.TryGetValue(key.User, out var user) && IsLastingAdminKey(key, user)).ToArray();
         if (lasting.Length > 0 && lasting.All(isLost) && !HasPassword(caller))
             throw Rejected("no administrator would have a key that does not expire: create another one first");
     }
@@ -251,6 +293,9 @@ public sealed class UserAdministration(
     private async Task WriteAsync(Caller? caller, string change, StateOperation[] operations, CancellationToken cancellationToken)
     {
         await pins.WriteAsync(PinScope.FromCaller(caller), operations[0].Cid, operations, cancellationToken);
-        UsersLog.AccessChanged(logger, caller?.User ?? "a client without credentials", change);
+        LogChange(caller, change);
     }
+
+    private void LogChange(Caller? caller, string change) =>
+        UsersLog.AccessChanged(logger, caller?.User ?? "a client without credentials", change);
 }

@@ -43,7 +43,7 @@ public sealed class UserApiService(UserAdministration users, PinStore state) : U
     private IEnumerable<Key> GetKeys(string name)
     {
         var user = name.Length > 0 ? users.GetUser(name) : null;
-        return state.Access.Current.Keys.Where(key => user is null || key.User == user.Name)
+        return users.Keys.Where(key => user is null || key.User == user.Name)
             .OrderBy(key => key.User, StringComparer.Ordinal).ThenBy(key => key.Created).Select(key => key.ToMessage());
     }
 }

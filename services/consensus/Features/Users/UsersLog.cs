@@ -11,6 +11,12 @@ internal static partial class UsersLog
     [LoggerMessage(3059, LogLevel.Warning, "could not check for revoked keys, so the stored ones apply for now: {Reason}")]
     internal static partial void KeysUnconfirmed(ILogger logger, string reason);
 
+    [LoggerMessage(3057, LogLevel.Warning, "could not commit the revocation of a key, so it holds only on this peer for now: {Reason}")]
+    internal static partial void RevocationNotCommitted(ILogger logger, string reason);
+
+    [LoggerMessage(3056, LogLevel.Information, "the revocation of the key {Key} now holds on all peers")]
+    internal static partial void RevocationCommitted(ILogger logger, string key);
+
     [LoggerMessage(3051, LogLevel.Warning, "gave up the request of {Owner} for {Cid}: {Reason}")]
     internal static partial void RequestFailed(ILogger logger, string owner, Cid cid, string reason);
 

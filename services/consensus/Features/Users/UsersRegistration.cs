@@ -14,6 +14,7 @@ internal static class UsersRegistration
         // Keys and holds came with the same version.
         services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<UserAdministration>(
             provider, (PeerId peer) => provider.GetRequiredService<INetworkView>().HasAnnounced(peer, StateOperationKind.Hold)));
+        services.AddSingleton<PendingRevocations>();
         services.AddGrpcService<AccessApiService>();
         services.AddGrpcService<UserApiService>();
         services.AddSingleton(provider =>
@@ -24,6 +25,7 @@ internal static class UsersRegistration
         services.AddGrpcService<SigningApiService>();
         if (options.FollowerMode)
             return;
+        services.AddWorker<RevocationWorker>();
         services.AddSingleton<RequestAuditor>();
         foreach (var queue in (SizeQueue[])[SizeQueue.Fetching, SizeQueue.Unmeasured])
             services.AddWorker(provider => ActivatorUtilities.CreateInstance<RequestAuditWorker>(provider, queue));

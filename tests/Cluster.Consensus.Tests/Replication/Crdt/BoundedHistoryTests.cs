@@ -71,7 +71,7 @@ public sealed class BoundedHistoryTests
             Assert.False(away.State.Contains(TestPeer.Cid(1)));
         }
 
-        Assert.Equal(PeerContact.Lost, await away.Consensus.CatchUpWithPeersAsync(default));
+        Assert.Equal(PeerContact.None, await away.Consensus.CatchUpWithPeersAsync(default));
     }
 
     [Fact]

@@ -11,7 +11,6 @@ internal sealed class CrdtCatchUp
 
     private readonly TaskCompletionSource _headsReceived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _hasHeardPeer;
     private volatile bool _isFetching;
 
     /// <param name="isEmpty">Whether the replica is empty. It then has nothing outdated, and receives the newest changes first.</param>
@@ -21,9 +20,6 @@ internal sealed class CrdtCatchUp
             _completed.SetResult();
     }
 
-    /// <summary>Whether another peer's heads have arrived since the start, however late. Thread-safe.</summary>
-    internal bool HasHeardPeer => _hasHeardPeer;
-
     /// <summary>Whether nodes or a state were awaited at the last write. Thread-safe.</summary>
     internal bool IsFetching => _isFetching;
 
@@ -31,10 +27,9 @@ internal sealed class CrdtCatchUp
     internal void OnWritten(List<CrdtInput> inputs, bool isFetching)
     {
         _isFetching = isFetching;
-        _hasHeardPeer = _hasHeardPeer || inputs.Exists(static input => input is CrdtInput.HeadsReceived);
         if (_completed.Task.IsCompleted)
             return;
-        if (_hasHeardPeer)
+        if (inputs.Exists(static input => input is CrdtInput.HeadsReceived))
             _headsReceived.TrySetResult();
         if (_headsReceived.Task.IsCompleted && !isFetching)
             _completed.TrySetResult();

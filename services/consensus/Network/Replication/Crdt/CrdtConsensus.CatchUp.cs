@@ -11,7 +11,6 @@ public sealed partial class CrdtConsensus
     private static readonly TimeSpan CatchUpPollInterval = TimeSpan.FromMilliseconds(20);
 
     private ICrdtNetwork? _network;
-    private volatile bool _hasCaughtUp;
 
     /// <summary>Time after which a missing block counts as lost. By then the merge of a state has begun, if a peer offers one.</summary>
     private TimeSpan MissingBlockTimeout => _settings.HistoryInterval * 8;
@@ -21,13 +20,7 @@ public sealed partial class CrdtConsensus
     {
         if (_network is null || await _network.RequestHeadsAsync(cancellationToken) is not { } responses)
             return PeerContact.Current;
-        if (responses.Count > 0 && await TryMergeAsync(responses, cancellationToken))
-        {
-            _hasCaughtUp = true;
-            return PeerContact.Current;
-        }
-
-        return _hasCaughtUp || (_writer.CatchUp.HasHeardPeer && !_writer.CatchUp.IsFetching) ? PeerContact.Lost : PeerContact.None;
+        return responses.Count > 0 && await TryMergeAsync(responses, cancellationToken) ? PeerContact.Current : PeerContact.None;
     }
 
     /// <summary>Waits until the heads are merged with all ancestors that can be had. Returns false if a head itself never comes.</summary>

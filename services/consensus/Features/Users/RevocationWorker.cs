@@ -1,0 +1,40 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
+using Cluster.Pinset.SystemRecords;
+
+namespace Cluster.Consensus.Users;
+
+/// <summary>Commits the <see cref="PendingRevocations"/>. Its steps fail, and so show in <c>doctor</c>, until there is a leader.</summary>
+internal sealed class RevocationWorker(IConsensus consensus, PendingRevocations pending, RemovalGate gate, ILogger logger) : IWorker
+{
+    private Task _added = Task.CompletedTask;
+
+    public string Name => "key-revocations";
+
+    public Pace FirstStep => consensus.HasExplicitPeerset ? Pace.Busy : Pace.Done;
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        (var ids, _, _added) = pending.Current;
+        if (ids.IsEmpty)
+            return Pace.Idle;
+        var permit = await gate.TryGetPermitAsync(cancellationToken) ?? throw new ClusterException(
+            ClusterErrorKind.Unavailable, $"{ids.Count} keys are revoked only on this peer, because it reaches no majority of the members");
+        await permit.TryCommitAsync([.. FindKeys(ids).Select(static key => StateOperation.Remove(key.ToPin().Cid))], cancellationToken);
+
+        // A peer that is not the leader may apply the commit a moment later, and finds that in its next step.
+        foreach (var id in ids.Except(FindKeys(ids).Select(static key => key.Id)))
+        {
+            pending.Remove(id);
+            UsersLog.RevocationCommitted(logger, id);
+        }
+
+        return Pace.After(TimeSpan.FromSeconds(1));
+    }
+
+    public Task WaitAsync(CancellationToken cancellationToken) => _added.WaitAsync(cancellationToken);
+
+    private IEnumerable<ApiKey> FindKeys(IReadOnlySet<string> ids) =>
+        consensus.State.Access.Current.Keys.Where(key => ids.Contains(key.Id));
+}
