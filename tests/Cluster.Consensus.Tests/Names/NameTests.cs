@@ -234,6 +234,25 @@ public sealed class NameTests : IAsyncLifetime
             Assert.Throws<ClusterException>(() => NameSecret.Read(_secretFile)).Message);
     }
 
+    [Fact]
+    public async Task Doctor_reports_a_name_that_no_peer_points_to_the_served_version()
+    {
+        await SetAsync(new() { Ipns = true });
+        await StepAsync();
+        Assert.Empty(await _peer.Get<NameDiagnosis>().RunAsync(default));
+
+        await _peer.PublishLiveAsync(1);
+        var diagnosis = _peer.Get<NameDiagnosis>().RunAsync(default);
+        _peer.Clock.Advance(TimeSpan.FromSeconds(3));
+        var finding = Assert.Single(await diagnosis);
+        Assert.Equal("no peer keeps the IPNS name of the site docs current: the record has an older version", finding.Description);
+        Assert.False(finding.IsNote);
+
+        diagnosis = _peer.Get<NameDiagnosis>().RunAsync(default);
+        await StepAsync();
+        Assert.Empty(await diagnosis);
+    }
+
     private static string PathOf(int content) => $"/ipfs/{TestPeer.Cid(content)}";
 
     private ReadOnlyMemory<byte> Sign(PrivateKey key, int content, ulong sequence) =>

@@ -37,6 +37,18 @@ public static class NameRules
         return IpnsRecord.Create(key, value, sequence, now + Lifetime, TimeToLive);
     }
 
+    /// <summary>Returns what is wrong with the record of a site's own name; null if it is current and was renewed in time.</summary>
+    public static string? FindDefect(IpnsRecord? record, SiteVersion? served, DateTimeOffset now)
+    {
+        if (record is null)
+            return "not signed yet";
+        if (record.Expiry <= now)
+            return "the record has expired";
+        if (record.Value != GetValue(served))
+            return "the record has an older version";
+        return record.Expiry - now < Lifetime / 2 ? FormattableString.Invariant($"the record expires on {record.Expiry:yyyy-MM-dd}") : null;
+    }
+
     /// <summary>Returns the IPNS name that a site follows; null if it follows none, or a DNSLink name.</summary>
     public static PeerId? GetFollowedKey(Site site) =>
         site.Follow.StartsWith(IpnsPrefix, StringComparison.Ordinal)

@@ -11,6 +11,7 @@ internal static class NamesRegistration
     public static void AddNames(this IServiceCollection services, ClusterOptions options)
     {
         services.AddSingleton<SiteNames>();
+        services.AddSingleton<NameDiagnosis>();
         services.AddSingleton<ISiteNames>(static provider => provider.GetRequiredService<SiteNames>());
         if (options.FollowerMode)
             return;

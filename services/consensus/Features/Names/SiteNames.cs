@@ -57,20 +57,10 @@ internal sealed class SiteNames(PinStore state, TimeProvider time, NameSigner? s
         if (!site.HasIpns)
             return null;
         var record = state.Names.FindRecord(site.Id, NameUse.Own);
-        var now = time.GetUtcNow();
-        if (record is not null && record.Expiry > now && record.Value == NameRules.GetValue(state.Sites.Current.GetServed(site.Id)))
-        {
-            var report = state.Names.FindReport(site.Id, NameUse.Own) ?? "signed";
-            return record.Expiry - now < NameRules.Lifetime / 2
-                ? FormattableString.Invariant($"the record expires on {record.Expiry:yyyy-MM-dd}: {DescribeSigning()}")
-                : signer?.Problem is { } cause ? $"{report}, but this peer cannot renew it: {cause}"
-                : report;
-        }
-
-        var problem = record is null ? "not signed yet"
-            : record.Expiry <= now ? "the record has expired"
-            : "the record has an older version";
-        return $"{problem}: {DescribeSigning()}";
+        if (NameRules.FindDefect(record, state.Sites.Current.GetServed(site.Id), time.GetUtcNow()) is { } defect)
+            return $"{defect}: {DescribeSigning()}";
+        var report = state.Names.FindReport(site.Id, NameUse.Own) ?? "signed";
+        return signer?.Problem is { } cause ? $"{report}, but this peer cannot renew it: {cause}" : report;
     }
 
     private string DescribeSigning() =>
