@@ -1,3 +1,6 @@
+using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Output;
+
 namespace Cluster.Ctl.Tests;
 
 public sealed class PlacementCommandTests
@@ -44,6 +47,45 @@ public sealed class PlacementCommandTests
     {
         await using var peer = new StubPeer(StubPeer.Json("{}"), StubPeer.Json("""{"ordered":true,"queued":1}"""), StubPeer.Json(last));
         Assert.Equal(exit, (await RunAsync(peer, $"--enc json peers drain {Id} --wait")).Exit);
+    }
+
+    [Fact]
+    public async Task All_drains_are_started_before_the_wait_for_the_first()
+    {
+        const string Other = "12D3KooWHfVCWrdyYBK6RtzKWwcUJv2mZTfLHi4aRXhpHZrgKpsf";
+        var (empty, blocked) = (StubPeer.Json("{}"), StubPeer.Json("""{"ordered":true,"settled":true,"blocked":1}"""));
+        await using var peer = new StubPeer(empty, empty, blocked, StubPeer.Json("""{"ordered":true,"settled":true}"""));
+
+        Assert.Equal(1, (await RunAsync(peer, $"--enc json peers drain {Id} {Other} --wait")).Exit);
+        var requests = string.Concat(peer.Requests);
+        Assert.Matches($"(?s)/StartDrain .*{Id}.*/StartDrain .*{Other}.*/GetDrain .*{Id}.*/GetDrain .*{Other}", requests);
+    }
+
+    [Fact]
+    public void A_wait_names_the_peers_that_it_waits_for_and_the_first_obstacle()
+    {
+        var report = new MoveReport { Queued = 2, Fetching = 1, Blocked = 3 };
+        report.Pins.Add(new PinMove { Stage = MoveStage.Fetching, TargetPeers = { "b", "a" } });
+        report.Pins.Add(new PinMove { Stage = MoveStage.Blocked, Obstacle = "c is full" });
+
+        Assert.Equal(
+            "2 pins are waiting for the start of a move; 1 pin is waiting for A, B to fetch the content; 3 pins are blocked: C is full\n",
+            MoveOutput.FormatWait(report, id => id.Length == 1 ? id.ToUpperInvariant() : id));
+    }
+
+    [Fact]
+    public void A_pipe_hears_of_a_wait_soon_of_a_change_later_and_of_no_change_rarely()
+    {
+        var clock = new FakeTimeProvider();
+        var notices = new WaitNotices(clock);
+        var written = new List<int>();
+        for (var second = 0; second < 100; second++, clock.Advance(TimeSpan.FromSeconds(1)))
+        {
+            if (notices.IsDue(second < 5 ? "queued" : "fetching"))
+                written.Add(second);
+        }
+
+        Assert.Equal([2, 12, 72], written);
     }
 
     [Theory]

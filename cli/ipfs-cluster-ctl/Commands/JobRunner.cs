@@ -21,40 +21,42 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
     /// <param name="job">The request that starts it.</param>
     /// <param name="query">The request for its report.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <param name="staysInForce">Whether the job outlasts its work, so that its end means that it was cancelled.</param>
-    public async Task StartAsync(IMessage job, IMessage query, CancellationToken cancellationToken, bool staysInForce = false)
+    public async Task StartAsync(IMessage job, IMessage query, CancellationToken cancellationToken)
     {
         await context.Client.CallAsync<Empty>(job, cancellationToken);
-        var waits = invocation.Boolean("wait");
-        MoveReport report;
-        using (var bar = ProgressBar.Create(invocation, context))
+        var report = await FollowAsync(query, heading: null, staysInForce: false, cancellationToken);
+        ThrowIfUnfinished([report], staysInForce: false);
+    }
+
+    /// <summary>
+    /// Starts the drains of all peers before it follows any, because that of a dead peer may need the majority that only the others give.
+    /// </summary>
+    public async Task DrainAsync(IReadOnlyList<string> peers, CancellationToken cancellationToken)
+    {
+        foreach (var peer in peers)
+            await context.Client.CallAsync<Empty>(new StartDrainRequest { Peer = peer }, cancellationToken);
+        var reports = new List<MoveReport>();
+        foreach (var peer in peers)
         {
-            while (true)
-            {
-                (report, var delay) = await PollAsync(query, bar, cancellationToken);
-                if (!waits || report.Settled || (!report.Ordered && (staysInForce || !IsInTransit(report))))
-                    break;
-                await Task.Delay(delay, context.Clock, cancellationToken);
-            }
+            var heading = peers.Count > 1 ? peer : null;
+            reports.Add(await FollowAsync(new GetDrainRequest { Peer = peer }, heading, staysInForce: true, cancellationToken));
         }
 
-        await PrintAsync(report, (message, names) => MoveOutput.FormatReport(message, names, listsAll: false), cancellationToken);
-        if (waits && report.Blocked is > 0 and var blocked)
-            throw new CommandException(Operation, $"{blocked} pins are blocked");
-        if (waits && (!report.Settled || (staysInForce && !report.Ordered)))
-            throw new CommandException(Operation, "the job was cancelled, or has ended with work left; start it again");
+        ThrowIfUnfinished(reports, staysInForce: true);
     }
 
     /// <summary>Prints the work that is left of a job, or that it would cause.</summary>
-    public async Task ShowAsync(IMessage query, CancellationToken cancellationToken) => await PrintAsync(
-        await context.Client.CallAsync<MoveReport>(query, cancellationToken),
-        (message, names) => MoveOutput.FormatReport(message, names, listsAll: true),
-        cancellationToken);
+    /// <param name="query">The request for its report.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <param name="heading">The peer to name above the report, if there are several reports.</param>
+    public async Task ShowAsync(IMessage query, CancellationToken cancellationToken, string? heading = null) =>
+        await PrintReportAsync(await context.Client.CallAsync<MoveReport>(query, cancellationToken), heading, true, cancellationToken);
 
-    /// <summary>Starts or cancels a job, and prints those in force.</summary>
-    public async Task ChangeAsync(IMessage change, CancellationToken cancellationToken)
+    /// <summary>Starts or cancels jobs, and prints those in force.</summary>
+    public async Task ChangeAsync(IEnumerable<IMessage> changes, CancellationToken cancellationToken)
     {
-        await context.Client.CallAsync<Empty>(change, cancellationToken);
+        foreach (var change in changes)
+            await context.Client.CallAsync<Empty>(change, cancellationToken);
         await ListAsync(cancellationToken);
     }
 
@@ -81,6 +83,56 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
 
     private static bool IsInTransit(MoveReport report) => report.Fetching + report.Confirming > 0;
 
+    /// <summary>With <c>--wait</c>, fails unless all jobs are complete. If a job outlasts its work, its end means a cancellation.</summary>
+    private void ThrowIfUnfinished(List<MoveReport> reports, bool staysInForce)
+    {
+        if (!invocation.Boolean("wait"))
+            return;
+        if (reports.Max(report => report.Blocked) is > 0 and var blocked)
+        {
+            var isExact = reports.Count(report => report.Blocked > 0) == 1;
+            throw new CommandException(Operation, $"{(isExact ? "" : "at least ")}{blocked} pins are blocked");
+        }
+
+        if (reports.Exists(report => !report.Settled || (staysInForce && !report.Ordered)))
+            throw new CommandException(Operation, "the job was cancelled, or has ended with work left; start it again");
+    }
+
+    /// <summary>Prints and returns the report of a job: the first one, or with <c>--wait</c> the last one.</summary>
+    private async Task<MoveReport> FollowAsync(IMessage query, string? heading, bool staysInForce, CancellationToken cancellationToken)
+    {
+        (_totalPins, _totalBytes) = (0, 0);
+        var notices = !context.Json && Console.IsErrorRedirected ? new WaitNotices(context.Clock) : null;
+        PeerNames? names = null;
+        MoveReport report;
+        using (var bar = ProgressBar.Create(invocation, context))
+        {
+            while (true)
+            {
+                (report, var delay) = await PollAsync(query, bar, cancellationToken);
+                if (!invocation.Boolean("wait") || report.Settled || (!report.Ordered && (staysInForce || !IsInTransit(report))))
+                    break;
+                if (notices?.IsDue(MoveOutput.FormatWait(report, static id => id)) == true)
+                {
+                    names ??= await PeerNames.ReadAsync(context, cancellationToken);
+                    var prefix = heading is null ? string.Empty : $"{names.GetName(heading)}: ";
+                    await invocation.Error.WriteAsync(prefix + MoveOutput.FormatWait(report, names.GetName));
+                    await invocation.Error.FlushAsync(cancellationToken);
+                }
+
+                await Task.Delay(delay, context.Clock, cancellationToken);
+            }
+        }
+
+        await PrintReportAsync(report, heading, listsAll: false, cancellationToken);
+        return report;
+    }
+
+    private Task PrintReportAsync(MoveReport report, string? heading, bool listsAll, CancellationToken cancellationToken) => PrintAsync(
+        report,
+        (message, getName) => (heading is null ? "" : $"{getName(heading)}:\n") + MoveOutput.FormatReport(message, getName, listsAll),
+        cancellationToken);
+
     /// <returns>The report, and a delay that keeps the reports of a large pinset from occupying the peer.</returns>
     private async Task<(MoveReport Report, TimeSpan Delay)> PollAsync(IMessage query, ProgressBar bar, CancellationToken cancellationToken)
     {
@@ -90,7 +142,8 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
         (_totalPins, _totalBytes) = (Math.Max(_totalPins, pins), Math.Max(_totalBytes, bytes));
 
         // The bar stands full for the release delay.
-        var stage = report.Confirming > 0 ? "confirming" : report.Releasing > 0 ? "releasing" : null;
+        var stage = report.Confirming > 0 ? "confirming" : report.Releasing > 0 ? "releasing"
+            : report.Fetching > 0 ? "fetching" : report.Queued > 0 ? "queued" : null;
         bar.Report(_totalPins - pins, _totalPins, _totalBytes - bytes, _totalBytes, stage);
         return (report, MinPollInterval + (context.Clock.GetElapsedTime(started) * 4));
     }

@@ -61,37 +61,27 @@ internal static class PlacementCommands
             new("stop", "Start no further moves of a rebalance")
             {
                 Arguments = " ",
-                Action = Run(0, (_, jobs, cancellationToken) => jobs.ChangeAsync(new CancelRebalanceRequest(), cancellationToken)),
+                Action = Run(0, (_, jobs, cancellationToken) => jobs.ChangeAsync([new CancelRebalanceRequest()], cancellationToken)),
             },
         ],
     };
 
-    public static Command Drain { get; } = new("drain", "move all copies off a peer")
+    public static Command Drain { get; } = new("drain", "move all copies off peers")
     {
         Description = """
             The peer gets no new copies and keeps serving while others take over its pins.
             After --wait has exited with 0, its machine can be destroyed. The drain goes on
             after restarts, and stays in force until --cancel or "peers rm".
+            Name all dead machines in one command, because the remaining peers move nothing
+            until they are a majority of those that are not drained.
 
             Example:
-              ipfs-cluster-ctl peers drain peer3 --wait
+              ipfs-cluster-ctl peers drain peer3 peer4 --wait
 
             """,
-        Arguments = "<peer ID or name>",
+        Arguments = "<peer ID or name>...",
         Options = [Wait, Cancel, DryRun, List],
-        Action = Run(1, async (invocation, jobs, cancellationToken) =>
-        {
-            var mode = GetMode(invocation, "wait", "cancel", "dry-run", "list");
-            var peer = mode == "list" ? string.Empty : await GetPeerAsync(invocation, cancellationToken);
-            await (mode switch
-            {
-                "list" => jobs.ListAsync(cancellationToken),
-                "cancel" => jobs.ChangeAsync(new CancelDrainRequest { Peer = peer }, cancellationToken),
-                "dry-run" => jobs.ShowAsync(new GetDrainRequest { Peer = peer }, cancellationToken),
-                _ => jobs.StartAsync(
-                    new StartDrainRequest { Peer = peer }, new GetDrainRequest { Peer = peer }, cancellationToken, staysInForce: true),
-            });
-        }),
+        Action = Run(int.MaxValue, DrainAsync),
     };
 
     public static Command Maintenance { get; } = new("maintenance", "let a peer be away for a time without being replaced")
@@ -115,10 +105,8 @@ internal static class PlacementCommands
             await (mode switch
             {
                 "list" => jobs.ListAsync(cancellationToken),
-                "cancel" => jobs.ChangeAsync(new CancelMaintenanceRequest { Peer = peer }, cancellationToken),
-                _ => jobs.ChangeAsync(
-                    new StartMaintenanceRequest { Peer = peer, Duration = Duration.FromTimeSpan(invocation.Duration("for").ToTimeSpan()) },
-                    cancellationToken),
+                "cancel" => jobs.ChangeAsync([new CancelMaintenanceRequest { Peer = peer }], cancellationToken),
+                _ => jobs.ChangeAsync([new StartMaintenanceRequest { Peer = peer, Duration = GetLength(invocation) }], cancellationToken),
             });
         }),
     };
@@ -158,6 +146,35 @@ internal static class PlacementCommands
             await new JobRunner(invocation, context).ShowProgressAsync(drain, removal, cancellationToken);
         await removal;
     }
+
+    private static async Task DrainAsync(Invocation invocation, JobRunner jobs, CancellationToken cancellationToken)
+    {
+        var mode = GetMode(invocation, "wait", "cancel", "dry-run", "list");
+        if (mode == "list")
+        {
+            await jobs.ListAsync(cancellationToken);
+            return;
+        }
+
+        var names = invocation.Arguments.DefaultIfEmpty(string.Empty);
+        var resolved = await PeerNames.ResolveAsync(CtlContext.Get(invocation), names, cancellationToken);
+        string[] peers = [.. resolved.Select(peer => peer.ToString())];
+        switch (mode)
+        {
+            case "cancel":
+                await jobs.ChangeAsync(peers.Select(peer => new CancelDrainRequest { Peer = peer }), cancellationToken);
+                break;
+            case "dry-run":
+                foreach (var peer in peers)
+                    await jobs.ShowAsync(new GetDrainRequest { Peer = peer }, cancellationToken, peers.Length > 1 ? peer : null);
+                break;
+            default:
+                await jobs.DrainAsync(peers, cancellationToken);
+                break;
+        }
+    }
+
+    private static Duration GetLength(Invocation invocation) => Duration.FromTimeSpan(invocation.Duration("for").ToTimeSpan());
 
     private static Func<Invocation, CancellationToken, Task<int>> Run(
         int maxArguments, Func<Invocation, JobRunner, CancellationToken, Task> work) =>

@@ -34,6 +34,37 @@ internal static class MoveOutput
         string Join(IEnumerable<string> peers) => string.Join(',', peers.Select(getName).DefaultIfEmpty("none"));
     }
 
+    /// <summary>Returns what an unfinished job waits for, with the peers and the first obstacle that the report names.</summary>
+    public static string FormatWait(MoveReport report, Func<string, string> getName)
+    {
+        (long Count, string Subject)[] waits =
+        [
+            (report.Queued, "the start of a move"),
+            (report.Fetching, $"{Join(MoveStage.Fetching)} to fetch the content"),
+            (report.Confirming, $"{Join(MoveStage.Confirming)} to verify and confirm the copies"),
+            (report.Releasing, "the former holder to release its copy, or to report that it has none"),
+        ];
+        var lines = waits.Where(wait => wait.Count > 0).Select(wait => $"{Pins(wait.Count)} waiting for {wait.Subject}")
+            .DefaultIfEmpty("waiting for a peer to report, or for the next pass over the pins").ToList();
+        if (FindObstacle(MoveStage.Queued) is { } delay)
+            lines.Insert(1, delay);
+        if (FindObstacle(MoveStage.Blocked) is { } obstacle)
+            lines.Add($"{Pins(report.Blocked)} blocked: {obstacle}");
+        return TerminalText.Escape(string.Join("; ", lines)) + "\n";
+
+        // The peer names other peers by their IDs.
+        string? FindObstacle(MoveStage stage) => report.Pins.FirstOrDefault(pin => pin.Stage == stage && pin.Obstacle.Length > 0) is { } pin
+            ? string.Join(' ', pin.Obstacle.Split(' ').Select(getName))
+            : null;
+
+        string Join(MoveStage stage) => string.Join(
+            ", ",
+            report.Pins.Where(pin => pin.Stage == stage).SelectMany(pin => pin.TargetPeers).Distinct().Select(getName)
+                .Order(StringComparer.Ordinal).DefaultIfEmpty("the other peers"));
+
+        static string Pins(long count) => count == 1 ? "1 pin is" : $"{count} pins are";
+    }
+
     private static (long Count, string Name)[] GetStages(MoveReport report) =>
     [
         (report.Queued, "queued"), (report.Fetching, "fetching"), (report.Confirming, "confirming"), (report.Releasing, "releasing"),

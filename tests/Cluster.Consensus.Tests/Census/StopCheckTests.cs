@@ -56,6 +56,41 @@ public sealed class StopCheckTests : IAsyncLifetime
         Assert.Empty(_peer.Copies.Requested);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(1)]
+    public async Task Uploaded_parts_of_a_DAG_forbid_the_stop_whoever_is_allocated(int allocated)
+    {
+        await PinAsync(allocated);
+        _reports.Set(allocated, (1, Failed));
+        _peer.Copies.Pinned[Id(2)] = false;
+        Assert.Equal("ok", await CheckStopAsync());
+        _peer.Copies.Pinned[Id(2)] = true;
+        Assert.Equal("last copy", await CheckStopAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_drain_of_a_dead_peer_ignores_pins_from_after_its_death(bool isOnAllPeers)
+    {
+        Silence(2, PeerPresence.Unreachable);
+        Assert.Equal("done", await DrainAsync());
+        _peer.Clock.Advance(TimeSpan.FromMinutes(1));
+        await PinAsync(isOnAllPeers ? [] : [1]);
+        Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Failed)));
+        Assert.Equal("done", await DrainAsync());
+    }
+
+    [Fact]
+    public async Task The_drain_of_a_dead_peer_is_blocked_instead_of_waiting_for_its_report()
+    {
+        await PinAsync(1);
+        Silence(2, PeerPresence.Unreachable);
+        await _peer.Get<ClusterJobWriter>().SetAsync(ClusterJobType.Maintenance, Id(1), TimeSpan.FromHours(1), default);
+        Assert.Equal("blocked", await DrainAsync());
+    }
+
     [Fact]
     public async Task Damaged_copies_elsewhere_forbid_the_stop()
     {

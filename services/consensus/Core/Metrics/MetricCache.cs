@@ -11,16 +11,18 @@ namespace Cluster.Consensus.Metrics;
 public sealed record PingValue(string PeerName, string IpfsId, IReadOnlyList<string> IpfsAddresses)
 {
     /// <summary>Value for a peer without a ping.</summary>
-    public static PingValue Unknown { get; } = new(string.Empty, string.Empty, []);
+    public static PingValue Unknown { get; } = new(string.Empty, string.Empty, []) { IsUnknown = true };
 
     /// <summary>Whether the peer says that its IPFS daemon has never answered: nothing can be stored there. After an outage the last known ID stays.</summary>
-    public bool HasNoDaemon => IpfsId.Length == 0 && !ReferenceEquals(this, Unknown);
+    public bool HasNoDaemon => IpfsId.Length == 0 && !IsUnknown;
 
     /// <summary>Whether the peer says that its IPFS daemon has stopped answering. Peers of older versions never say so.</summary>
     public bool IsDaemonDown { get; init; }
 
     /// <summary>Whether the peer says that its IPFS daemon has no free space. Peers of older versions never say so.</summary>
     public bool IsFull { get; init; }
+
+    private bool IsUnknown { get; init; }
 
     /// <summary>Reads the value; what cannot be read is unknown.</summary>
     public static PingValue Parse(string value)
@@ -64,6 +66,8 @@ public sealed class MetricCache(TimeProvider clock)
     private readonly Dictionary<PeerId, PingValue> _pings = [];
     private readonly Dictionary<PeerId, long> _daemonsAnswered = [];
     private readonly Dictionary<PeerId, DateTimeOffset> _lastSeen = [];
+    private readonly DateTimeOffset _startedAt = clock.GetUtcNow();
+    private Dictionary<PeerId, RememberedPeer> _remembered = [];
     private (DateTimeOffset Time, long Timestamp) _storedAt = (clock.GetUtcNow(), clock.GetTimestamp());
     private long _version;
 
@@ -149,11 +153,33 @@ public sealed class MetricCache(TimeProvider clock)
             return new(_lastSeen);
     }
 
-    /// <summary>Returns the last ping of a peer, also if it has expired.</summary>
+    /// <summary>Takes what the previous run knew. It applies to each peer until its first ping.</summary>
+    public void Restore(IReadOnlyDictionary<PeerId, RememberedPeer> peers)
+    {
+        lock (_lock)
+            _remembered = new(peers);
+    }
+
+    /// <summary>Returns the last ping of a peer, also if it has expired. Of a ping from before the start, only the name is known.</summary>
     public PingValue PingOf(PeerId peer)
     {
         lock (_lock)
-            return _pings.GetValueOrDefault(peer, PingValue.Unknown);
+        {
+            if (_pings.TryGetValue(peer, out var ping))
+                return ping;
+            return _remembered.TryGetValue(peer, out var earlier) ? PingValue.Unknown with { PeerName = earlier.Name } : PingValue.Unknown;
+        }
+    }
+
+    /// <summary>Returns the time since which no ping of a peer has arrived; null while its last one is valid.</summary>
+    public DateTimeOffset? GetSilentSince(PeerId peer)
+    {
+        lock (_lock)
+        {
+            if (_latest.TryGetValue(("ping", peer), out var ping) && !ping.IsDiscarded(GoTime.Now(clock)))
+                return null;
+            return _lastSeen.TryGetValue(peer, out var seen) ? seen : _remembered.GetValueOrDefault(peer)?.SilentSince ?? _startedAt;
+        }
     }
 
     /// <summary>

@@ -79,6 +79,7 @@ internal static class PinningRegistration
         services.AddSingleton<IExpiryClock>(static provider => provider.GetRequiredService<MajorityClock>());
         services.AddPeerHandler(MajorityClock.Method, static provider => provider.GetRequiredService<MajorityClock>().HandleAsync);
         services.AddSingleton<ExpiryDiagnosis>();
+        services.AddSingleton<Metrics.PeerMemory>();
         services.AddWorker<KnownMembersWorker>();
         services.AddWorker<RequestExpirer>();
         services.AddWorker<StateSyncWorker>();

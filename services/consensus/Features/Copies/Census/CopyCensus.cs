@@ -20,7 +20,7 @@ public sealed class CopyCensus(
     ShardedRootCheck roots, TimeProvider timeProvider) : ICopyCensus
 {
     /// <summary>A peer may have gone on accepting content for this long after its last ping.</summary>
-    private static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
 
     private readonly SharedReportSource _source = new(source);
     private readonly TrustPolicy _trust = new(consensus, options);

@@ -12,6 +12,9 @@ namespace Cluster.Consensus.Placement;
 /// <param name="Since">The start of the drain.</param>
 internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
 {
+    /// <summary>The time of the drained peer's last ping; null while it sends pings.</summary>
+    public DateTimeOffset? SilentSince { get; init; }
+
     /// <summary>Returns whether a pin was made after the drain began.</summary>
     public bool IsLater(Pin pin) => pin.Timestamp.UnixSeconds > Since.ToUnixTimeSeconds();
 
@@ -37,6 +40,9 @@ internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
     /// <param name="view">The peers, with the drained one among those that are to hold nothing.</param>
     public MoveStatus GetStatus(PinCensus pin, StopRisk risk, bool isSilent, PlacementView view)
     {
+        if (WasNeverOnPeer(pin.Pin))
+            return MoveStatus.Completed;
+
         var mayHaveLastCopy = risk == StopRisk.LastCopy;
         var hasLostAllCopies = pin.Count is { Good: 0, Health: not PinHealth.Pending };
         if (mayHaveLastCopy && isSilent && hasLostAllCopies)
@@ -44,14 +50,32 @@ internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
 
         // The peer has not told whether it retains this pin of other peers. While it is up, that is only a matter of time.
         var mayRetainUnreported = mayHaveLastCopy && !pin.Count.IsOnLeaving;
+        if (mayRetainUnreported && !isSilent)
+            return IsLater(pin.Pin) ? MoveStatus.Completed : new(MoveStage.Releasing);
+
+        // A silent peer will not tell, so the pin needs a reliable copy elsewhere. Waiting helps only if one is being made.
         if (mayRetainUnreported)
-            return IsLater(pin.Pin) && !isSilent ? MoveStatus.Completed : new(MoveStage.Releasing);
+            return MoveStatus.FromMove(pin, view) is var move && move != MoveStatus.Completed ? move : MoveStatus.FromSilence(Peer);
 
         // A later pin on all peers needs only one other copy.
         var hasOtherCopy = risk == StopRisk.None;
         if (pin.Pin.IsOnAllPeers && IsLater(pin.Pin) && hasOtherCopy)
             return MoveStatus.Completed;
 
-        return MoveStatus.FromDrain(pin, risk, Peer, view);
+        return ExplainDelay(MoveStatus.FromDrain(pin, risk, Peer, view), pin, view);
     }
+
+    /// <summary>The plan of a report replaces a missing holder at once, but the coordinator first gives it time to come back.</summary>
+    private static MoveStatus ExplainDelay(MoveStatus status, PinCensus pin, PlacementView view)
+    {
+        var missing = pin.Copies.FirstOrDefault(copy => copy.State == CopyState.Absent && !view.Draining.Contains(copy.Peer));
+        return status.Move is { } move && missing is not null && move.Replaced.Contains(missing.Peer)
+            ? status with { Obstacle = $"{missing.Peer} does not answer and gets some minutes to return; drain it too if it is gone" }
+            : status;
+    }
+
+    /// <summary>Returns whether a pin was made after the drained peer had died. Its drain stays in force long after that.</summary>
+    private bool WasNeverOnPeer(Pin pin) => SilentSince is { } since
+        && pin.Timestamp.UnixSeconds > (since + CopyCensus.SilenceMargin).ToUnixTimeSeconds()
+        && (pin.IsOnAllPeers || !pin.IsAllocatedTo(Peer));
 }

@@ -92,7 +92,8 @@ public sealed class MoveSurvey(
     }
 
     /// <summary>Without a job, the survey tells what a drain that began now would have to do.</summary>
-    private DrainRule CreateDrainRule(PeerId peer, ClusterJob? job) => new(peer, job?.Since ?? timeProvider.GetUtcNow());
+    private DrainRule CreateDrainRule(PeerId peer, ClusterJob? job) =>
+        new(peer, job?.Since ?? timeProvider.GetUtcNow()) { SilentSince = metrics.GetSilentSince(peer) };
 
     private async Task<V1.MoveReport> WalkDrainAsync(
         DrainRule drain, CensusQuery query, StopCheckOptions options, CancellationToken cancellationToken)
