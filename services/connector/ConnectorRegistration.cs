@@ -61,7 +61,13 @@ internal static class ConnectorRegistration
             logger,
             parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
         {
-            PeerName = service.Configuration.Cluster.PeerName,
+            Admission = new(
+                parts.GetRequiredService<UploadTracker>(), parts.GetRequiredService<PinKeeper>().Room, parts.GetRequiredService<TimeProvider>())
+            {
+                PeerName = service.Configuration.Cluster.PeerName,
+                MakesRoom = service.Configuration.Replicas.GcInterval.ToTimeSpan() > TimeSpan.Zero
+                    && service.Context.Options.Variable(ServiceOptions.RepoGcClosedVariable) != "1",
+            },
             Healer = parts.GetRequiredService<UploadHealer>(),
         });
     }

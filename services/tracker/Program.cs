@@ -21,7 +21,7 @@ public static class Program
         service.Services.AddSingleton(parts.Reports);
         service.Services.AddSingleton(parts.Service);
         service.Services.AddSingleton(parts.Scrubs);
-        service.Services.AddSingleton(new GraceApiService(parts.Tracker));
+        service.Services.AddSingleton(new GraceApiService(parts.Tracker, parts.Removed));
         service.Services.AddSingleton(new SizeApiService(parts.Tracker));
         service.Services.AddSingleton(parts.Copies);
         service.Services.AddSingleton(_ => parts);

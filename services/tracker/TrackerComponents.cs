@@ -51,6 +51,7 @@ public sealed class TrackerComponents : IDisposable
             Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, time, logger, _stopping.Token);
         _releases = new ReleaseScheduler(Tracker, new ReleaseService.ReleaseServiceClient(consensus), time, logger);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
+        Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), time);
     }
 
     public PinTracker Tracker { get; }
@@ -62,6 +63,8 @@ public sealed class TrackerComponents : IDisposable
     public TrackerService Service { get; }
 
     public CopyApiService Copies { get; }
+
+    public RemovedContent Removed { get; }
 
     /// <summary>Whether the IPFS daemon is known to be away.</summary>
     public bool IsDaemonAway => _link.Health is { Up: false };

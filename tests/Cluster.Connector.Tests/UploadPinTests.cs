@@ -213,6 +213,31 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     [KuboTheory]
     [InlineData(true)]
     [InlineData(false)]
+    public async Task An_import_that_pauses_lets_garbage_be_collected_and_loses_no_block(bool pausesAtEnd)
+    {
+        var filler = new byte[8 << 20];
+        var large = new KuboBlock(CidPrefix.V1.Sum(Multicodec.Raw, filler), filler);
+        KuboBlock[] blocks = [_blocks[1], _blocks[2], large, _blocks[0]];
+        var pacer = new CollectingPacer(_kubo, pausesAtEnd);
+        var anchors = new List<Cid>();
+
+        var stored = await _kubo.ImportAsync(blocks.ToAsyncEnumerable(), SelectPins, pacer);
+
+        Assert.Equal((4, 1, 1), (stored.Blocks, pacer.Pauses, anchors.Count));
+        Assert.True(await _kubo.TryRemovePinAsync(anchors[0]));
+        Assert.Equal(3, await CountBlocksAsync());
+
+        Task<IReadOnlyList<Cid>> SelectPins(Cid anchor, bool isLast, CancellationToken cancellationToken)
+        {
+            if (!isLast)
+                anchors.Add(anchor);
+            return Task.FromResult<IReadOnlyList<Cid>>([isLast ? Root : anchor]);
+        }
+    }
+
+    [KuboTheory]
+    [InlineData(true)]
+    [InlineData(false)]
     public async Task An_upload_of_several_requests_keeps_its_blocks_until_it_ends(bool succeeds)
     {
         var timeProvider = new RecordingTimeProvider();
@@ -227,7 +252,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Assert.True(source.Writer.TryWrite(_blocks[1]) && source.Writer.TryWrite(_blocks[2]));
         var before = await CountPinsAsync();
         var import = direct.ImportAsync(source.Reader.ReadAllAsync(), () => CreateEnd(UploadPinning.Roots), leaving.Token);
-        await Eventually.HoldsAsync(() => Task.FromResult(source.Reader.Count == 0 && timeProvider.TimersIn(TimeSpan.FromSeconds(30)) > 0));
+        await Eventually.HoldsAsync(() => Task.FromResult(source.Reader.Count == 0 && timeProvider.TimersIn(TimeSpan.FromSeconds(1)) > 0));
         timeProvider.Advance(TimeSpan.FromSeconds(30));
         await Eventually.HoldsAsync(async () => await CountPinsAsync() > before);
         await PassAsync(minutes: 90);
@@ -315,5 +340,19 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         }
 
         return count;
+    }
+
+    /// <summary>Makes an import pause once, and collects garbage meanwhile.</summary>
+    private sealed class CollectingPacer(KuboClient kubo, bool pausesAtEnd) : IImportPacer
+    {
+        public int Pauses { get; private set; }
+
+        public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) => new(Pauses == 0 && isLast == pausesAtEnd);
+
+        public async Task PauseAsync(CancellationToken cancellationToken)
+        {
+            Pauses++;
+            await kubo.RepoGcAsync(cancellationToken).ToListAsync(cancellationToken);
+        }
     }
 }

@@ -67,7 +67,8 @@ public sealed partial class KuboClient
     /// </summary>
     /// <exception cref="EmptyBlockStreamException">There were no blocks.</exception>
     public async IAsyncEnumerable<long> StoreBlocksAsync(
-        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         _lacksImport = !_imports && !(_imports = await CanImportAsync(cancellationToken));
         if (_lacksImport)
@@ -79,7 +80,7 @@ public sealed partial class KuboClient
         KuboImportResult stored;
         try
         {
-            stored = await ImportAsync(blocks, selectPins, cancellationToken);
+            stored = await ImportAsync(blocks, selectPins, pacer, cancellationToken);
         }
         catch (KuboException)
         {
@@ -96,9 +97,11 @@ public sealed partial class KuboClient
     /// </summary>
     /// <param name="blocks">The blocks.</param>
     /// <param name="selectPins">Called at the end of each request. Kubo removes no block before it has made these pins; the caller removes them.</param>
+    /// <param name="pacer">Can make the import pause between two requests.</param>
     /// <param name="cancellationToken">Cancels the import.</param>
     /// <exception cref="KuboException">There were no blocks; or the IPFS daemon failed, has not stored all blocks, or could not pin.</exception>
-    public async Task<KuboImportResult> ImportAsync(IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, CancellationToken cancellationToken = default)
+    public async Task<KuboImportResult> ImportAsync(
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(blocks);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -110,11 +113,12 @@ public sealed partial class KuboClient
             _observer.BlockStreamOpened();
             if (!await source.PeekAsync())
                 throw new EmptyBlockStreamException();
+            var pacing = new ImportPacing(source, pacer, _time);
             while (!good)
             {
                 // The next block may be long in coming; no request is open meanwhile.
-                await source.PeekAsync();
-                (total, good) = await ImportPartAsync(source, selectPins, total, cancellationToken);
+                await pacing.WaitBetweenRequestsAsync(cancellationToken);
+                (total, good) = await ImportPartAsync(source, pacing, selectPins, total, cancellationToken);
             }
             return total;
         }
@@ -155,7 +159,7 @@ public sealed partial class KuboClient
 
     /// <summary>Sends one request, and adds its blocks to those of the earlier ones.</summary>
     private async Task<(KuboImportResult Total, bool IsLast)> ImportPartAsync(
-        PeekableBlockSource source, PinSelector selectPins, KuboImportResult total, CancellationToken cancellationToken)
+        PeekableBlockSource source, ImportPacing pacing, PinSelector selectPins, KuboImportResult total, CancellationToken cancellationToken)
     {
         long sections = 0;
         var isLast = false;
@@ -177,10 +181,11 @@ public sealed partial class KuboClient
                     await writer.FlushAsync();
                     limit.Pause();
                 }
-                if (!await source.PeekAsync(MaxImportIdle))
+                if (!await pacing.WaitForBlockAsync(MaxImportIdle, limit.Token))
                     break;
                 limit.Restart();
                 await StoreAsync(writer, source.Current);
+                pacing.OnSent(source.Current.Data.Length);
                 source.Take();
             }
             limit.Restart();
@@ -209,7 +214,7 @@ public sealed partial class KuboClient
         // The pins are known only now, but belong into a header: so they get a file of their own. Kubo pins after the last file.
         async Task WritePinsAsync(CarUploadWriter writer)
         {
-            isLast = source.HasEnded;
+            isLast = await pacing.MayFinishAsync(limit.Token);
             var anchor = builder.Build();
             var pins = await selectPins(anchor.Cid, isLast, limit.Token);
             limit.Restart(GetPinningTime(total.Bytes, pins.Count));

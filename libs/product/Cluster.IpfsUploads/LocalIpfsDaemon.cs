@@ -133,6 +133,7 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
             stored = await client.ImportAsync(
                 comparison.ObserveAsync(claims.ObserveAsync(blocks, cancellationToken), cancellationToken),
                 (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
+                reporter,
                 cancellationToken).ConfigureAwait(false);
         }
         finally

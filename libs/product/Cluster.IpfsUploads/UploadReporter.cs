@@ -9,9 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.IpfsUploads;
 
 /// <summary>
-/// Tells the connector about an upload that goes past it: garbage is not collected meanwhile, its pins are journalled, and its blocks are counted.
+/// Tells the connector about an upload that goes past it: garbage is collected only while the upload pauses, its pins are
+/// journalled, and its blocks are counted.
 /// </summary>
-internal sealed class UploadReporter(Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IDisposable
+internal sealed class UploadReporter(Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IImportPacer, IDisposable
 {
     /// <summary>Deadline of the calls of an upload, which is longer than any upload takes.</summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromHours(6);
@@ -19,6 +20,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse>? _call;
+    private bool _isOpen;
 
     /// <summary>The end of the upload, once it has been claimed.</summary>
     public UploadEnd? End { get; private set; }
@@ -61,6 +63,13 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         return [.. response.Pins.Select(static pin => pin.ToCid())];
     }
 
+    /// <inheritdoc/>
+    public async ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) =>
+        await TrySendAsync(new() { Check = new() { Last = isLast } }, cancellationToken).ConfigureAwait(false) is { MustPause: true };
+
+    /// <inheritdoc/>
+    public Task PauseAsync(CancellationToken cancellationToken) => TrySendAsync(new() { Pause = new() }, cancellationToken);
+
     /// <summary>Reports the stored blocks, or with null that the upload has failed or was cancelled.</summary>
     public async Task EndAsync(KuboImportResult? result)
     {
@@ -87,12 +96,28 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
     /// <inheritdoc/>
     public void Dispose() => _call?.Dispose();
 
-    private Task<KeepUploadResponse> OpenAsync(CancellationToken cancellationToken)
+    private async Task OpenAsync(CancellationToken cancellationToken)
     {
         _call?.Dispose();
         // The call outlives a cancelled upload, to report that.
         _call = connector.KeepUpload(deadline: time.GetUtcNow().UtcDateTime + Deadline, cancellationToken: CancellationToken.None);
-        return ReadAsync(cancellationToken);
+        await ReadAsync(cancellationToken).ConfigureAwait(false);
+        _isOpen = true;
+    }
+
+    /// <summary>Returns null if the connector is away. The upload then goes on without pauses, and its next claim opens a new call.</summary>
+    private async Task<KeepUploadResponse?> TrySendAsync(KeepUploadRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return _isOpen ? await SendAsync(request, cancellationToken).ConfigureAwait(false) : null;
+        }
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && !FullPeerError.Matches(error.Status.Detail))
+        {
+            UploadLog.NotReported(logger, error.Status.Detail);
+            _isOpen = false;
+            return null;
+        }
     }
 
     private async Task<KeepUploadResponse> SendAsync(KeepUploadRequest request, CancellationToken cancellationToken)

@@ -52,6 +52,9 @@ internal static class ConnectorMapper
         _ => throw new RpcException(new Status(StatusCode.Unknown, "the daemon names a pin type that this program does not know")),
     };
 
+    public static RepoStatResponse.Types.WaitingPin WaitingPin((Cid Cid, ulong Bytes) pin) =>
+        new() { Cid = pin.Cid.ToByteString(), Bytes = pin.Bytes };
+
     public static PinProgress Progress(KuboPinProgress progress) => new()
     {
         Nodes = (ulong)Math.Max(0, progress.Nodes),

@@ -1,5 +1,6 @@
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
+using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -32,8 +33,8 @@ public sealed class ConnectorService(
     /// <summary>Timeout for resolving a path. Callers wait a minute, and would not know the reason.</summary>
     public TimeSpan ResolveTimeout { get; init; } = TimeSpan.FromSeconds(50);
 
-    /// <summary>The name of this peer, for errors that reach the users of other peers.</summary>
-    public string PeerName { get; init; } = "";
+    /// <summary>Decides when streamed uploads may send blocks.</summary>
+    public UploadAdmission Admission { get; init; } = new(uploads, pins.Room, TimeProvider.System);
 
     /// <summary>Heals the damaged copies that uploads meet; null without healing.</summary>
     public UploadHealer? Healer { get; init; }
@@ -132,8 +133,7 @@ public sealed class ConnectorService(
         IAsyncStreamReader<KeepUploadRequest> requestStream, IServerStreamWriter<KeepUploadResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
         // A call that breaks removes no pin: the upload goes on without it.
-        using var upload = await uploads.BeginAsync(cancelled);
-        await ThrowIfFullAsync(cancelled);
+        using var upload = await Admission.BeginAsync(cancelled);
         using var session = pins.BeginUpload();
         observer.BlockStreamOpened();
         try
@@ -143,7 +143,9 @@ public sealed class ConnectorService(
             {
                 var response = new KeepUploadResponse();
                 if (request.Claim is { } claim)
-                    response.Pins.Add((await ClaimAsync(session, claim, cancelled)).Select(static pin => pin.ToByteString()));
+                    response.Pins.Add((await ClaimAsync(session, claim, upload.IsPaced, cancelled)).Select(static pin => pin.ToByteString()));
+                else if (request.Check is not null || request.Pause is not null)
+                    response.MustPause = await PaceAsync(upload, session, request, cancelled);
                 else if (request.Stored is { } stored)
                     observer.BlocksWritten(stored.Blocks, (long)stored.Bytes);
                 else if (request.Failed is not null)
@@ -271,8 +273,21 @@ public sealed class ConnectorService(
             StorageMax = stat.StorageMax,
             WantedBytes = pins.Room.WantedBytes,
             Unpins = observer.Unpins,
+            WaitingPins = { pins.Room.WaitingPins.GetAll().Select(ConnectorMapper.WaitingPin) },
+            WaitingUploads = (uint)Admission.WaitingUploads,
         };
     });
+
+    /// <inheritdoc/>
+    public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
+        new MeasurePinResponse { Bytes = await PinMeter.MeasureAsync(client, request.Cid.ToCid(), cancelled) });
+
+    /// <inheritdoc/>
+    public override Task<Empty> RejectWaitingUploads(Empty request, ServerCallContext context)
+    {
+        Admission.RejectWaiting();
+        return Task.FromResult(EmptyResponse);
+    }
 
     /// <inheritdoc/>
     public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
@@ -283,6 +298,8 @@ public sealed class ConnectorService(
         await foreach (var item in health.ReportCollectionAsync(pins.CollectGarbageAsync(cancelled)))
         {
             response.Keys.Add(new RepoGcKey { Key = item.Key is { } key ? key.ToByteString() : ByteString.Empty, Error = item.Error });
+            if (item.UnreadableBlock is { } unreadable)
+                response.UnreadableBlocks.Add(unreadable.ToByteString());
             if (response.Keys.Count < MaxKeysPerMessage)
                 continue;
             await responseStream.WriteAsync(response, CancellationToken.None);
@@ -309,8 +326,7 @@ public sealed class ConnectorService(
     private async Task<(UploadEnd? End, HealUploadRequest? Healing)> StoreBlocksAsync(
         IAsyncStreamReader<PutBlocksRequest> requests, IServerStreamWriter<PutBlocksResponse> responses, CancellationToken cancelled)
     {
-        using var upload = await uploads.BeginAsync(cancelled);
-        await ThrowIfFullAsync(cancelled);
+        using var upload = await Admission.BeginAsync(cancelled);
         using var session = pins.BeginUpload();
         UploadEnd? end = null;
         var claims = new UploadClaims(() => end);
@@ -320,7 +336,8 @@ public sealed class ConnectorService(
             var blocks = claims.ObserveAsync(ReadBlocksAsync(requests, received => end = received, cancelled), cancelled);
             var storing = client.StoreBlocksAsync(
                 comparison.ObserveAsync(blocks, cancelled),
-                (anchor, isLast, token) => ClaimAsync(session, claims.Create(anchor, isLast), token),
+                (anchor, isLast, token) => ClaimAsync(session, claims.Create(anchor, isLast), upload.IsPaced, token),
+                upload,
                 cancelled);
             await foreach (var written in storing)
                 await responses.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
@@ -366,7 +383,7 @@ public sealed class ConnectorService(
         observer.BlockStreamOpened();
         try
         {
-            var import = small.CreateImport(await ClaimAsync(session, small.Claim, cancellationToken));
+            var import = small.CreateImport(await ClaimAsync(session, small.Claim, isPaced: false, cancellationToken));
 
             // The roots are known before the import, so new content needs no comparison at all.
             var comparison = new BlockComparison(client, TimeProvider.System);
@@ -405,20 +422,35 @@ public sealed class ConnectorService(
         }
     }
 
-    private async Task ThrowIfFullAsync(CancellationToken cancellationToken)
+    /// <summary>Handles a check or a pause, and returns whether the upload must pause. One that gets no room fails, and loses its pins.</summary>
+    private async Task<bool> PaceAsync(
+        UploadAdmission.Upload upload, UploadSession session, KeepUploadRequest request, CancellationToken cancellationToken)
     {
-        if (await pins.Room.FindFullAsync(cancellationToken) is { } stat)
-            throw FullPeerError.Create(PeerName, stat);
+        try
+        {
+            if (request.Check is { } check)
+                return await upload.MustPauseAsync(check.Last, cancellationToken);
+            await upload.PauseAsync(cancellationToken);
+            return false;
+        }
+        catch (RpcException)
+        {
+            await pins.FailAsync(session, cancellationToken);
+            throw;
+        }
     }
 
-    /// <summary>Returns the CIDs that an upload must pin now. An upload that has filled the repository fails, and loses its pins.</summary>
+    /// <summary>
+    /// Returns the CIDs that an upload must pin now. An upload that has filled the repository fails, and loses its pins, unless it is
+    /// paced and so can wait for room.
+    /// </summary>
     private async Task<IReadOnlyList<Cid>> ClaimAsync(
-        UploadSession session, KeepUploadRequest.Types.Claim claim, CancellationToken cancellationToken)
+        UploadSession session, KeepUploadRequest.Types.Claim claim, bool isPaced, CancellationToken cancellationToken)
     {
-        if (await pins.Room.FindFullAsync(cancellationToken) is not { } stat)
+        if (isPaced || await pins.Room.FindFullAsync(cancellationToken) is not { } stat)
             return await session.ClaimAsync(claim, cancellationToken);
         await pins.FailAsync(session, cancellationToken);
-        throw FullPeerError.Create(PeerName, stat);
+        throw FullPeerError.Create(Admission.PeerName, stat);
     }
 
     /// <summary>A shutdown of Kubo ends a listing early without an error. A request for any CID then fails.</summary>

@@ -8,7 +8,7 @@ namespace Cluster.Connector.Space;
 /// Keeps the IPFS daemon from fetching or importing content that does not fit, and notices a disk that is full before
 /// <c>Datastore.StorageMax</c> is reached. Thread-safe.
 /// </summary>
-public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILogger logger)
+public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider, ILogger logger)
 {
     // With more room than CheckDelay can fill, the check runs beside the fetch, and the many short pins need no further request.
     private const ulong AmpleRoom = 1 << 30;
@@ -25,21 +25,30 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
 
     private static readonly TimeSpan CheckDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SizeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StatTtl = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FullTtl = TimeSpan.FromMinutes(15);
 
     private readonly Lock _lock = new();
     private (long At, ulong RepoSize)? _full;
-    private (long At, ulong Bytes)? _wanted;
+    private (long At, ulong Room, ulong StorageMax)? _last;
     private volatile bool _isTight;
     private volatile bool _hasDefaultLimit;
 
-    /// <summary>The bytes that the last rejected pin needs; 0 once they are free, or if that was long ago.</summary>
-    public ulong WantedBytes
+    /// <summary>The pins that were rejected, and that room could be made for.</summary>
+    public WaitingPins WaitingPins { get; } = new(timeProvider);
+
+    /// <summary>The bytes that the smallest of the waiting pins needs which did not fit into the last known room; 0 without one.</summary>
+    public ulong WantedBytes => WaitingPins.GetAll().FirstOrDefault(pin => pin.Bytes > GetLastRoom()).Bytes;
+
+    /// <summary>Whether a pin waits for room, or less than a hundredth of the repository was free when it was last measured.</summary>
+    public bool NeedsRoom
     {
         get
         {
+            if (WantedBytes > 0)
+                return true;
             lock (_lock)
-                return _wanted?.Bytes ?? 0;
+                return _last?.Room < _last?.StorageMax / 100;
         }
     }
 
@@ -51,13 +60,34 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
         _hasDefaultLimit = stat.StorageMax == KuboDefaultStorageMax;
         lock (_lock)
         {
-            if (_wanted is var (since, bytes) && (bytes <= GetRoom(stat) || timeProvider.GetElapsedTime(since) >= FullTtl))
-                _wanted = null;
-            if (_full is not var (at, size))
-                return stat;
-            var hasRoom = timeProvider.GetElapsedTime(at) >= FullTtl || stat.RepoSize + MinFreedBytes <= size;
-            _full = hasRoom ? null : (at, Math.Max(size, stat.RepoSize));
-            return hasRoom ? stat : stat with { StorageMax = Math.Min(stat.StorageMax, stat.RepoSize) };
+            if (_full is var (at, size))
+            {
+                var hasRoom = timeProvider.GetElapsedTime(at) >= FullTtl || stat.RepoSize + MinFreedBytes <= size;
+                _full = hasRoom ? null : (at, Math.Max(size, stat.RepoSize));
+                stat = hasRoom ? stat : stat with { StorageMax = Math.Min(stat.StorageMax, stat.RepoSize) };
+            }
+
+            _last = (timeProvider.GetTimestamp(), GetRoom(stat), stat.StorageMax);
+            return stat;
+        }
+    }
+
+    /// <summary>Measures the repository unless that has just been done. A fast upload can use up ample room within seconds.</summary>
+    public async Task RefreshAsync(CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            if (_last is { At: var at } && timeProvider.GetElapsedTime(at) < StatTtl)
+                return;
+        }
+
+        try
+        {
+            await GetStatAsync(cancellationToken);
+        }
+        catch (KuboException error)
+        {
+            SpaceLog.RoomUnknown(logger, error.Message);
         }
     }
 
@@ -99,6 +129,7 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(request);
+        WaitingPins.Remove(request.Cid);
         try
         {
             if (request.MaxDepth != 0 && client.TakeImportedPin(request.Cid) is { } imported)
@@ -127,6 +158,12 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     private static ulong GetRoom(RepoStat stat) =>
         stat.StorageMax == 0 ? ulong.MaxValue : stat.StorageMax - Math.Min(stat.StorageMax, stat.RepoSize);
 
+    private ulong GetLastRoom()
+    {
+        lock (_lock)
+            return _last?.Room ?? 0;
+    }
+
     /// <summary>Only UnixFS states a size. A pin that may only join a batch fetches nothing.</summary>
     private bool NeedsCheck(KuboPinRequest request) => request is { MaxDepth: not 0, Cid.Codec: Multicodec.DagPb or Multicodec.Raw }
         && (request.IsAllocated || !(_hasDefaultLimit || request.IsBatchOnly));
@@ -134,9 +171,11 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     private async Task<KuboPinOutcome> PinIfItFitsAsync(
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
+        var roomBefore = GetLastRoom();
+
         // If the root is not found at once, the pin connects to its origins, and the later check applies.
         if (_isTight && await GetSizeAsync(request.Cid, cancellationToken) > 0
-            && await FindShortageAsync(request, cancellationToken) is { } early)
+            && await FindShortageAsync(request, roomBefore, cancellationToken) is { } early)
         {
             throw early;
         }
@@ -144,7 +183,7 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var fetch = new FetchWatcher(progress);
         var pinning = client.PinAsync(request, fetch, ended.Token);
-        var checking = FindShortageLaterAsync(request, fetch.RootStored, ended.Token);
+        var checking = FindShortageLaterAsync(request, roomBefore, fetch.RootStored, ended.Token);
         if (await Task.WhenAny(pinning, checking) == checking && await checking is null)
             return await pinning;
         await ended.CancelAsync();
@@ -153,16 +192,16 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
     }
 
     private async Task<NoRoomException?> FindShortageLaterAsync(
-        KuboPinRequest request, Task rootStored, CancellationToken cancellationToken)
+        KuboPinRequest request, ulong roomBefore, Task rootStored, CancellationToken cancellationToken)
     {
         // A second request for a root that nobody has would double the connections of stalled pins.
         await rootStored.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.Delay(CheckDelay, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return cancellationToken.IsCancellationRequested ? null : await FindShortageAsync(request, cancellationToken);
+        return cancellationToken.IsCancellationRequested ? null : await FindShortageAsync(request, roomBefore, cancellationToken);
     }
 
     /// <returns>Null if the content fits, or if that is unknown: the pin then has its own result.</returns>
-    private async Task<NoRoomException?> FindShortageAsync(KuboPinRequest request, CancellationToken cancellationToken)
+    private async Task<NoRoomException?> FindShortageAsync(KuboPinRequest request, ulong roomBefore, CancellationToken cancellationToken)
     {
         var cid = request.Cid;
         try
@@ -176,9 +215,12 @@ public sealed class RoomGuard(KuboClient client, TimeProvider timeProvider, ILog
             if (needed <= room)
                 return null;
 
+            // The blocks that this attempt has fetched go with the next collection, so the next attempt needs room for them too.
+            var fetched = Math.Min(roomBefore - Math.Min(roomBefore, room), size - needed);
+
             // No garbage collection helps content that is larger than the whole repository may be.
-            lock (_lock)
-                _wanted = needed < stat.StorageMax ? (timeProvider.GetTimestamp(), needed) : _wanted;
+            if (size <= stat.StorageMax)
+                WaitingPins.Add(cid, needed + fetched);
             return new NoRoomException(needed, room);
         }
         catch (Exception error) when (error is KuboException or OperationCanceledException)

@@ -26,6 +26,9 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
 
     internal static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>Time for which a paused upload lets a collection wait for other uploads, which may be unable to pause.</summary>
+    private static readonly TimeSpan YieldTimeout = TimeSpan.FromMinutes(1);
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     // The oldest are forgotten first. They have been pinned long ago, unless thousands of uploads a minute are never pinned.
@@ -39,6 +42,10 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _open;
     private int _collections;
+    private int _waitingCollections;
+
+    /// <summary>Whether a garbage collection waits for uploads.</summary>
+    public bool IsCollectionWaiting => Volatile.Read(ref _waitingCollections) > 0;
 
     /// <summary>Registers an upload, after a running garbage collection.</summary>
     public async Task<Upload> BeginAsync(CancellationToken cancellationToken)
@@ -59,8 +66,28 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
     }
 
+    /// <summary>Registers an upload again that has paused. A collection that is waiting goes first.</summary>
+    public async Task<Upload> ResumeAsync(CancellationToken cancellationToken)
+    {
+        await WaitUntilAsync(() => _waitingCollections == 0, YieldTimeout, cancellationToken);
+        return await BeginAsync(cancellationToken);
+    }
+
     /// <summary>Waits until all uploaded blocks are pinned or abandoned. Uploads wait until the result is disposed.</summary>
     public async Task<IDisposable> BeginCollectionAsync(CancellationToken cancellationToken)
+    {
+        Change(() => _waitingCollections++);
+        try
+        {
+            return await WaitForGapAsync(cancellationToken);
+        }
+        finally
+        {
+            Change(() => _waitingCollections--);
+        }
+    }
+
+    private async Task<IDisposable> WaitForGapAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -108,7 +135,10 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
         }
     }
 
-    private async Task<bool> WaitUntilNoneIsOpenAsync(TimeSpan limit, CancellationToken cancellationToken)
+    private Task<bool> WaitUntilNoneIsOpenAsync(TimeSpan limit, CancellationToken cancellationToken) =>
+        WaitUntilAsync(() => _open == 0, limit, cancellationToken);
+
+    private async Task<bool> WaitUntilAsync(Func<bool> condition, TimeSpan limit, CancellationToken cancellationToken)
     {
         using var timeout = new Deadline(limit, time, cancellationToken);
         while (true)
@@ -117,8 +147,8 @@ public sealed class UploadTracker(Func<Cid, CancellationToken, Task<bool>> isPin
             Task changed;
             lock (_lock)
             {
-                if (_open == 0 || timeout.HasExpired)
-                    return _open == 0;
+                if (condition() || timeout.HasExpired)
+                    return condition();
                 changed = _changed.Task;
             }
             await changed.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

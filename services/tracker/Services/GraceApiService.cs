@@ -1,11 +1,12 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Copies;
 using Grpc.Core;
 
 namespace Cluster.Tracker.Services;
 
 /// <summary>The contract <c>GraceService</c>.</summary>
-public sealed class GraceApiService(PinTracker tracker) : GraceService.GraceServiceBase
+public sealed class GraceApiService(PinTracker tracker, RemovedContent removed) : GraceService.GraceServiceBase
 {
     /// <inheritdoc/>
     public override async Task<EndGraceResponse> EndGrace(EndGraceRequest request, ServerCallContext context)
@@ -16,9 +17,19 @@ public sealed class GraceApiService(PinTracker tracker) : GraceService.GraceServ
     }
 
     /// <inheritdoc/>
-    public override Task<EndOldestGraceResponse> EndOldestGrace(EndOldestGraceRequest request, ServerCallContext context)
+    public override async Task<MeasureGraceResponse> MeasureGrace(MeasureGraceRequest request, ServerCallContext context)
     {
-        var (count, bytes) = tracker.EndOldestGrace(long.CreateSaturating(request.Bytes), long.CreateSaturating(request.RepoSize));
-        return Task.FromResult(new EndOldestGraceResponse { Ended = (ulong)count, Bytes = (ulong)bytes });
+        var bytes = await removed.MeasureAsync(ToBytes(request.EnoughBytes), ToBytes(request.RepoSize), context.CancellationToken);
+        return new MeasureGraceResponse { Bytes = (ulong)bytes };
     }
+
+    /// <inheritdoc/>
+    public override async Task<EndOldestGraceResponse> EndOldestGrace(EndOldestGraceRequest request, ServerCallContext context)
+    {
+        var (count, bytes) = await removed.EndOldestAsync(ToBytes(request.Bytes), ToBytes(request.RepoSize), context.CancellationToken);
+        return new EndOldestGraceResponse { Ended = (ulong)count, Bytes = (ulong)bytes };
+    }
+
+    // The bound keeps sums of sizes from overflowing.
+    private static long ToBytes(ulong bytes) => (long)Math.Min(bytes, 1UL << 60);
 }

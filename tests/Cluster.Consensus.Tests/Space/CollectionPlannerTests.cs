@@ -19,7 +19,7 @@ public sealed class CollectionPlannerTests
 
         Assert.False(_planner.IsCollectionDue(space with { Size = 800 }, Day * 9));
         Assert.True(_planner.IsCollectionDue(space with { Unpins = 4 }, Day * 2));
-        Assert.Equal(0, _planner.GetGraceBytes(space, hasJustCollected: true));
+        Assert.False(_planner.MayEndGrace(space, hasJustCollected: true));
     }
 
     [Theory]
@@ -30,22 +30,50 @@ public sealed class CollectionPlannerTests
     [InlineData(600, 0, 0, 0)]
     public void Space_is_short_below_a_tenth_or_when_a_pin_does_not_fit(long size, long max, long wanted, long excess)
     {
-        var space = new RepoSpace(size, max, wanted);
-        Assert.Equal((excess > 0, excess), (_planner.IsCollectionDue(space, Minute), space.Excess));
+        var space = new RepoSpace(size, max) { WaitingPins = [new(default, wanted)] };
+        Assert.Equal((excess > 0, excess), (_planner.IsCollectionDue(space, Minute), GraceRule.GetBytesToFree(space, removedBytes: size)));
+    }
+
+    [Theory]
+    [InlineData(500, 40, new long[] { 800 }, 0)]
+    [InlineData(500, 299, new long[] { 800 }, 0)]
+    [InlineData(500, 300, new long[] { 800 }, 300)]
+    [InlineData(500, 200, new long[] { 550, 800 }, 50)]
+    [InlineData(500, 200, new long[] { 300, 300, 300 }, 100)]
+    [InlineData(950, 40, new long[0], 0)]
+    [InlineData(950, 40, new long[] { 70 }, 20)]
+    [InlineData(950, 70, new long[0], 70)]
+    [InlineData(1000, 40, new long[0], 10)]
+    [InlineData(1050, 40, new long[0], 0)]
+    public void Graces_end_only_for_a_goal_that_they_reach(long size, long removed, long[] waiting, long expected)
+    {
+        var space = new RepoSpace(size, 1000) { WaitingPins = [.. waiting.Select(static bytes => new WaitingPin(default, bytes))] };
+        Assert.Equal(expected, GraceRule.GetBytesToFree(space, removed));
+    }
+
+    [Fact]
+    public void A_waiting_upload_cuts_the_long_rest_after_a_futile_collection_short()
+    {
+        _planner.OnCollected(Full with { Size = 950 }, Full with { Size = 950 }, Minute, Minute);
+        var waiting = Full with { HasWaitingUploads = true };
+
+        Assert.Equal((false, true), (_planner.IsCollectionDue(Full, Minute * 2), _planner.IsCollectionDue(waiting, Minute * 2)));
+        Assert.False(_planner.AreUploadsStuck(waiting));
     }
 
     [Fact]
     public void No_grace_ends_before_garbage_has_been_collected_in_vain()
     {
-        Assert.Equal(0, _planner.GetGraceBytes(Full, hasJustCollected: false));
+        Assert.False(_planner.MayEndGrace(Full, hasJustCollected: false));
         _planner.OnCollected(Full, Full with { Size = 500 }, Minute, Minute);
-        Assert.Equal(0, _planner.GetGraceBytes(Full, hasJustCollected: false));
+        Assert.False(_planner.MayEndGrace(Full, hasJustCollected: false));
 
         _planner.OnCollected(Full, Full, Minute, Minute * 5);
-        Assert.Equal(200, _planner.GetGraceBytes(Full, hasJustCollected: true));
+        Assert.True(_planner.MayEndGrace(Full, hasJustCollected: true));
+        Assert.Equal(200, _planner.PlanGraceRound(Full, removedBytes: 1000));
 
         _planner.OnFailed(Minute, Minute * 60);
-        Assert.Equal(0, _planner.GetGraceBytes(Full, hasJustCollected: false));
+        Assert.False(_planner.MayEndGrace(Full, hasJustCollected: false));
     }
 
     [Fact]
@@ -53,12 +81,12 @@ public sealed class CollectionPlannerTests
     {
         _planner.OnCollected(Full, Full, Minute, Minute);
         _planner.OnGraceEnded(Full, items: 2, bytes: 200, Minute);
-        Assert.Equal(0, _planner.GetGraceBytes(Full, hasJustCollected: false));
+        Assert.False(_planner.MayEndGrace(Full, hasJustCollected: false));
 
         var unpinned = Full with { Unpins = 2 };
         Assert.True(_planner.IsCollectionDue(unpinned, Minute * 2));
         _planner.OnCollected(unpinned, unpinned, Minute, Minute * 3);
-        Assert.Equal(400, _planner.GetGraceBytes(unpinned, hasJustCollected: true));
+        Assert.Equal(400, _planner.PlanGraceRound(unpinned, removedBytes: 800));
     }
 
     [Fact]

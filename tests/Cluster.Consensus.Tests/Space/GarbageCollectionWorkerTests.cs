@@ -1,6 +1,9 @@
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Space;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Grpc.Core;
+using Ipld;
 using Libp2p;
 using Microsoft.Extensions.Logging.Abstractions;
 using V1 = Cluster.Contracts.V1;
@@ -11,14 +14,20 @@ namespace Cluster.Consensus.Tests.Space;
 public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private static readonly Cid Content = CidPrefix.V1.Sum(Multicodec.DagPb, [1]);
 
     private readonly TestPeer _peer = new();
     private readonly FakeServices _services = new();
+    private readonly CollectionStatus _status = new();
     private readonly GarbageCollectionWorker _worker;
 
     public GarbageCollectionWorkerTests() => _worker = new(
-        new ClusterOptions { GcInterval = Day }, new CollectionTurn(new FakeLonePeerCalls(), _peer.Consensus, _peer.Metrics),
-        new(_services), new(_services), new(_services), _peer.Clock, new Random(1), NullLogger.Instance);
+        new ClusterOptions { GcInterval = Day },
+        new SpaceReader(TestPeer.Self, _peer.Consensus, new(_services), _peer.Clock),
+        new CollectionTurn(new FakeLonePeerCalls(), _peer.Consensus, _peer.Metrics),
+        new CollectionRunner(new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
+        new RoomMaker(new(_services), new(_services), new(_services), _peer.Clock, NullLogger.Instance),
+        _status, _peer.Clock, new Random(1), NullLogger.Instance);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -58,6 +67,81 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         Assert.Equal(["RepoGc"], _services.Changes);
     }
 
+    [Theory]
+    [InlineData(true, 300, "RepoGc EndOldestGrace")]
+    [InlineData(true, 299, "RepoGc")]
+    [InlineData(false, 300, "")]
+    public async Task A_waiting_pin_ends_graces_only_if_it_is_still_wanted_and_then_fits(bool isListed, ulong removed, string expected)
+    {
+        await AddWaitingPinAsync(800, isListed);
+        _services.Removed.Bytes = removed;
+        await _worker.StepAsync(default);
+        Assert.Equal(expected, string.Join(' ', _services.Changes));
+    }
+
+    [Fact]
+    public async Task A_waiting_pin_that_fits_again_is_retried_at_once()
+    {
+        await AddWaitingPinAsync(500, isListed: true);
+        await _worker.StepAsync(default);
+        Assert.Equal(["Recover"], _services.Changes);
+    }
+
+    [Theory]
+    [InlineData(0, "RejectWaitingUploads")]
+    [InlineData(500, "EndOldestGrace")]
+    public async Task A_waiting_upload_fails_only_if_nothing_is_left_to_free(ulong removed, string expected)
+    {
+        (_services.Stat.RepoSize, _services.Stat.WaitingUploads, _services.Removed.Bytes) = (1000, 1, removed);
+        await _worker.StepAsync(default);
+        Assert.Equal(["RepoGc", expected], _services.Changes);
+    }
+
+    [Fact]
+    public async Task After_graces_have_ended_the_next_collection_waits_for_their_unpins()
+    {
+        _services.Stat.RepoSize = 1000;
+        await _worker.StepAsync(default);
+        _services.Changes.Clear();
+        _services.Queue.UnpinQueued = 1;
+        _peer.Clock.Advance(TimeSpan.FromSeconds(10));
+        await _worker.StepAsync(default);
+        Assert.Empty(_services.Changes);
+
+        _services.Queue.UnpinQueued = 0;
+        await _worker.StepAsync(default);
+        Assert.Equal("RepoGc", _services.Changes[0]);
+    }
+
+    [Fact]
+    public async Task A_block_that_stops_a_collection_is_healed_and_named_until_then()
+    {
+        _peer.Clock.Advance(Day);
+        _services.Collected.UnreadableBlocks.Add(Content.ToByteString());
+        _services.Healing.Obstacle = "no peer has it";
+        await Assert.ThrowsAsync<ClusterException>(() => _worker.StepAsync(default));
+        Assert.Contains($"{Content} to be healed (no peer has it)", _status.Obstacle, StringComparison.Ordinal);
+
+        _services.Healing.Obstacle = "";
+        _peer.Clock.Advance(TimeSpan.FromMinutes(1));
+        await _worker.StepAsync(default);
+        _services.Collected.UnreadableBlocks.Clear();
+        _peer.Clock.Advance(TimeSpan.FromSeconds(10));
+        await _worker.StepAsync(default);
+
+        Assert.Equal(["RepoGc", "Scrub", "HealContent", "RepoGc", "HealContent", "RepoGc"], _services.Changes);
+        Assert.Empty(_status.Obstacle);
+    }
+
+    private async Task AddWaitingPinAsync(ulong bytes, bool isListed)
+    {
+        _services.Stat.RepoSize = 500;
+        _services.Stat.WaitingPins.Add(new V1.RepoStatResponse.Types.WaitingPin { Cid = Content.ToByteString(), Bytes = bytes });
+        var pin = new Model.Pin { Cid = Content, Allocations = [TestPeer.Self], Options = new() { Replication = new(1, 1) } };
+        if (isListed)
+            await _peer.Consensus.CommitAsync([StateOperation.Put(pin)], default);
+    }
+
     private sealed class FakeServices : CallInvoker
     {
         private static readonly Task<Metadata> NoHeaders = Task.FromResult(Metadata.Empty);
@@ -68,7 +152,11 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
 
         public V1.RepoGcResponse Collected { get; } = new();
 
-        /// <summary>The calls that delete or unpin something.</summary>
+        public V1.MeasureGraceResponse Removed { get; } = new() { Bytes = 1000 };
+
+        public V1.HealContentResponse Healing { get; } = new();
+
+        /// <summary>The calls that change something.</summary>
         public List<string> Changes { get; } = [];
 
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
@@ -90,10 +178,20 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
 
         private object Respond(string method)
         {
-            if (method is "RepoStat" or "QueueSize")
-                return method == "RepoStat" ? Stat : Queue;
-            Changes.Add(method);
-            return method == "RepoGc" ? Collected : new V1.EndOldestGraceResponse();
+            if (method is not ("RepoStat" or "QueueSize" or "MeasureGrace"))
+                Changes.Add(method);
+            return method switch
+            {
+                "RepoStat" => Stat,
+                "QueueSize" => Queue,
+                "MeasureGrace" => Removed,
+                "RepoGc" => Collected,
+                "HealContent" => Healing,
+                "Scrub" => new V1.ScrubResponse(),
+                "Recover" => new V1.PinInfo(),
+                "EndOldestGrace" => new V1.EndOldestGraceResponse { Ended = 1, Bytes = 200 },
+                _ => new V1.Empty(),
+            };
         }
     }
 

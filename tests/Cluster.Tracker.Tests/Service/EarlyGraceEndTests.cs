@@ -23,12 +23,31 @@ public sealed class EarlyGraceEndTests
         // The first removal is undone. No size is known, so each item counts as a fifth of the repository.
         fixture.State.Put(FakeState.PinOf(cids[4]));
         await fixture.UntilAsync(cids[4], TrackerStatus.Pinned);
-        (long Count, long Bytes) ended = default;
-        await TrackerFixture.UntilAsync(() => ended.Count > 0 || (ended = fixture.Tracker.EndOldestGrace(150, repoSize: 500)).Count > 0);
+        await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 300);
 
-        Assert.Equal((2, 200), ended);
+        Assert.Equal((2, 200), await fixture.Removed.EndOldestAsync(150, repoSize: 500, default));
         await TrackerFixture.UntilAsync(() => fixture.Tracker.Count(TrackedPinState.UnpinQueued) == 0);
         Assert.Equal([cids[1], cids[2], cids[4]], fixture.Connector.Pins.Keys.Order());
-        Assert.Equal(1, fixture.Tracker.EndOldestGrace(long.MaxValue, repoSize: 500).Count);
+        Assert.Equal(1, (await fixture.Removed.EndOldestAsync(long.MaxValue, repoSize: 500, default)).Count);
+    }
+
+    [Fact]
+    public async Task Small_content_keeps_its_grace_if_a_larger_one_makes_the_room_alone()
+    {
+        await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
+        var cids = Enumerable.Range(0, 4).Select(OperationTrackerFixture.CidOf).ToArray();
+        foreach (var (cid, bytes) in cids.Zip<Ipld.Cid, ulong>([10, 10, 400, 50]))
+        {
+            fixture.Connector.Sizes[cid] = bytes;
+            fixture.State.Put(FakeState.PinOf(cid));
+            await fixture.UntilAsync(cid, TrackerStatus.Pinned);
+            fixture.State.Remove(cid);
+            await fixture.UntilAsync(cid, TrackerStatus.Unpinned);
+        }
+
+        await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 470);
+        Assert.Equal((2, 410), await fixture.Removed.EndOldestAsync(405, repoSize: 500, default));
+        await TrackerFixture.UntilAsync(() => fixture.Tracker.Count(TrackedPinState.UnpinQueued) == 0);
+        Assert.Equal([cids[1], cids[3]], fixture.Connector.Pins.Keys.Order());
     }
 }

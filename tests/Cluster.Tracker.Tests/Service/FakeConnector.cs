@@ -88,6 +88,14 @@ internal sealed class FakeConnector : Connector.ConnectorBase
     /// <summary>Whether the failing pins fail for lack of space.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>The sizes of the pins that can be measured.</summary>
+    public ConcurrentDictionary<Cid, ulong> Sizes { get; } = new();
+
+    public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context) =>
+        Sizes.TryGetValue(Cid.FromBytes(request.Cid.Span), out var bytes)
+            ? Task.FromResult(new MeasurePinResponse { Bytes = bytes })
+            : throw new RpcException(new Status(StatusCode.Unknown, "not a file"));
+
     public override async Task Calls(
         IAsyncStreamReader<ConnectorCallBatch> requestStream, IServerStreamWriter<ConnectorCallResultBatch> responseStream, ServerCallContext context)
     {

@@ -52,6 +52,8 @@ internal sealed class TrackerFixture : IAsyncDisposable
 
     public PinTracker Tracker => _parts!.Tracker;
 
+    public Cluster.Tracker.Copies.RemovedContent Removed => _parts!.Removed;
+
     /// <summary>Whether the tracker knows that the IPFS daemon is away.</summary>
     public bool IsDaemonAway => _parts!.IsDaemonAway;
 

@@ -33,7 +33,7 @@ public static class IdempotentMethods
         // The gateway chooses the ID of a new request, so a repetition writes the same one.
         .. Qualify(Internal + "PinningService/", "Add", "Get", "Replace", "Remove", "List"),
         .. Qualify(Internal + "PlacementService/", "StartOrder", "CancelOrder", "ListOrders", "MovePin", "SurveyMoves"),
-        .. Qualify(Internal + "GraceService/", "EndGrace"),
+        .. Qualify(Internal + "GraceService/", "EndGrace", "MeasureGrace"),
         .. Qualify(Internal + "UndoService/", "ListRemoved"),
     ];
 

@@ -94,6 +94,8 @@ public sealed class PeerFiguresReader(
         (figures.Presence, figures.Error) = (presence, Cut(error));
         if (figures.Counts?.Scrub is { } scrub)
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
+        if (figures.Counts is { } counts)
+            counts.CollectionObstacle = Cut(counts.CollectionObstacle);
     }
 
     private async Task<V1.TrackerCounts> RequestCountsAsync(PeerId peer, CancellationToken cancellationToken) =>

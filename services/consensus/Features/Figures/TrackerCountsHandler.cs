@@ -1,11 +1,13 @@
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Space;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Figures;
 
 /// <summary>Returns the counts of the local tracker to a peer that collects the figures of the cluster. Thread-safe.</summary>
-public sealed class TrackerCountsHandler(V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs)
+public sealed class TrackerCountsHandler(
+    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, CollectionStatus collection)
 {
     public static PeerMethod<V1.Empty, V1.TrackerCounts> Method { get; } = new()
     {
@@ -21,5 +23,6 @@ public sealed class TrackerCountsHandler(V1.Tracker.TrackerClient tracker, V1.Sc
     {
         Queue = await tracker.QueueSizeAsync(request, cancellationToken: cancellationToken),
         Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
+        CollectionObstacle = collection.Obstacle,
     };
 }

@@ -15,54 +15,85 @@ public sealed class CollectionPlanner(TimeSpan interval)
 
     private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MinRestAfterFailure = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan TimePerUnpin = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>The longest time for which a collection waits until the tracker has unpinned the content whose grace has ended.</summary>
+    private static readonly TimeSpan UnpinTimeout = TimeSpan.FromMinutes(1);
 
     private RepoSpace? _afterLast;
     private TimeSpan _lastEnd;
-    private TimeSpan _lastDuration;
     private TimeSpan _restUntil;
+
+    /// <summary>The end of the part of the rest that even a waiting upload does not cut short.</summary>
+    private TimeSpan _minRestUntil;
+
+    private TimeSpan _unpinsDueUntil;
     private bool _awaitsCollection = true;
+    private bool _hasFailed;
     private int _graceRounds;
 
-    /// <summary>Returns whether to collect now.</summary>
-    public bool IsCollectionDue(RepoSpace space, TimeSpan now)
+    /// <summary>Returns whether there is a reason to collect, now or after the rest.</summary>
+    public bool NeedsCollection(RepoSpace space, TimeSpan now)
     {
-        if (now < _restUntil)
-            return false;
         var intervalHasPassed = now - _lastEnd >= interval;
         return space.IsShort
             ? intervalHasPassed || _awaitsCollection || MayHaveGarbage(space)
             : intervalHasPassed && space.Unpins != _afterLast?.Unpins;
     }
 
+    /// <summary>Returns whether to collect now.</summary>
+    public bool IsCollectionDue(RepoSpace space, TimeSpan now) =>
+        now >= (space.HasWaitingUploads ? _minRestUntil : _restUntil) && NeedsCollection(space, now);
+
+    /// <summary>Returns whether graces have just ended, so that a collection would be in vain while the tracker has unpins to make.</summary>
+    public bool ExpectsUnpins(TimeSpan now) => now < _unpinsDueUntil;
+
     /// <summary>Records a completed collection.</summary>
     public void OnCollected(RepoSpace before, RepoSpace after, TimeSpan duration, TimeSpan now)
     {
         // What was unpinned while the collection ran may still be there.
         _afterLast = after with { Unpins = before.Unpins };
-        (_lastEnd, _lastDuration, _awaitsCollection) = (now, duration, false);
+        (_lastEnd, _unpinsDueUntil, _awaitsCollection, _hasFailed) = (now, now, false, false);
         _graceRounds = after.IsShort ? _graceRounds : 0;
 
         // Even a useful collection is followed by a rest of its own length, in which adds go on and other peers get their turn.
-        var rest = before.Size - after.Size >= after.MinGain ? duration : duration * FutileRestFactor;
-        _restUntil = now + Max(MinRest, rest < interval ? rest : interval);
+        var wasUseful = before.Size - after.Size >= after.MinGain;
+        _minRestUntil = now + LimitRest(duration);
+        _restUntil = now + LimitRest(wasUseful ? duration : duration * FutileRestFactor);
     }
 
-    /// <summary>Records a collection that has failed or could not begin. No grace ends before one has succeeded.</summary>
-    public void OnFailed(TimeSpan duration, TimeSpan now) =>
-        (_restUntil, _awaitsCollection) = (now + Max(MinRestAfterFailure, duration * FutileRestFactor), true);
+    /// <summary>Records a collection that has failed. No grace ends before one has succeeded.</summary>
+    public void OnFailed(TimeSpan duration, TimeSpan now)
+    {
+        (_awaitsCollection, _hasFailed) = (true, true);
+        _restUntil = _minRestUntil = now + Max(MinRestAfterFailure, duration * FutileRestFactor);
+    }
 
-    /// <summary>Returns how many bytes of removed content should lose their grace now.</summary>
+    /// <summary>Records a collection that could not begin because of an upload. If that upload comes to wait, it is no obstacle.</summary>
+    public void OnPutOff(TimeSpan now) => (_awaitsCollection, _minRestUntil, _restUntil) = (true, now, now + MinRestAfterFailure);
+
+    /// <summary>Records a collection that has failed on blocks which have been replaced since.</summary>
+    public void OnHealed(TimeSpan duration, TimeSpan now)
+    {
+        (_awaitsCollection, _hasFailed) = (true, false);
+        _restUntil = _minRestUntil = now + LimitRest(duration);
+    }
+
+    /// <summary>Returns whether space is short although the garbage has been collected, so that only removed content can make room.</summary>
     /// <param name="space">The current space.</param>
     /// <param name="hasJustCollected">Whether a collection has just ended. On a busy peer there is always some new garbage.</param>
-    public long GetGraceBytes(RepoSpace space, bool hasJustCollected)
-    {
-        if (_awaitsCollection || (!hasJustCollected && MayHaveGarbage(space)))
-            return 0;
+    public bool MayEndGrace(RepoSpace space, bool hasJustCollected) =>
+        space.IsShort && !_awaitsCollection && (hasJustCollected || !MayHaveGarbage(space));
 
-        // Versions of a file share most blocks, so their sizes overstate the gain. Each round that leaves space short asks for twice as
-        // much.
-        return long.CreateSaturating((Int128)space.Excess << Math.Min(_graceRounds, MaxDoublings));
+    /// <summary>Returns how many bytes of removed content lose their grace in this round.</summary>
+    /// <param name="space">The current space.</param>
+    /// <param name="removedBytes">The size of the content that is in its grace.</param>
+    public long PlanGraceRound(RepoSpace space, long removedBytes)
+    {
+        var bytes = GraceRule.GetBytesToFree(space, removedBytes);
+        _graceRounds = bytes > 0 ? _graceRounds : 0;
+
+        // Versions of a file share most blocks, so their sizes overstate the gain. Each round that misses its goal asks for twice as much.
+        return long.CreateSaturating((Int128)bytes << Math.Min(_graceRounds, MaxDoublings));
     }
 
     /// <summary>Records that the grace of some items has ended.</summary>
@@ -70,16 +101,22 @@ public sealed class CollectionPlanner(TimeSpan interval)
     {
         if (items == 0)
             return;
-        _awaitsCollection = true;
+        (_awaitsCollection, _unpinsDueUntil) = (true, now + UnpinTimeout);
         if (bytes < space.MinGain)
             return;
         _graceRounds++;
 
-        // The next collection is worth its cost as soon as the tracker has removed the pins.
-        _restUntil = Max(_lastEnd + _lastDuration, now + MinRest + (TimePerUnpin * items));
+        // The next collection is worth its cost.
+        _restUntil = _minRestUntil;
     }
 
+    /// <summary>Returns whether uploads wait in vain: collections fail, or neither garbage nor removed content is left to free.</summary>
+    public bool AreUploadsStuck(RepoSpace space) =>
+        space is { HasWaitingUploads: true, Room: 0 } && (_hasFailed || !(_awaitsCollection || MayHaveGarbage(space)));
+
     private static TimeSpan Max(TimeSpan first, TimeSpan second) => first > second ? first : second;
+
+    private TimeSpan LimitRest(TimeSpan rest) => Max(MinRest, rest < interval ? rest : interval);
 
     /// <summary>Unpins leave garbage. So do failed adds and fetches, and reads through a gateway, which show only as growth.</summary>
     private bool MayHaveGarbage(RepoSpace space) => _afterLast is not { } last

@@ -1,29 +1,28 @@
 using Cluster.Hosting.Workers;
-using Grpc.Core;
-using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Space;
 
 /// <summary>Watches the space of the local IPFS daemon, and carries out what the <see cref="CollectionPlanner"/> decides.</summary>
 public sealed class GarbageCollectionWorker(
     ClusterOptions options,
+    SpaceReader reader,
     CollectionTurn turn,
-    V1.Connector.ConnectorClient connector,
-    V1.Tracker.TrackerClient tracker,
-    V1.GraceService.GraceServiceClient grace,
+    CollectionRunner runner,
+    RoomMaker room,
+    CollectionStatus status,
     TimeProvider timeProvider,
     Random random,
     ILogger logger) : IWorker
 {
+    /// <summary>A peer that stays short spends at most one part in so many of its time on measuring its removed content.</summary>
+    private const int MeasuringRestFactor = 5;
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortCheckInterval = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
-
-    /// <summary>The connector first waits for open uploads. A long one must not keep the turn from the other peers.</summary>
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
     private readonly CollectionPlanner _planner = new(options.GcInterval);
     private readonly long _created = timeProvider.GetTimestamp();
+    private TimeSpan _nextMeasuring;
 
     /// <inheritdoc/>
     public string Name => "garbage-collection";
@@ -33,86 +32,84 @@ public sealed class GarbageCollectionWorker(
     /// <inheritdoc/>
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        var space = await ReadSpaceAsync(cancellationToken);
-
-        // The blocks of a queued pin may be stored here without a pin yet. Only a lack of space is worth the risk of deleting them.
-        var isDue = _planner.IsCollectionDue(space, Now) && (space.IsShort || !await HasQueuedPinsAsync(cancellationToken));
+        var space = await reader.ReadAsync(cancellationToken);
+        if (!_planner.NeedsCollection(space, Now))
+            status.Obstacle = string.Empty;
+        var isDue = _planner.IsCollectionDue(space, Now) && !await MustWaitForTrackerAsync(space, cancellationToken);
 
         // The random pause separates peers that have claimed the turn at the same moment.
         if (isDue && !await turn.TryRunAsync(async () => space = await CollectAsync(space, cancellationToken), cancellationToken))
-            return Pace.After((space.IsShort ? ShortCheckInterval : CheckInterval) * (0.5 + random.NextDouble()));
+            return Pace.After(GetInterval(space) * (0.5 + random.NextDouble()));
 
-        if (_planner.GetGraceBytes(space, hasJustCollected: isDue) is > 0 and var bytes)
-            await EndGraceAsync(space, bytes, cancellationToken);
-        return Pace.After(space.IsShort ? ShortCheckInterval : CheckInterval);
+        var isMeasuringDue = isDue || space.HasWaitingUploads || Now >= _nextMeasuring;
+        if (isMeasuringDue && _planner.MayEndGrace(space, hasJustCollected: isDue))
+            await EndGraceAsync(space, cancellationToken);
+        if (_planner.AreUploadsStuck(space))
+            await room.RejectWaitingUploadsAsync(cancellationToken);
+        await room.RetryPinsThatFitAsync(space, cancellationToken);
+        return Pace.After(GetInterval(space));
     }
 
-    private async Task<RepoSpace> ReadSpaceAsync(CancellationToken cancellationToken)
-    {
-        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
-        var stat = await connector.RepoStatAsync(new V1.Empty(), cancellationToken: deadline.Token);
-        return new RepoSpace(ToLong(stat.RepoSize), ToLong(stat.StorageMax), ToLong(stat.WantedBytes), ToLong(stat.Unpins));
-    }
+    private static TimeSpan GetInterval(RepoSpace space) => space.IsShort ? ShortCheckInterval : CheckInterval;
 
-    private async Task<bool> HasQueuedPinsAsync(CancellationToken cancellationToken)
+    private async Task<bool> MustWaitForTrackerAsync(RepoSpace space, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
-        var queue = await tracker.QueueSizeAsync(new V1.Empty(), cancellationToken: deadline.Token);
-        return queue.PinQueued + queue.UnexpectedlyUnpinned > 0;
+        if (_planner.ExpectsUnpins(Now))
+            return await room.HasQueuedUnpinsAsync(cancellationToken);
+
+        // The blocks of a queued pin may be stored here without a pin yet. Only a lack of space is worth the risk of deleting them.
+        return !space.IsShort && await room.HasQueuedPinsAsync(cancellationToken);
     }
 
     /// <returns>The space after the collection.</returns>
     private async Task<RepoSpace> CollectAsync(RepoSpace before, CancellationToken cancellationToken)
     {
-        TimeSpan? began = null;
+        var result = await RunAsync(before, cancellationToken);
+
+        // With enough room, a collection that waits for an upload is no problem.
+        var isHarmless = result.Outcome == CollectionOutcome.PutOff && !before.IsShort;
+        status.Obstacle = isHarmless ? string.Empty : result.Obstacle;
+        switch (result.Outcome)
+        {
+            case CollectionOutcome.Collected:
+                var after = await reader.ReadAsync(cancellationToken);
+                _planner.OnCollected(before, after, result.Duration, Now);
+                SpaceLog.Collected(logger, Math.Max(0, before.Size - after.Size), result.Duration.TotalSeconds);
+                return after;
+            case CollectionOutcome.Healed:
+                _planner.OnHealed(result.Duration, Now);
+                return before;
+            case CollectionOutcome.PutOff:
+                _planner.OnPutOff(Now);
+                throw new ClusterException(ClusterErrorKind.Unavailable, "garbage collection is put off until a long upload has ended");
+            default:
+                _planner.OnFailed(result.Duration, Now);
+                throw new ClusterException(ClusterErrorKind.Internal, $"could not collect garbage: {result.Obstacle}");
+        }
+    }
+
+    private async Task<CollectionResult> RunAsync(RepoSpace space, CancellationToken cancellationToken)
+    {
         try
         {
-            // Once it has begun, the connector limits the collection by repogc_timeout.
-            using var deadline = new Deadline(StartTimeout, timeProvider, cancellationToken);
-            using var call = connector.RepoGc(new V1.Empty(), cancellationToken: deadline.Token);
-            await WaitForStartAsync(call, deadline);
-            began = Now;
-            SpaceLog.Collecting(logger, before.Size, before.Max);
-            var error = "";
-            await foreach (var response in call.ResponseStream.ReadAllAsync(cancellationToken))
-                error = error.Length > 0 ? error : response.Keys.FirstOrDefault(static key => key.Error.Length > 0)?.Error ?? "";
-            if (error.Length > 0)
-                throw new ClusterException(ClusterErrorKind.Internal, $"the IPFS daemon could not collect all garbage: {error}");
-
-            var after = await ReadSpaceAsync(cancellationToken);
-            _planner.OnCollected(before, after, Now - began.Value, Now);
-            SpaceLog.Collected(logger, Math.Max(0, before.Size - after.Size), (Now - began.Value).TotalSeconds);
-            return after;
+            return await runner.RunAsync(space, cancellationToken);
         }
         catch
         {
-            _planner.OnFailed(Now - (began ?? Now), Now);
+            _planner.OnFailed(TimeSpan.Zero, Now);
             throw;
         }
     }
 
-    private static async Task WaitForStartAsync(AsyncServerStreamingCall<V1.RepoGcResponse> call, Deadline deadline)
+    private async Task EndGraceAsync(RepoSpace space, CancellationToken cancellationToken)
     {
-        try
+        var began = Now;
+        var removedBytes = await room.MeasureRemovedAsync(space, cancellationToken);
+        _nextMeasuring = Now + ((Now - began) * MeasuringRestFactor);
+        if (_planner.PlanGraceRound(space, removedBytes) is > 0 and var bytes)
         {
-            await call.ResponseHeadersAsync;
-            deadline.Suspend();
-        }
-        catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
-        {
-            throw new ClusterException(ClusterErrorKind.Unavailable, "garbage collection is put off until a long upload has ended", error);
+            var ended = await room.EndGraceAsync(space, bytes, cancellationToken);
+            _planner.OnGraceEnded(space, ended.Count, ended.Bytes, Now);
         }
     }
-
-    private async Task EndGraceAsync(RepoSpace space, long bytes, CancellationToken cancellationToken)
-    {
-        using var deadline = new Deadline(CallTimeout, timeProvider, cancellationToken);
-        var request = new V1.EndOldestGraceRequest { Bytes = (ulong)bytes, RepoSize = (ulong)space.Size };
-        var response = await grace.EndOldestGraceAsync(request, cancellationToken: deadline.Token);
-        _planner.OnGraceEnded(space, ToLong(response.Ended), ToLong(response.Bytes), Now);
-        if (response.Ended > 0)
-            SpaceLog.GraceEnded(logger, space.Room, response.Ended);
-    }
-
-    private static long ToLong(ulong number) => long.CreateSaturating(number);
 }

@@ -11,4 +11,8 @@ internal static partial class SpaceLog
     [LoggerMessage(2642, LogLevel.Warning, "the IPFS daemon has only {Room} bytes free, so this peer gives up the content of the {Count} "
         + "oldest removed pins before replicas.unpin_grace has passed")]
     public static partial void GraceEnded(ILogger logger, long room, ulong count);
+
+    [LoggerMessage(2643, LogLevel.Warning, "garbage collection found {Count} missing or corrupt blocks, which have been replaced; "
+        + "this peer now checks all its copies")]
+    public static partial void BlocksHealed(ILogger logger, int count);
 }

@@ -54,6 +54,7 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
         if (figures.ExpiryObstacle.Length > 0)
             overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
+        overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
         return overview;
     }

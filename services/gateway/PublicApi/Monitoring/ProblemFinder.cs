@@ -40,6 +40,17 @@ internal static class ProblemFinder
     /// <summary>Returns the problem of expired pins that wait for a majority.</summary>
     public static Problem DescribeWaitingExpiry(string obstacle) => Create(ProblemType.ExpiryWaits, null, 0, $"{obstacle}");
 
+    /// <summary>Returns a problem for each peer whose automatic garbage collection is held up.</summary>
+    public static IEnumerable<Problem> FindWaitingCollections(IEnumerable<Contracts.V1.PeerFigures> peers)
+    {
+        foreach (var figures in peers.Where(static figures => figures.Counts is { CollectionObstacle.Length: > 0 }))
+        {
+            var peer = new Peer { Id = ApiFields.FormatPeer(figures.Peer.Id), Name = figures.Peer.Name };
+            var obstacle = figures.Counts.CollectionObstacle;
+            yield return Create(ProblemType.CollectionWaits, peer, 0, $"{GetName(peer)} cannot collect garbage, because {obstacle}.");
+        }
+    }
+
     private static IEnumerable<Problem> FindInCluster(Overview overview, PlanPinResponse? plan)
     {
         if (overview.Pins is { Unavailable: > 0 and var unavailable })

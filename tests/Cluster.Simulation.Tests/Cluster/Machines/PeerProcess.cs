@@ -56,7 +56,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         object[] trackerServices =
         [
             _tracker.Service, _tracker.Reports, _tracker.Scrubs, _tracker.Copies,
-            new GraceApiService(_tracker.Tracker), new SizeApiService(_tracker.Tracker),
+            new GraceApiService(_tracker.Tracker, _tracker.Removed), new SizeApiService(_tracker.Tracker),
         ];
         foreach (var service in trackerServices.Concat(Connector.CreateServices()))
             Server.Add(service);

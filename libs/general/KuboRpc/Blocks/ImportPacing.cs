@@ -1,0 +1,73 @@
+namespace KuboRpc.Blocks;
+
+/// <summary>Waits for the blocks of one import, and meanwhile asks its <see cref="IImportPacer"/> at intervals. Not thread-safe.</summary>
+/// <param name="source">The blocks.</param>
+/// <param name="pacer">Null if the import never pauses.</param>
+/// <param name="timeProvider">Measures the intervals.</param>
+internal sealed class ImportPacing(PeekableBlockSource source, IImportPacer? pacer, TimeProvider timeProvider)
+{
+    private const long CheckBytes = 8 << 20;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    private long _checkedAt = timeProvider.GetTimestamp();
+    private long _uncheckedBytes;
+    private bool _isPauseDue;
+
+    /// <summary>Counts a block that has been sent.</summary>
+    public void OnSent(int bytes) => _uncheckedBytes += bytes;
+
+    /// <summary>Waits between two requests until a block or the end of the blocks has arrived, and pauses whenever that is due.</summary>
+    public async Task WaitBetweenRequestsAsync(CancellationToken cancellationToken)
+    {
+        if (pacer is null)
+        {
+            await source.PeekAsync();
+            return;
+        }
+
+        do
+        {
+            if (await IsPauseDueAsync(cancellationToken))
+                await pacer.PauseAsync(cancellationToken);
+            _isPauseDue = false;
+        }
+        while (!await source.PeekAsync(CheckInterval) && !source.HasEnded);
+    }
+
+    /// <summary>Waits within a request for the next block. Returns false at the end, after the timeout, or if a pause is due.</summary>
+    public async ValueTask<bool> WaitForBlockAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (pacer is null)
+            return await source.PeekAsync(timeout);
+        var started = timeProvider.GetTimestamp();
+        while (!await IsPauseDueAsync(cancellationToken))
+        {
+            if (await source.PeekAsync(CheckInterval))
+                return true;
+            if (source.HasEnded || timeProvider.GetElapsedTime(started) >= timeout)
+                break;
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns whether the current request is the last: all blocks have been sent, and no pause is due.</summary>
+    public async ValueTask<bool> MayFinishAsync(CancellationToken cancellationToken)
+    {
+        if (!source.HasEnded)
+            return false;
+        _isPauseDue = _isPauseDue || (pacer is not null && await pacer.MustPauseAsync(isLast: true, cancellationToken));
+        return !_isPauseDue;
+    }
+
+    private async ValueTask<bool> IsPauseDueAsync(CancellationToken cancellationToken)
+    {
+        var isCheckDue = _uncheckedBytes >= CheckBytes || timeProvider.GetElapsedTime(_checkedAt) >= CheckInterval;
+        if (_isPauseDue || !isCheckDue)
+            return _isPauseDue;
+        _isPauseDue = await pacer!.MustPauseAsync(isLast: false, cancellationToken);
+        (_checkedAt, _uncheckedBytes) = (timeProvider.GetTimestamp(), 0);
+        return _isPauseDue;
+    }
+}

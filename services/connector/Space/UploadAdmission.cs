@@ -1,0 +1,123 @@
+using Cluster.Connector.Uploads;
+using Cluster.IpfsUploads;
+using Grpc.Core;
+using KuboRpc;
+
+namespace Cluster.Connector.Space;
+
+/// <summary>
+/// Decides when a streamed upload may send blocks. A full peer admits no upload. An upload that fills the peer pauses while the peer makes
+/// room, and fails if none can be made. An upload also pauses for a garbage collection that cannot wait for its end. Thread-safe.
+/// </summary>
+public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeProvider timeProvider)
+{
+    private static readonly TimeSpan RoomCheckInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Ends the wait if <c>consensus</c> neither makes room nor says that it cannot.</summary>
+    private static readonly TimeSpan RoomTimeout = TimeSpan.FromMinutes(10);
+
+    /// <summary>The sender may give up a peer that pauses for long, so an upload that still has room seldom yields.</summary>
+    private static readonly TimeSpan MinYieldInterval = TimeSpan.FromMinutes(5);
+
+    private int _waiting;
+    private int _rejections;
+
+    /// <summary>The name of this peer, for errors that reach the users of other peers.</summary>
+    public string PeerName { get; init; } = "";
+
+    /// <summary>Whether this peer collects garbage by itself. Otherwise no upload waits for room.</summary>
+    public bool MakesRoom { get; init; }
+
+    /// <summary>The number of uploads that pause until the repository has room again.</summary>
+    public int WaitingUploads => Volatile.Read(ref _waiting);
+
+    /// <summary>Admits an upload, after a running garbage collection.</summary>
+    /// <exception cref="RpcException">The peer is full.</exception>
+    public async Task<Upload> BeginAsync(CancellationToken cancellationToken)
+    {
+        var upload = new Upload(this, await uploads.BeginAsync(cancellationToken));
+        try
+        {
+            return await room.FindFullAsync(cancellationToken) is { } stat ? throw FullPeerError.Create(PeerName, stat) : upload;
+        }
+        catch
+        {
+            upload.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Fails the uploads that wait for room.</summary>
+    public void RejectWaiting() => Interlocked.Increment(ref _rejections);
+
+    private async ValueTask<bool> MustPauseAsync(bool isLast, long? pausedAt, CancellationToken cancellationToken)
+    {
+        if (!isLast)
+            await room.RefreshAsync(cancellationToken);
+        if (await room.FindFullAsync(cancellationToken) is { } stat)
+            return MakesRoom ? true : throw FullPeerError.Create(PeerName, stat);
+
+        var hasJustPaused = pausedAt is { } at && timeProvider.GetElapsedTime(at) < MinYieldInterval;
+        var holdsUpCollection = uploads.IsCollectionWaiting && room.NeedsRoom;
+        return holdsUpCollection && !isLast && !hasJustPaused;
+    }
+
+    private long GetTimestamp() => timeProvider.GetTimestamp();
+
+    private async Task<UploadTracker.Upload> ResumeAsync(CancellationToken cancellationToken)
+    {
+        await WaitForRoomAsync(cancellationToken);
+        return await uploads.ResumeAsync(cancellationToken);
+    }
+
+    private async Task WaitForRoomAsync(CancellationToken cancellationToken)
+    {
+        var (started, rejections) = (timeProvider.GetTimestamp(), Volatile.Read(ref _rejections));
+        Interlocked.Increment(ref _waiting);
+        try
+        {
+            while (await room.FindFullAsync(cancellationToken) is { } stat)
+            {
+                var isRejected = Volatile.Read(ref _rejections) != rejections;
+                if (!MakesRoom || isRejected || timeProvider.GetElapsedTime(started) >= RoomTimeout)
+                    throw FullPeerError.Create(PeerName, stat);
+                await Task.Delay(RoomCheckInterval, timeProvider, cancellationToken);
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    /// <summary>An admitted upload, which ends when it is disposed. Not thread-safe.</summary>
+    public sealed class Upload : IImportPacer, IDisposable
+    {
+        private readonly UploadAdmission _admission;
+        private UploadTracker.Upload _open;
+        private long? _pausedAt;
+
+        internal Upload(UploadAdmission admission, UploadTracker.Upload open) => (_admission, _open) = (admission, open);
+
+        /// <summary>Whether the sender asks for pauses. An older one does not, and neither does one whose IPFS daemon cannot import.</summary>
+        public bool IsPaced { get; private set; }
+
+        /// <inheritdoc/>
+        public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken)
+        {
+            IsPaced = true;
+            return _admission.MustPauseAsync(isLast, _pausedAt, cancellationToken);
+        }
+
+        /// <inheritdoc/>
+        public async Task PauseAsync(CancellationToken cancellationToken)
+        {
+            _open.Dispose();
+            _open = await _admission.ResumeAsync(cancellationToken);
+            _pausedAt = _admission.GetTimestamp();
+        }
+
+        /// <inheritdoc/>
+        public void Dispose() => _open.Dispose();
+    }
+}

@@ -1,0 +1,141 @@
+using Cluster.Contracts;
+using Cluster.Hosting.Workers;
+using Grpc.Core;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Space;
+
+/// <summary>The ways in which an attempt to collect garbage can end.</summary>
+public enum CollectionOutcome
+{
+    /// <summary>The garbage is gone.</summary>
+    Collected,
+
+    /// <summary>An open upload has kept the collection from beginning.</summary>
+    PutOff,
+
+    /// <summary>The collection has failed on unreadable blocks, which have been replaced since.</summary>
+    Healed,
+
+    /// <summary>The collection has failed, and the next one would fail too.</summary>
+    Failed,
+}
+
+/// <summary>The end of an attempt to collect garbage.</summary>
+/// <param name="Outcome">The way in which it has ended.</param>
+/// <param name="Duration">The time for which the IPFS daemon has worked on it.</param>
+/// <param name="Obstacle">What the next collection waits for, and what to do about it.</param>
+public sealed record CollectionResult(CollectionOutcome Outcome, TimeSpan Duration, string Obstacle = "");
+
+/// <summary>
+/// Has the local IPFS daemon collect garbage. Kubo deletes nothing while it cannot read the links of one pinned block, so this class also
+/// has such blocks replaced. Not thread-safe.
+/// </summary>
+public sealed class CollectionRunner(
+    V1.Connector.ConnectorClient connector,
+    V1.HealingService.HealingServiceClient healing,
+    V1.ScrubService.ScrubServiceClient scrubs,
+    TimeProvider timeProvider,
+    ILogger logger)
+{
+    private const int MaxUnreadableBlocks = 1024;
+
+    /// <summary>The connector first waits for open uploads. A long one must not keep the turn from the other peers.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan HealingTimeout = TimeSpan.FromMinutes(10);
+
+    /// <summary>The unreadable blocks for which a scrub has been started. Starting it again would keep it from ever ending.</summary>
+    private HashSet<Cid> _scrubbedFor = [];
+
+    /// <summary>The blocks that were found whole after the last failure.</summary>
+    private HashSet<Cid> _healed = [];
+
+    /// <summary>Makes one attempt.</summary>
+    /// <exception cref="RpcException">The connector or the IPFS daemon is away.</exception>
+    public async Task<CollectionResult> RunAsync(RepoSpace space, CancellationToken cancellationToken)
+    {
+        // Once it has begun, the connector limits the collection by repogc_timeout.
+        using var deadline = new Deadline(StartTimeout, timeProvider, cancellationToken);
+        using var call = connector.RepoGc(new V1.Empty(), cancellationToken: deadline.Token);
+        if (!await WaitForStartAsync(call, deadline))
+            return new(CollectionOutcome.PutOff, TimeSpan.Zero, "it waits for a long upload, which pauses when no room is left");
+
+        var began = timeProvider.GetTimestamp();
+        SpaceLog.Collecting(logger, space.Size, space.Max);
+        var (error, unreadable) = await ReadErrorsAsync(call.ResponseStream, cancellationToken);
+        var duration = timeProvider.GetElapsedTime(began);
+        if (unreadable.Count > 0)
+            return await HealAsync(unreadable, duration, cancellationToken);
+
+        (_scrubbedFor, _healed) = ([], []);
+        return error.Length == 0
+            ? new(CollectionOutcome.Collected, duration)
+            : new(CollectionOutcome.Failed, duration, $"the IPFS daemon has failed: {error}");
+    }
+
+    private static async Task<bool> WaitForStartAsync(AsyncServerStreamingCall<V1.RepoGcResponse> call, Deadline deadline)
+    {
+        try
+        {
+            await call.ResponseHeadersAsync;
+            deadline.Suspend();
+            return true;
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Reads a collection to its end, and returns its first error and the blocks that it could not read.</summary>
+    private static async Task<(string Error, List<Cid> Unreadable)> ReadErrorsAsync(
+        IAsyncStreamReader<V1.RepoGcResponse> responses, CancellationToken cancellationToken)
+    {
+        var (error, unreadable) = (string.Empty, new List<Cid>());
+        try
+        {
+            await foreach (var response in responses.ReadAllAsync(cancellationToken))
+            {
+                error = error.Length > 0 ? error : response.Keys.FirstOrDefault(static key => key.Error.Length > 0)?.Error ?? "";
+                unreadable.AddRange(response.UnreadableBlocks.Take(MaxUnreadableBlocks - unreadable.Count).Select(block => block.ToCid()));
+            }
+        }
+        catch (RpcException failure) when (failure.StatusCode is not (StatusCode.Unavailable or StatusCode.Cancelled))
+        {
+            error = failure.Status.Detail;
+        }
+
+        return (error, unreadable);
+    }
+
+    private async Task<CollectionResult> HealAsync(List<Cid> blocks, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(HealingTimeout, timeProvider, cancellationToken);
+
+        // Kubo does not say which pins have these blocks, and a disk that has lost one block may have lost others.
+        if (!_scrubbedFor.IsSupersetOf(blocks))
+            await scrubs.ScrubAsync(new V1.ScrubRequest { Start = true }, cancellationToken: deadline.Token);
+        _scrubbedFor = [.. blocks];
+
+        foreach (var block in blocks)
+        {
+            var request = new V1.HealContentRequest { Cid = block.ToByteString(), Direct = true };
+            var response = await healing.HealContentAsync(request, cancellationToken: deadline.Token);
+            if (response.Obstacle.Length > 0)
+                return new(CollectionOutcome.Failed, duration, DescribeDamage(block, response.Obstacle));
+        }
+
+        // A block can match its hash and still not be what its CID says.
+        if (_healed.IsSupersetOf(blocks))
+            return new(CollectionOutcome.Failed, duration, DescribeDamage(blocks[0], "the IPFS daemon cannot decode it"));
+        _healed = [.. blocks];
+        SpaceLog.BlocksHealed(logger, blocks.Count);
+        return new(CollectionOutcome.Healed, duration);
+    }
+
+    private static string DescribeDamage(Cid block, string reason) =>
+        $"it waits for the damaged block {block} to be healed ({reason}). The peer is checking its copies, and "
+        + "\"ipfs-cluster-ctl health copies --list\" then shows the damaged pin. Add that content again, or remove and purge the pin";
+}

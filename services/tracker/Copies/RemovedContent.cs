@@ -1,0 +1,116 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
+using Cluster.Tracker.Operations;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Tracker.Copies;
+
+/// <summary>The content that this peer keeps for <c>replicas.unpin_grace</c>, as a source of space. Thread-safe.</summary>
+public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient connector, TimeProvider timeProvider)
+{
+    // Other inputs of the tracker wait while a page is handled.
+    private const int PageSize = 500;
+    private const int MaxListed = 100_000;
+
+    private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The time that one listing may spend on requests to the IPFS daemon. The next listing continues with further items.</summary>
+    private static readonly TimeSpan MaxMeasuringTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>The sizes that the index lacks, for the items of the last listing. The time tells two removals of one CID apart.</summary>
+    private volatile Dictionary<(Cid, DateTimeOffset), long> _measured = [];
+
+    /// <summary>Returns the sum of the sizes, or any sum that is enough.</summary>
+    /// <param name="enough">The sum at which counting stops.</param>
+    /// <param name="repoSize">The size of the repository.</param>
+    /// <param name="cancellationToken">Stops the requests to the IPFS daemon.</param>
+    public async Task<long> MeasureAsync(long enough, long repoSize, CancellationToken cancellationToken)
+    {
+        var items = await ListOldestAsync(enough, repoSize, cancellationToken);
+        var sum = items.Sum(static item => item.Bytes);
+        var unlisted = items.Count < MaxListed ? 0 : Math.Max(0, tracker.Count(TrackedPinState.InGrace) - items.Count);
+        return sum + (sum / MaxListed * unlisted);
+    }
+
+    /// <summary>Ends the grace of the items that were removed first, until their sizes reach a sum or none is left.</summary>
+    /// <returns>The number of items and the sum of their sizes.</returns>
+    public async Task<(long Count, long Bytes)> EndOldestAsync(long bytes, long repoSize, CancellationToken cancellationToken)
+    {
+        var needed = DropSurplus(await ListOldestAsync(bytes, repoSize, cancellationToken), bytes);
+        var count = needed.Chunk(PageSize).Sum(page => (long)tracker.Purge([.. page.Select(static item => item.Cid)]));
+        return (count, needed.Sum(static item => item.Bytes));
+    }
+
+    /// <summary>Spares the items without which the others still reach the sum, the newest first. One large item can spare many.</summary>
+    private static List<Item> DropSurplus(List<Item> items, long bytes)
+    {
+        var surplus = Math.Max(0, items.Sum(static item => item.Bytes) - bytes);
+        var needed = new List<Item>();
+        for (var i = items.Count - 1; i >= 0; i--)
+        {
+            if (items[i].Bytes <= surplus)
+                surplus -= items[i].Bytes;
+            else
+                needed.Add(items[i]);
+        }
+
+        return needed;
+    }
+
+    private async Task<List<Item>> ListOldestAsync(long enough, long repoSize, CancellationToken cancellationToken)
+    {
+        var (started, estimate) = (timeProvider.GetTimestamp(), tracker.EstimateSize(repoSize));
+        var (earlier, measured) = (_measured, new Dictionary<(Cid, DateTimeOffset), long>());
+        var items = new List<Item>();
+        long sum = 0;
+        foreach (var pin in ReadOldest().Take(MaxListed).TakeWhile(_ => sum < enough))
+        {
+            // A stated size is chosen by the author of the content.
+            var bytes = Math.Min(repoSize, pin.Size > 0 ? pin.Size : await GetSizeAsync(pin));
+            items.Add(new(pin.Cid, bytes));
+            sum += bytes;
+        }
+
+        _measured = measured;
+        return items;
+
+        async ValueTask<long> GetSizeAsync(TrackedPin pin)
+        {
+            if (earlier.TryGetValue((pin.Cid, pin.Since), out var known))
+                return measured[(pin.Cid, pin.Since)] = known;
+            if (timeProvider.GetElapsedTime(started) >= MaxMeasuringTime)
+                return estimate;
+            return measured[(pin.Cid, pin.Since)] = await RequestSizeAsync(pin.Cid, cancellationToken) ?? estimate;
+        }
+    }
+
+    private IEnumerable<TrackedPin> ReadOldest()
+    {
+        for (var page = tracker.GetOldestInGrace(null, PageSize); page.Count > 0; page = tracker.GetOldestInGrace(page[^1], PageSize))
+        {
+            foreach (var pin in page)
+                yield return pin;
+        }
+    }
+
+    /// <summary>Returns null if the content cannot be measured, or not in time.</summary>
+    /// <exception cref="RpcException">The IPFS daemon is away.</exception>
+    private async Task<long?> RequestSizeAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(MeasureTimeout, timeProvider, cancellationToken);
+        try
+        {
+            var response = await connector.MeasurePinAsync(new() { Cid = cid.ToByteString() }, cancellationToken: deadline.Token);
+            return long.CreateSaturating(response.Bytes);
+        }
+        catch (Exception error) when (error is RpcException { StatusCode: not StatusCode.Unavailable } or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
+
+    private readonly record struct Item(Cid Cid, long Bytes);
+}

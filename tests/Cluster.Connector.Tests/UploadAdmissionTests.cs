@@ -1,0 +1,110 @@
+using Cluster.Connector.Space;
+using Cluster.Connector.Uploads;
+using Cluster.Testing;
+using Grpc.Core;
+using Ipld;
+using KuboRpc;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Connector.Tests;
+
+public sealed class UploadAdmissionTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    private readonly RecordingTimeProvider _timeProvider = new();
+    private readonly FakeRepository _repository = new();
+    private readonly UploadTracker _uploads;
+    private readonly RoomGuard _room;
+
+    public UploadAdmissionTests()
+    {
+        _uploads = new UploadTracker(_repository.IsPinnedAsync, _timeProvider);
+        _room = new RoomGuard(_repository, _timeProvider, NullLogger.Instance);
+    }
+
+    [Fact]
+    public async Task An_upload_that_fills_a_peer_without_automatic_collection_fails_before_its_end()
+    {
+        using var upload = await CreateAdmission(makesRoom: false).BeginAsync(default);
+        _repository.Size = 1000;
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => upload.MustPauseAsync(isLast: false, default).AsTask());
+
+        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_upload_that_fills_the_peer_waits_until_there_is_room_or_none_can_be_made(bool isRoomMade)
+    {
+        var admission = CreateAdmission(makesRoom: true);
+        using var upload = await admission.BeginAsync(default);
+        _repository.Size = 1000;
+        Assert.True(await upload.MustPauseAsync(isLast: false, default));
+        var pausing = upload.PauseAsync(default);
+        (await _uploads.BeginCollectionAsync(default).WaitAsync(Timeout)).Dispose();
+        Assert.Equal((1, false), (admission.WaitingUploads, pausing.IsCompleted));
+
+        if (isRoomMade)
+            _repository.Size = 800;
+        else
+            admission.RejectWaiting();
+        _timeProvider.Advance(Second);
+
+        var error = await Record.ExceptionAsync(() => pausing.WaitAsync(Timeout));
+        Assert.Equal((isRoomMade ? null : typeof(RpcException), 0), (error?.GetType(), admission.WaitingUploads));
+    }
+
+    [Fact]
+    public async Task A_slow_upload_yields_to_a_collection_only_when_room_is_needed_and_not_twice_in_a_row()
+    {
+        using var upload = await CreateAdmission(makesRoom: true).BeginAsync(default);
+        var collecting = _uploads.BeginCollectionAsync(default);
+        Assert.False(await upload.MustPauseAsync(isLast: false, default));
+
+        _repository.Size = 995;
+        await _room.GetStatAsync(default);
+        Assert.False(await upload.MustPauseAsync(isLast: true, default));
+        Assert.True(await upload.MustPauseAsync(isLast: false, default));
+        var pausing = upload.PauseAsync(default);
+        using (await collecting.WaitAsync(Timeout))
+            Assert.False(pausing.IsCompleted);
+        await pausing.WaitAsync(Timeout);
+
+        Assert.False(_uploads.BeginCollectionAsync(default).IsCompleted);
+        Assert.False(await upload.MustPauseAsync(isLast: false, default));
+    }
+
+    [Fact]
+    public void A_flood_of_large_pins_does_not_hide_a_small_one()
+    {
+        var waiting = new WaitingPins(_timeProvider);
+        for (byte number = 0; number < 200; number++)
+            waiting.Add(CidPrefix.V1.Sum(Multicodec.Raw, [number]), number == 1 ? 5UL : 900);
+
+        Assert.Equal((64, 5UL), (waiting.GetAll().Count, waiting.GetAll()[0].Bytes));
+    }
+
+    private UploadAdmission CreateAdmission(bool makesRoom) => new(_uploads, _room, _timeProvider) { MakesRoom = makesRoom };
+
+    private sealed class FakeRepository : IKuboRepository
+    {
+        public ulong Size { get; set; } = 950;
+
+        public Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken) => Task.FromResult(new RepoStat(Size, 1000));
+
+        public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken) => Task.FromResult(true);
+
+        public Task<ulong> GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public Task<KuboPinOutcome> PinAsync(
+            KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public ulong? TakeImportedPin(Cid cid) => null;
+    }
+}
