@@ -16,6 +16,8 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Check 10: a sharded file that is listed has its parts, and is not healthy without the bytes of a shard.
 /// Check 11: a restore is confirmed only if a peer has the bytes.
 /// Check 12: a purge takes no shard of another file.
+/// Check 13: removed content stays for its grace, unless giving it up made room for something.
+/// Check 14: removed content yields to an upload that has room without it.
 /// </remarks>
 public sealed class ClusterSimulationTests
 {
@@ -32,6 +34,7 @@ public sealed class ClusterSimulationTests
         "lost disks", "rotten blocks", "wrong clocks", "slow peers", "blocks healed", "states merged", "releases of wanted content",
         "automatic collections", "publications", "rollbacks", "removals of sites",
         "sharded adds", "changes of sharded files", "unpins of sharded files", "restores of sharded files", "confirmed restores", "purges",
+        "pins without room", "pins that met a full disk", "graces ended early", "uploads resumed", "uploads without room",
     ];
 
     [Fact]
@@ -60,6 +63,8 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.RestoresPins, "check 7")]
     [InlineData(BrokenFeature.OmitsBasedOn, "check")]
     [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 10")]
+    [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]
+    [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
         Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
 

@@ -37,6 +37,13 @@ internal sealed record ClusterSettings(int Peers, int Regions, ClusterOptions Cl
             UnpinGrace = TimeSpan.FromSeconds(random.OneIn(4) ? 20 : 0),
         });
 
+    /// <summary>Returns these settings with automatic collection, and with a grace that lasts as long as the users act.</summary>
+    public ClusterSettings WithCollectionAndGrace() => this with
+    {
+        Cluster = Cluster with { GcInterval = TimeSpan.FromSeconds(30) },
+        Tracker = Tracker with { UnpinGrace = TimeSpan.FromSeconds(60) },
+    };
+
     public override string ToString() =>
         $"{Peers} peers in {Regions} regions, default factors {Cluster.DefaultReplication.Minimum}/{Cluster.DefaultReplication.Maximum}, "
         + $"disable_repinning {Cluster.DisableRepinning}, auto_rebalance {Cluster.AutoRebalance}, "

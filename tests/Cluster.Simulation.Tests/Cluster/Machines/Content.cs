@@ -18,12 +18,15 @@ internal sealed class SimBlock(Cid cid, ByteString bytes)
     public ByteString Bytes => bytes;
 
     public Cid Cid => cid;
+
+    /// <summary>The size that the IPFS daemons report for the block.</summary>
+    public long Size { get; init; } = Content.BlockBytes;
 }
 
 /// <summary>A file of two blocks. Versions of one file share the leaf. A list of shards is its own leaf.</summary>
 internal sealed class Content(string name, SimBlock root, SimBlock leaf)
 {
-    /// <summary>The size that the IPFS daemons report for each block.</summary>
+    /// <summary>The usual size of a block.</summary>
     public const int BlockBytes = 8 << 20;
 
     public SimBlock Root => root;
@@ -31,6 +34,8 @@ internal sealed class Content(string name, SimBlock root, SimBlock leaf)
     public SimBlock Leaf => leaf;
 
     public SimBlock[] Blocks { get; } = root == leaf ? [root] : [root, leaf];
+
+    public long Bytes => Blocks.Sum(block => block.Size);
 
     /// <summary>The CID as gRPC messages carry it.</summary>
     public ByteString Cid { get; } = root.Cid.ToByteString();

@@ -12,9 +12,6 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// </summary>
 internal sealed class Machine(SimCluster cluster, int number, Identity identity) : IDisposable
 {
-    /// <summary>Room for all contents, so that no disk fills, but little enough for a rebalance to have work.</summary>
-    public const long StorageMax = 30L * Content.BlockBytes;
-
     private Database? _database;
     private int _disks;
 
@@ -38,6 +35,8 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     public IConsensus? Replica { get; private set; }
 
     public SimRepo Repo { get; private set; } = new();
+
+    public SimDiskSize Disk { get; set; } = SimDiskSize.Ample;
 
     public bool IsIpfsUp { get; private set; }
 

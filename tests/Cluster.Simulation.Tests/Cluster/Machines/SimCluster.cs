@@ -34,11 +34,16 @@ internal sealed class SimCluster : IDisposable
         // Such a grace lasts as long as the users act.
         if (Files.Count > 0 && seed % 2 == 0)
             Settings = Settings with { Tracker = Settings.Tracker with { UnpinGrace = TimeSpan.FromSeconds(70) } };
+        HasSmallDisks = seed % 300 is > 120 and <= 180;
+        if (HasSmallDisks)
+            Settings = Settings.WithCollectionAndGrace();
         Network = new SimNetwork(this);
         var identities = Settings.Peers <= Identities.Length ? Identities : CreateIdentities(Settings.Peers);
         Machines = [.. Random.Sample(identities, Settings.Peers).Select((identity, number) => new Machine(this, number, identity))];
         _disposables.AddRange(Machines);
-        SimBlock[] leaves = [.. Enumerable.Range(0, ContentCount - 2).Select(number => new SimBlock($"leaf {seed} {number}"))];
+        if (HasSmallDisks)
+            Machines.ForEach(machine => machine.Disk = SimDiskSize.ChooseSmall(Random));
+        SimBlock[] leaves = [.. Enumerable.Range(0, ContentCount - 2).Select(number => CreateLeaf($"leaf {seed} {number}"))];
         Contents =
         [
             .. Enumerable.Range(0, ContentCount)
@@ -47,6 +52,7 @@ internal sealed class SimCluster : IDisposable
         AllContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct()];
         Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
+        Graces = new GraceOracle(this);
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
     }
@@ -69,6 +75,9 @@ internal sealed class SimCluster : IDisposable
     /// </summary>
     public bool HasOnlyRot { get; }
 
+    /// <summary>Whether the disks fill up, as they do in one run of five. They are enlarged when the faults end.</summary>
+    public bool HasSmallDisks { get; }
+
     public string Folder { get; }
 
     public SimNetwork Network { get; }
@@ -87,6 +96,8 @@ internal sealed class SimCluster : IDisposable
     public ShardOracle Shards { get; }
 
     public Oracle Oracle { get; }
+
+    public GraceOracle Graces { get; }
 
     public ClaimOracle Claims { get; }
 
@@ -151,6 +162,9 @@ internal sealed class SimCluster : IDisposable
 
     private static Identity[] CreateIdentities(int count) =>
         [.. Enumerable.Range(1, count).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
+
+    private SimBlock CreateLeaf(string text) =>
+        new(text) { Size = (HasSmallDisks ? Random.Pick([1L, 1, 2, 3, 4, 6, 9, 12]) : 1) * Content.BlockBytes };
 
     private string Stamp(string text) => $"{Scheduler.Now.TotalSeconds,9:0.000} {text}";
 }

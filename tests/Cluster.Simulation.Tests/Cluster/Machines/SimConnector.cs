@@ -55,16 +55,6 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         return responseStream.WriteAsync(new ListPinsResponse { Items = { pins } });
     }
 
-    public override Task<RepoStatResponse> RepoStat(Empty request, ServerCallContext context) =>
-        Task.FromResult(new RepoStatResponse { RepoSize = (ulong)OpenRepo().Bytes, StorageMax = Machine.StorageMax, Unpins = _unpins });
-
-    public override Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context)
-    {
-        OpenRepo().CollectGarbage();
-        _cluster.Count("automatic collections");
-        return Task.CompletedTask;
-    }
-
     // The IPFS daemons reach each other whenever their machines do.
     public override Task<Empty> SwarmConnect(SwarmConnectRequest request, ServerCallContext context) => Task.FromResult(new Empty());
 
@@ -97,29 +87,6 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private static ConnectorCallResult CreateError(StatusCode code, string message) =>
         new() { Error = new() { Code = (int)code, Message = message } };
 
-    private async Task<ConnectorCallResult> PinAsync(
-        ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken cancellationToken)
-    {
-        var (content, start) = (_cluster.FindContent(call.Pin.Cid), process.Clock.GetTimestamp());
-        while (Array.Find(content.Blocks, block => !OpenRepo().Has(block)) is { } missing)
-        {
-            if (call.Pin.BatchOnly)
-                return CreateError(StatusCode.Aborted, "the content is not stored yet");
-            if (process.Clock.GetElapsedTime(start) > PinTimeout)
-                return CreateError(StatusCode.DeadlineExceeded, "context deadline exceeded");
-            var isOffered = IsOffered(content, missing);
-            await Task.Delay(isOffered ? _cluster.Random.Seconds(0.05, 1) : SearchInterval, process.Clock, cancellationToken);
-            if (isOffered && IsOffered(content, missing))
-                OpenRepo().Put(missing);
-        }
-
-        sendInterim(new() { Id = call.Id, Progress = new() { Nodes = 2, Bytes = 2 * Content.BlockBytes } });
-        OpenRepo().Uploads.Remove(content);
-        OpenRepo().Pins.Add(content);
-        _cluster.Oracle.OnPinned(_machine, content);
-        return new() { Done = new() };
-    }
-
     /// <summary>Returns whether bitswap finds a block. A receiver discards a rotten one.</summary>
     private bool IsOffered(Content content, SimBlock block) => content.IsPublished
         || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block));
@@ -129,13 +96,14 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         var repo = OpenRepo();
         var wasKept = repo.Keeps(content);
         _unpins++;
+        _cluster.Graces.OnUnpinning(_machine, content);
         repo.Uploads.Remove(content);
         if (repo.Pins.Remove(content))
             _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
 
         // Kubo may also collect by itself, and at the worst moment.
         if (_cluster.Random.OneIn(2))
-            repo.CollectGarbage();
+            repo.CollectGarbage(fetching: []);
     }
 
     private async Task<VerifyContentResponse> VerifyAsync(Content content, CancellationToken cancellationToken)
@@ -148,7 +116,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         return new()
         {
             Damage = damaged is null ? string.Empty : $"block {damaged.Cid} is {(repo.Has(damaged) ? "corrupt" : "missing")}",
-            Bytes = 2 * Content.BlockBytes,
+            Bytes = (ulong)content.Bytes,
             Unpinned = !repo.Pins.Contains(content),
         };
     }

@@ -3,6 +3,7 @@ using Cluster.Consensus.Peering;
 using Cluster.Consensus.Peerset;
 using Cluster.Contracts;
 using Cluster.Model;
+using KuboRpc;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -27,7 +28,7 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
         using var timer = new PeriodicTimer(Interval, process.Clock);
         do
         {
-            var metrics = Published = [.. Measure()];
+            var metrics = Published = [.. Measure(_machine.IsIpfsUp ? await process.Connector.GetStatAsync() : default)];
             process.Metrics.Update(metrics, []);
             _machine.Cluster.Network.Traffic?.PublishMetrics(_machine, metrics);
             _machine.Cluster.Network.Broadcast(process, other => other.Monitor.Receive(metrics));
@@ -50,7 +51,7 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
             _pings[ping.Peer] = ping;
     }
 
-    private IEnumerable<Metric> Measure()
+    private IEnumerable<Metric> Measure(RepoStat space)
     {
         var expire = GoTime.Now(process.Clock).UnixNanoseconds + (long)(2 * Interval).TotalNanoseconds;
         var metric = new Metric { Peer = _machine.Id, Valid = true, Expire = expire };
@@ -58,8 +59,11 @@ internal sealed class SimMonitor(PeerProcess process, ILogger logger)
         var ping = $$"""{"peer_name":"{{_machine}}","ipfs_id":"{{_machine.IpfsId}}","ipfs_down":{{isDown}} }""";
         yield return metric with { Name = "ping", Value = ping };
         yield return metric with { Name = "tag:group", Value = _machine.Region, Partitionable = true };
-        var free = Machine.StorageMax - _machine.Repo.Bytes;
+
+        // A full peer has no valid metric, so that it gets no allocations.
+        var free = Math.Max(0, (long)space.StorageMax - (long)space.RepoSize);
+        var text = free.ToString(CultureInfo.InvariantCulture);
         if (_machine.IsIpfsUp)
-            yield return metric with { Name = "freespace", Value = free.ToString(CultureInfo.InvariantCulture), Weight = free };
+            yield return metric with { Name = "freespace", Value = text, Weight = free, Valid = free > 0 };
     }
 }

@@ -13,7 +13,16 @@ internal sealed class SimRepo
     /// <summary>Whether the last hashing of a content found it whole. Content that was never hashed here is missing.</summary>
     public Dictionary<Content, bool> LastChecks { get; } = [];
 
-    public long Bytes => (long)_isWhole.Count * Content.BlockBytes;
+    /// <summary>The contents of the uploads that are running, once for each. Their blocks are kept as if they were pinned.</summary>
+    public List<Content> Importing { get; } = [];
+
+    public long Bytes => _isWhole.Keys.Sum(block => block.Size);
+
+    public long GetMissingBytes(Content content) => content.Blocks.Where(block => !Has(block)).Sum(block => block.Size);
+
+    /// <summary>Returns the bytes that a collection would free only because some pins were removed.</summary>
+    public long GetBytesKeptOnlyBy(IReadOnlyCollection<Content> pins) => pins.SelectMany(content => content.Blocks)
+        .Except(Pins.Except(pins).Concat(Importing).SelectMany(content => content.Blocks)).Where(Has).Sum(block => block.Size);
 
     public bool Has(SimBlock block) => _isWhole.ContainsKey(block);
 
@@ -28,9 +37,10 @@ internal sealed class SimRepo
 
     public void Rot(SimBlock block) => _isWhole[block] = false;
 
-    public void CollectGarbage()
+    /// <summary>Deletes the blocks that belong to no pin, no upload and none of the given fetches.</summary>
+    public void CollectGarbage(IEnumerable<Content> fetching)
     {
-        foreach (var block in _isWhole.Keys.Except(Pins.SelectMany(content => content.Blocks)).ToList())
+        foreach (var block in _isWhole.Keys.Except(Pins.Concat(Importing).Concat(fetching).SelectMany(content => content.Blocks)).ToList())
             _isWhole.Remove(block);
     }
 }

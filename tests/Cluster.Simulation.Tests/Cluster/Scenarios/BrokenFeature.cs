@@ -7,6 +7,7 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting.Workers;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
+using Grpc.Core;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
 using Pin = Cluster.Model.Pin;
@@ -44,6 +45,12 @@ public enum BrokenFeature
 
     /// <summary>A new name for a sharded file writes only its root, and nothing looks at a root whose shards have gone.</summary>
     ShardsIgnoreRoots,
+
+    /// <summary>A peer gives up its removed content for a pin without asking whether the pin would then fit.</summary>
+    EndsGraceInVain,
+
+    /// <summary>An upload that fills a peer fails, however much removed content the peer keeps.</summary>
+    UploadsGetNoRoom,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>
@@ -64,6 +71,8 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.ShardsIgnoreRoots => services.ChangeConsensusOf<PinOperations>(BrokenShards.DropRenewals)
                 .ChangeConsensusOf<RemovalGate>(BrokenShards.DropReturns)
                 .Wrap<ICopyCensus>(inner => new BrokenShards.RootlessCensus(inner)),
+            BrokenFeature.EndsGraceInVain =>
+                services.Wrap<GraceService.GraceServiceClient>(inner => new OptimisticGraceClient(inner)),
             _ => services,
         };
     }
@@ -118,6 +127,19 @@ internal static class BrokenFeatureRegistration
         public Func<MethodInfo, object?[]?, object?> Handle { get; set; } = null!;
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => Handle(targetMethod!, args);
+    }
+
+    private sealed class OptimisticGraceClient(GraceService.GraceServiceClient inner) : GraceService.GraceServiceClient
+    {
+        public override AsyncUnaryCall<MeasureGraceResponse> MeasureGraceAsync(MeasureGraceRequest request, CallOptions options) => new(
+            Task.FromResult(new MeasureGraceResponse { Bytes = request.EnoughBytes }),
+            Task.FromResult(Grpc.Core.Metadata.Empty), static () => default, static () => [], static () => { });
+
+        public override AsyncUnaryCall<EndOldestGraceResponse> EndOldestGraceAsync(EndOldestGraceRequest request, CallOptions options) =>
+            inner.EndOldestGraceAsync(request, options);
+
+        public override AsyncUnaryCall<EndGraceResponse> EndGraceAsync(EndGraceRequest request, CallOptions options) =>
+            inner.EndGraceAsync(request, options);
     }
 
     private sealed class LocalExpiryClock(TimeProvider timeProvider) : IExpiryClock

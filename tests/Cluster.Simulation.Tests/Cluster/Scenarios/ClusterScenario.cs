@@ -94,6 +94,8 @@ internal sealed class ClusterScenario
         var faults = _random.Sample(kinds, _random.Next(1, 5));
         if (_cluster.HasOnlyPartitions)
             (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
+        if (_cluster.HasSmallDisks)
+            calls = [.. calls, _users.AddAsync, _users.UnpinAsync, _users.UnpinAsync, _users.PinEverywhereAsync];
         if (_cluster.HasOnlyRot)
             (calls, commands, faults) = ([_users.AddAsync], [_operators.StopIfSafeAsync, _operators.DrainAsync], [_faults.RotAsync]);
 
@@ -108,12 +110,14 @@ internal sealed class ClusterScenario
         }
 
         await ActAsync([_cluster.Files.Count > 0 ? _users.AddShardedAsync : _users.AddAsync], 2, TimeSpan.FromSeconds(12));
-        var userCalls = ActAsync(calls, _random.Pick([3, 6, 12]), FaultsEnd);
+        var userCalls = ActAsync(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), FaultsEnd);
         await _scheduler.DelayAsync(FaultsBegin - _scheduler.Now);
         await Task.WhenAll(userCalls, ActAsync(commands, 8, FaultsEnd), ActAsync(faults, _random.Pick([10, 20]), FaultsEnd));
         await Task.WhenAll(_actions);
         while (_cluster.Machines.Exists(machine => machine.IsClaimed))
             await _scheduler.DelayAsync(Tick);
+        if (_cluster.HasSmallDisks)
+            await _faults.EnlargeDisksAsync();
 
         _cluster.Note("ends of all faults", "all faults have ended");
         _cluster.IsRecovering = true;
@@ -161,6 +165,7 @@ internal sealed class ClusterScenario
             await _scheduler.DelayAsync(Tick);
             records.TraceChanges();
             ExpireWishes();
+            _cluster.Machines.ForEach(_cluster.Graces.Observe);
             _cluster.Claims.CheckKept();
             _cluster.Sites.CheckServed();
         }

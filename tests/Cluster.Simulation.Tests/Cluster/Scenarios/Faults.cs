@@ -82,6 +82,7 @@ internal sealed class Faults(SimCluster cluster)
         var machine = PickMachine();
         _oracle.OnDisturbed([machine]);
         machine.ClockError = TimeSpan.FromMinutes(_random.Pick([180, 180, 10, -10, -180]));
+        cluster.Graces.OnWrongClock(machine);
         ClockErrors += machine.ClockError.Duration();
         cluster.Note("wrong clocks", $"the clock of {machine} jumps by {machine.ClockError.TotalMinutes} minutes");
         await LastAsync();
@@ -99,6 +100,14 @@ internal sealed class Faults(SimCluster cluster)
         machine.IsSlow = false;
         cluster.Note("ends of faults", $"{machine} is fast again");
     }
+
+    /// <summary>Gives all machines more room. One whose disk was really full is rebooted to get a larger one.</summary>
+    public Task EnlargeDisksAsync() => Task.WhenAll(cluster.Machines.ToList().Select(machine =>
+    {
+        var needsNewDisk = cluster.Graces.HasHadFullDisk(machine);
+        machine.Disk = SimDiskSize.Enlarged;
+        return needsNewDisk ? RebootAsync(machine) : Task.CompletedTask;
+    }));
 
     /// <summary>Destroys a machine for good if a majority remains. Otherwise a blank one with the same identity takes its place.</summary>
     public void Destroy(Machine machine)

@@ -134,6 +134,7 @@ internal sealed partial class Users
     {
         try
         {
+            cluster.Graces.OnPurging(cluster.Files.FirstOrDefault(file => file.Root == content)?.Parts ?? [content]);
             await new UndoService.UndoServiceClient(peer.Channel).PurgeAsync(new PurgeRequest { Cid = content.Cid });
             cluster.Note("purges", $"{Wish.Administrator} purges {content} through {peer.Machine}");
         }

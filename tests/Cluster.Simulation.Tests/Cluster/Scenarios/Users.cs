@@ -38,7 +38,7 @@ internal sealed partial class Users(SimCluster cluster)
         var allocation = await client.BlockAllocateAsync(new BlockAllocateRequest { Options = options }, CreateHeaders(party));
         var holders = FindDestinations(call.Peer, allocation)
             ?? throw new RpcException(new Status(StatusCode.FailedPrecondition, "a destination of the blocks is away"));
-        holders.ForEach(machine => Upload(machine.Repo, content));
+        await ImportAsync(holders, content);
 
         var isOnAllPeers = GetMinCopies(options) == Wish.AllPeers;
         var preset = new Pin { Type = PinType.Data, MaxDepth = -1, Allocations = { isOnAllPeers ? [] : allocation.Peers } };
@@ -53,9 +53,11 @@ internal sealed partial class Users(SimCluster cluster)
     });
 
     /// <summary>Pins a CID that the cluster or another node has, or that no node has.</summary>
-    public Task PinAsync() => CallAsync("pins by CID", PickContent(isUnused: _random.OneIn(4)), async call =>
+    public Task PinAsync() => PinAsync(isUnused: _random.OneIn(4), PickOptions);
+
+    private Task PinAsync(bool isUnused, Func<PinOptions> pickOptions) => CallAsync("pins by CID", PickContent(isUnused), async call =>
     {
-        var (party, options) = (PickParty(), PickOptions());
+        var (party, options) = (PickParty(), pickOptions());
         call.Text = $"{party} pins {call.Content} with {Describe(options)}";
         PublishIfUnused(call.Content);
         var pin = await new ClusterClient(call.Peer.Channel)

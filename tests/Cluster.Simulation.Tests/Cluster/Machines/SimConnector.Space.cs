@@ -1,0 +1,187 @@
+using Cluster.Connector.Services;
+using Cluster.Connector.Space;
+using Cluster.Connector.Uploads;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Grpc.Core;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The product's classes decide which pins and uploads fit, and when they pause for a collection. This class is their IPFS daemon.
+internal sealed partial class SimConnector : IKuboRepository
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly FetchGate _fetches = new();
+
+    private RoomGuard Room => field ??= new(this, process.Clock, new SimLogger(process));
+
+    private UploadTracker Uploads => field ??= new(((IKuboRepository)this).IsPinnedAsync, process.Clock);
+
+    private UploadAdmission Admission => field ??= new(Uploads, Room, process.Clock)
+    {
+        PeerName = _machine.ToString(),
+        MakesRoom = _cluster.Settings.Cluster.GcInterval > TimeSpan.Zero && _cluster.BrokenFeature != BrokenFeature.UploadsGetNoRoom,
+    };
+
+    /// <summary>Returns the size of the repository as the monitor is told it. The IPFS daemon must be up.</summary>
+    public Task<RepoStat> GetStatAsync() => Room.GetStatAsync(CancellationToken.None);
+
+    /// <summary>Imports the blocks of an upload. The caller keeps them from garbage collection.</summary>
+    /// <param name="content">The content.</param>
+    /// <param name="getDelay">Returns the time until the sender has the next block.</param>
+    public async Task ImportAsync(Content content, Func<TimeSpan> getDelay)
+    {
+        using var upload = await Admission.BeginAsync(process.Killed);
+        foreach (var block in content.Blocks)
+        {
+            for (var delay = getDelay(); delay > TimeSpan.Zero; delay -= Second)
+            {
+                await Task.Delay(delay < Second ? delay : Second, process.Clock, process.Killed);
+                await PauseIfDueAsync(upload, isLast: false);
+            }
+
+            Store(block);
+        }
+
+        while (await PauseIfDueAsync(upload, isLast: true))
+        {
+            // The import makes one more request, only for its pin.
+        }
+    }
+
+    public override async Task<RepoStatResponse> RepoStat(Empty request, ServerCallContext context)
+    {
+        OpenRepo();
+        var stat = await GetStatAsync();
+        _cluster.Graces.Observe(_machine);
+        var waiting = Room.WaitingPins.GetAll();
+        return new()
+        {
+            RepoSize = stat.RepoSize,
+            StorageMax = stat.StorageMax,
+            Unpins = _unpins,
+            WaitingPins = { waiting.Select(pin => new RepoStatResponse.Types.WaitingPin { Cid = pin.Cid.ToByteString(), Bytes = pin.Bytes }) },
+            WaitingUploads = (uint)Admission.WaitingUploads,
+        };
+    }
+
+    public override async Task RepoGc(Empty request, IServerStreamWriter<RepoGcResponse> responseStream, ServerCallContext context)
+    {
+        using var withoutUploads = await Uploads.BeginCollectionAsync(context.CancellationToken);
+        using var withoutPins = await _fetches.PauseAsync(context.CancellationToken);
+        OpenRepo().CollectGarbage(withoutPins.Interrupted.Select(Find));
+        _cluster.Count("automatic collections");
+    }
+
+    public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context)
+    {
+        var content = _cluster.FindContent(request.Cid);
+        return Task.FromResult(new MeasurePinResponse { Bytes = OpenRepo().Pins.Contains(content) ? (ulong)content.Bytes : 0 });
+    }
+
+    public override Task<Empty> RejectWaitingUploads(Empty request, ServerCallContext context)
+    {
+        Admission.RejectWaiting();
+        return Task.FromResult(new Empty());
+    }
+
+    Task<RepoStat> IKuboRepository.RepoStatAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(new RepoStat((ulong)ReachRepo().Bytes, (ulong)_machine.Disk.StorageMax));
+
+    Task<bool> IKuboRepository.IsPinnedAsync(Cid cid, CancellationToken cancellationToken) =>
+        Task.FromResult(ReachRepo().Pins.Contains(Find(cid)));
+
+    ulong? IKuboRepository.TakeImportedPin(Cid cid) => null;
+
+    async Task<ulong> IKuboRepository.GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken)
+    {
+        var content = Find(cid);
+        while (!ReachRepo().Has(content.Root))
+            await SearchAsync(content, content.Root, cancellationToken);
+        return (ulong)(missingOnly ? ReachRepo().GetMissingBytes(content) : content.Bytes);
+    }
+
+    async Task<KuboPinOutcome> IKuboRepository.PinAsync(
+        KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+    {
+        var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
+        while (Array.Find(content.Blocks, block => !ReachRepo().Has(block)) is { } missing)
+        {
+            if (request.IsBatchOnly)
+                throw new NotBatchedException();
+            if (process.Clock.GetElapsedTime(start) > PinTimeout)
+                throw new KuboTimeoutException("context canceled", KuboErrorCause.NoProgress);
+            await SearchAsync(content, missing, cancellationToken);
+        }
+
+        progress?.Report(new KuboPinProgress(content.Blocks.Length, content.Bytes));
+        ReachRepo().Uploads.Remove(content);
+        ReachRepo().Pins.Add(content);
+        _cluster.Oracle.OnPinned(_machine, content);
+        return KuboPinOutcome.Added;
+    }
+
+    private Content Find(Cid cid) => _cluster.FindContent(cid.ToByteString());
+
+    private SimRepo ReachRepo() => _machine.IsIpfsUp && process.IsAlive ? _machine.Repo : throw new KuboUnreachableException(Away);
+
+    private async Task<ConnectorCallResult> PinAsync(
+        ConnectorCall call, Action<ConnectorCallResult> sendInterim, CancellationToken cancellationToken)
+    {
+        var (request, progress) = (ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim));
+        try
+        {
+            await _fetches.RunAsync(request.Cid, interrupted => Room.PinAsync(request, progress, interrupted), cancellationToken);
+            return new() { Done = new() };
+        }
+        catch (KuboException error)
+        {
+            if (error.Cause is KuboErrorCause.NoRoom or KuboErrorCause.DiskFull)
+                _cluster.Graces.OnPinRejected(_machine, Find(request.Cid), error.Cause);
+            return GrpcErrors.ToResult(error);
+        }
+    }
+
+    /// <summary>Searches a block once, and stores it if it is found.</summary>
+    private async Task SearchAsync(Content content, SimBlock block, CancellationToken cancellationToken)
+    {
+        var isOffered = IsOffered(content, block);
+        await Task.Delay(isOffered ? _cluster.Random.Seconds(0.05, 1) : SearchInterval, process.Clock, cancellationToken);
+        if (isOffered && IsOffered(content, block))
+            Store(block);
+    }
+
+    private void Store(SimBlock block)
+    {
+        var repo = ReachRepo();
+        if (!repo.Has(block) && repo.Bytes + block.Size > _machine.Disk.Capacity)
+            throw new InvalidKuboResponseException("write /blocks/temp: no space left on device");
+        repo.Put(block);
+    }
+
+    private async Task<bool> PauseIfDueAsync(UploadAdmission.Upload upload, bool isLast)
+    {
+        try
+        {
+            if (!await upload.MustPauseAsync(isLast, process.Killed))
+                return false;
+            _cluster.Note("pauses of uploads", $"  an upload pauses on {_machine}");
+            await upload.PauseAsync(process.Killed);
+            _cluster.Note("uploads resumed", $"  an upload goes on on {_machine}");
+            return true;
+        }
+        catch (RpcException)
+        {
+            _cluster.Graces.OnUploadEnded(_machine);
+            throw;
+        }
+    }
+
+    private sealed class ProgressSender(ulong id, Action<ConnectorCallResult> sendInterim) : IProgress<KuboPinProgress>
+    {
+        public void Report(KuboPinProgress value) => sendInterim(new() { Id = id, Progress = ConnectorMapper.Progress(value) });
+    }
+}

@@ -1,0 +1,131 @@
+using KuboRpc;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// Checks that removed content stays for its grace unless giving it up made room for something, and that it does yield to an upload.
+/// </summary>
+/// <remarks>
+/// A peer cannot tell which blocks its pins share. It may therefore count each removed content with its whole size, and a rejected pin
+/// with anything between its missing bytes and its whole size.
+/// </remarks>
+internal sealed class GraceOracle(SimCluster cluster)
+{
+    /// <summary>The time after which a peer that is well has taken a removal into account.</summary>
+    private static readonly TimeSpan ReactionTime = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<Machine, Facts> _facts = [];
+    private readonly HashSet<Machine> _wrongClocks = [];
+    private readonly HashSet<Content> _purged = [];
+
+    /// <summary>After a write has failed, a peer counts as full whatever its limit says.</summary>
+    private readonly HashSet<Machine> _fullDisks = [];
+
+    private TimeSpan Now => cluster.Scheduler.Now;
+
+    private TimeSpan Grace => cluster.Settings.Tracker.UnpinGrace;
+
+    /// <summary>A peer measures a grace by its own clock.</summary>
+    public void OnWrongClock(Machine machine) => _wrongClocks.Add(machine);
+
+    public void OnPurging(IEnumerable<Content> contents) => _purged.UnionWith(contents);
+
+    public bool HasHadFullDisk(Machine machine) => _fullDisks.Contains(machine);
+
+    public void OnPinRejected(Machine machine, Content content, KuboErrorCause cause)
+    {
+        var (facts, missing) = (GetFacts(machine), machine.Repo.GetMissingBytes(content));
+        facts.Rejected[content] = Math.Min(missing, facts.Rejected.GetValueOrDefault(content, missing));
+        if (cause == KuboErrorCause.DiskFull)
+            _fullDisks.Add(machine);
+        var kind = cause == KuboErrorCause.DiskFull ? "pins that met a full disk" : "pins without room";
+        cluster.Note(kind, $"  {machine} has no room for {content}, which lacks {ToBlocks(missing)}; {Describe(machine)}", content);
+    }
+
+    /// <summary>Notes which contents a machine holds for the pinset, and whether giving up the removed ones would help it now.</summary>
+    public void Observe(Machine machine)
+    {
+        if (Grace <= TimeSpan.Zero || machine.Replica is null)
+            return;
+        var facts = GetFacts(machine);
+        foreach (var content in machine.Repo.Pins.Except(machine.Repo.Uploads))
+        {
+            if (IsAllocated(machine, content))
+                facts.LastHeld[content] = Now;
+            else if (IsListed(machine, content))
+                facts.LastHeld.Remove(content);
+        }
+
+        if (WouldHelp(machine, facts))
+            facts.LastUseful = Now;
+    }
+
+    /// <summary>Called before a machine unpins a content.</summary>
+    public void OnUnpinning(Machine machine, Content content)
+    {
+        Observe(machine);
+        var facts = GetFacts(machine);
+        var isEarly = IsInGrace(machine, content) && !_purged.Contains(content) && !_wrongClocks.Contains(machine);
+        if (!facts.LastHeld.Remove(content, out var lastHeld) || !isEarly)
+            return;
+        cluster.Note("graces ended early", $"  {machine} ends the grace of {content}; {Describe(machine)}", content);
+        if (facts.LastUseful < lastHeld)
+            cluster.Fail($"check 13: {machine} has given up {content} within its grace, although that made room for nothing");
+    }
+
+    /// <summary>Called when a full machine fails an upload that it had admitted.</summary>
+    public void OnUploadEnded(Machine machine)
+    {
+        cluster.Note("uploads without room", $"  {machine} ends an upload; {Describe(machine)}");
+        var facts = GetFacts(machine);
+        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastHeld[content] + ReactionTime < Now);
+        var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
+        if (wouldFit && !cluster.Oracle.IsDisturbed(machine))
+            cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
+    }
+
+    private static bool IsListed(Machine machine, Content content) => machine.Replica?.State.Contains(content.Root.Cid) == true;
+
+    private static bool IsAllocated(Machine machine, Content content) =>
+        machine.Replica?.State.Find(content.Root.Cid) is { } pin && !pin.IsRemoteFor(machine.Id);
+
+    private static string ToBlocks(long bytes) => $"{bytes / Content.BlockBytes} blocks";
+
+    private static string Describe(Machine machine) => $"it stores {ToBlocks(machine.Repo.Bytes)} of {ToBlocks(machine.Disk.StorageMax)}";
+
+    private bool WouldHelp(Machine machine, Facts facts)
+    {
+        var (repo, limit) = (machine.Repo, machine.Disk.StorageMax);
+        var room = limit - repo.Bytes;
+        var reachable = room + repo.Pins.Where(content => !IsListed(machine, content)).Sum(content => content.Bytes);
+        var helpsAdds = HasHadFullDisk(machine) || (room < limit / 10 && reachable > 0);
+        if (helpsAdds)
+            return true;
+
+        // Some of the rejected pins must fit together afterwards, and not before.
+        List<(long Least, long Most)> needs = [(0, 0)];
+        foreach (var (content, missing) in facts.Rejected.Where(each => IsAllocated(machine, each.Key)))
+            needs.AddRange(needs.ConvertAll(need => (need.Least + missing, need.Most + content.Bytes)));
+        return needs.Exists(need => need.Most > room && need.Least <= reachable);
+    }
+
+    private bool IsInGrace(Machine machine, Content content) => !IsListed(machine, content)
+        && GetFacts(machine).LastHeld.TryGetValue(content, out var lastHeld) && Now < lastHeld + Grace;
+
+    /// <summary>The facts of a machine begin again when one of its disks is replaced.</summary>
+    private Facts GetFacts(Machine machine) =>
+        _facts.TryGetValue(machine, out var facts) && facts.Repo == machine.Repo && facts.Folder == machine.Folder
+            ? facts
+            : _facts[machine] = new Facts(machine.Repo, machine.Folder);
+
+    private sealed record Facts(SimRepo Repo, string Folder)
+    {
+        /// <summary>The last time at which each pinned content was seen allocated to the machine. Its grace began no earlier.</summary>
+        public Dictionary<Content, TimeSpan> LastHeld { get; } = [];
+
+        /// <summary>The pins that were rejected for lack of room, with the least that they have lacked.</summary>
+        public Dictionary<Content, long> Rejected { get; } = [];
+
+        public TimeSpan LastUseful { get; set; } = TimeSpan.MinValue;
+    }
+}
