@@ -62,7 +62,9 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
         {
             Admission = new(
-                parts.GetRequiredService<UploadTracker>(), parts.GetRequiredService<PinKeeper>().Room, parts.GetRequiredService<TimeProvider>())
+                parts.GetRequiredService<UploadTracker>(),
+                parts.GetRequiredService<PinKeeper>().Room,
+                parts.GetRequiredService<TimeProvider>())
             {
                 PeerName = service.Configuration.Cluster.PeerName,
                 MakesRoom = service.Configuration.Replicas.GcInterval.ToTimeSpan() > TimeSpan.Zero

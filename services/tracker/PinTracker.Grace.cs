@@ -1,4 +1,5 @@
 using Cluster.Tracker.Operations;
+using Ipld;
 
 namespace Cluster.Tracker;
 
@@ -11,6 +12,21 @@ public sealed partial class PinTracker
         IReadOnlyList<TrackedPin> page = [];
         ApplyInput(_ => page = _core.UnpinsHeld ? [] : _index.GetOldestInGrace(after, limit));
         return page;
+    }
+
+    /// <inheritdoc cref="OperationTracker.CanReclaim"/>
+    internal bool CanReclaim(Cid cid)
+    {
+        lock (_lock)
+            return !_disposed && _core.CanReclaim(cid);
+    }
+
+    /// <summary>Ends the graces of items for their space, and returns how many had one.</summary>
+    internal int Reclaim(IReadOnlyCollection<Cid> cids)
+    {
+        var ended = 0;
+        ApplyInput(now => ended = cids.Count(cid => _core.Reclaim(cid, now)));
+        return ended;
     }
 
     /// <summary>Returns the size that an item is taken to have if it cannot be measured: an equal share of the repository.</summary>

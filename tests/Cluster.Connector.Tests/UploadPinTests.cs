@@ -347,7 +347,8 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     {
         public int Pauses { get; private set; }
 
-        public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) => new(Pauses == 0 && isLast == pausesAtEnd);
+        public ValueTask<bool> MustPauseAsync(bool isLast, CancellationToken cancellationToken) =>
+            new(Pauses == 0 && isLast == pausesAtEnd);
 
         public async Task PauseAsync(CancellationToken cancellationToken)
         {

@@ -101,7 +101,8 @@ public sealed partial class KuboClient
     /// <param name="cancellationToken">Cancels the import.</param>
     /// <exception cref="KuboException">There were no blocks; or the IPFS daemon failed, has not stored all blocks, or could not pin.</exception>
     public async Task<KuboImportResult> ImportAsync(
-        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null, CancellationToken cancellationToken = default)
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(blocks);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -159,7 +160,8 @@ public sealed partial class KuboClient
 
     /// <summary>Sends one request, and adds its blocks to those of the earlier ones.</summary>
     private async Task<(KuboImportResult Total, bool IsLast)> ImportPartAsync(
-        PeekableBlockSource source, ImportPacing pacing, PinSelector selectPins, KuboImportResult total, CancellationToken cancellationToken)
+        PeekableBlockSource source, ImportPacing pacing, PinSelector selectPins, KuboImportResult total,
+        CancellationToken cancellationToken)
     {
         long sections = 0;
         var isLast = false;

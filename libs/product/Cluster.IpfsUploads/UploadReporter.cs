@@ -105,7 +105,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         _isOpen = true;
     }
 
-    /// <summary>Returns null if the connector is away. The upload then goes on without pauses, and its next claim opens a new call.</summary>
+    /// <summary>Returns null if the connector is away. The upload then goes on without pauses until its next claim.</summary>
     private async Task<KeepUploadResponse?> TrySendAsync(KeepUploadRequest request, CancellationToken cancellationToken)
     {
         try

@@ -143,7 +143,7 @@ public sealed class ConnectorService(
             {
                 var response = new KeepUploadResponse();
                 if (request.Claim is { } claim)
-                    response.Pins.Add((await ClaimAsync(session, claim, upload.IsPaced, cancelled)).Select(static pin => pin.ToByteString()));
+                    response.Pins.Add((await ClaimAsync(session, claim, upload.IsPaced, cancelled)).Select(pin => pin.ToByteString()));
                 else if (request.Check is not null || request.Pause is not null)
                     response.MustPause = await PaceAsync(upload, session, request, cancelled);
                 else if (request.Stored is { } stored)
@@ -279,8 +279,9 @@ public sealed class ConnectorService(
     });
 
     /// <inheritdoc/>
-    public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context) => CallAsync(context, async cancelled =>
-        new MeasurePinResponse { Bytes = await PinMeter.MeasureAsync(client, request.Cid.ToCid(), cancelled) });
+    public override Task<MeasurePinResponse> MeasurePin(MeasurePinRequest request, ServerCallContext context) =>
+        CallAsync(context, async cancelled =>
+            new MeasurePinResponse { Bytes = await PinMeter.MeasureAsync(client, request.Cid.ToCid(), cancelled) });
 
     /// <inheritdoc/>
     public override Task<Empty> RejectWaitingUploads(Empty request, ServerCallContext context)
@@ -422,7 +423,7 @@ public sealed class ConnectorService(
         }
     }
 
-    /// <summary>Handles a check or a pause, and returns whether the upload must pause. One that gets no room fails, and loses its pins.</summary>
+    /// <summary>Handles a check or a pause, and returns whether the upload must pause. One that gets no room loses its pins.</summary>
     private async Task<bool> PaceAsync(
         UploadAdmission.Upload upload, UploadSession session, KeepUploadRequest request, CancellationToken cancellationToken)
     {

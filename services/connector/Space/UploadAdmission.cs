@@ -99,7 +99,7 @@ public sealed class UploadAdmission(UploadTracker uploads, RoomGuard room, TimeP
 
         internal Upload(UploadAdmission admission, UploadTracker.Upload open) => (_admission, _open) = (admission, open);
 
-        /// <summary>Whether the sender asks for pauses. An older one does not, and neither does one whose IPFS daemon cannot import.</summary>
+        /// <summary>Whether the sender asks for pauses. An older one does not, nor one whose IPFS daemon cannot import.</summary>
         public bool IsPaced { get; private set; }
 
         /// <inheritdoc/>

@@ -16,7 +16,7 @@ public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient
 
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time that one listing may spend on requests to the IPFS daemon. The next listing continues with further items.</summary>
+    /// <summary>The time that one listing may spend on requests to the IPFS daemon. The next one measures further items.</summary>
     private static readonly TimeSpan MaxMeasuringTime = TimeSpan.FromSeconds(10);
 
     /// <summary>The sizes that the index lacks, for the items of the last listing. The time tells two removals of one CID apart.</summary>
@@ -39,7 +39,7 @@ public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient
     public async Task<(long Count, long Bytes)> EndOldestAsync(long bytes, long repoSize, CancellationToken cancellationToken)
     {
         var needed = DropSurplus(await ListOldestAsync(bytes, repoSize, cancellationToken), bytes);
-        var count = needed.Chunk(PageSize).Sum(page => (long)tracker.Purge([.. page.Select(static item => item.Cid)]));
+        var count = needed.Chunk(PageSize).Sum(page => (long)tracker.Reclaim([.. page.Select(static item => item.Cid)]));
         return (count, needed.Sum(static item => item.Bytes));
     }
 
@@ -90,7 +90,7 @@ public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient
     {
         for (var page = tracker.GetOldestInGrace(null, PageSize); page.Count > 0; page = tracker.GetOldestInGrace(page[^1], PageSize))
         {
-            foreach (var pin in page)
+            foreach (var pin in page.Where(pin => tracker.CanReclaim(pin.Cid)))
                 yield return pin;
         }
     }

@@ -15,6 +15,30 @@ public sealed partial class OperationTracker
         return true;
     }
 
+    /// <summary>Returns whether ending the grace of an item would unpin it. An unfinished update may need its blocks.</summary>
+    public bool CanReclaim(Cid cid) => !ListLaterVersions(cid).Exists(static version => version.InPinset);
+
+    /// <summary>Ends the grace of an item for its space, and that of the unfinished updates that would keep it pinned.</summary>
+    public bool Reclaim(Cid cid, DateTimeOffset now)
+    {
+        if (!index.TryGet(cid, out var pin) || pin.State != TrackedPinState.InGrace || !CanReclaim(cid))
+            return false;
+        foreach (var version in Enumerable.Reverse(ListLaterVersions(cid)))
+            Purge(version.Cid, now);
+        return Purge(cid, now);
+    }
+
+    /// <summary>Returns the items that need the blocks of a version, directly or through others, the nearest first.</summary>
+    private List<TrackedPin> ListLaterVersions(Cid cid)
+    {
+        // After a rollback the versions may form a circle.
+        HashSet<Cid> seen = [cid];
+        List<TrackedPin> later = [.. index.GetUpdates(cid, MaxUpdatesPerReview).Where(update => seen.Add(update.Cid))];
+        for (var i = 0; i < later.Count && later.Count < MaxUpdatesPerReview; i++)
+            later.AddRange(index.GetUpdates(later[i].Cid, MaxUpdatesPerReview).Where(update => seen.Add(update.Cid)));
+        return later;
+    }
+
     /// <summary>Keeps a removed item. One without a row may be pinned too: by an add, or before the index was lost.</summary>
     private bool TryBeginGrace(TrackedPin? before, Cid cid, DateTimeOffset now)
     {

@@ -50,4 +50,27 @@ public sealed class EarlyGraceEndTests
         await TrackerFixture.UntilAsync(() => fixture.Tracker.Count(TrackedPinState.UnpinQueued) == 0);
         Assert.Equal([cids[1], cids[3]], fixture.Connector.Pins.Keys.Order());
     }
+
+    [Fact]
+    public async Task An_old_version_yields_its_space_only_once_its_unfinished_update_is_removed_too()
+    {
+        await using var fixture = await TrackerFixture.OpenAsync(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
+        var (old, next) = (OperationTrackerFixture.CidOf(1), OperationTrackerFixture.CidOf(2));
+        (fixture.Connector.Sizes[old], fixture.Connector.Sizes[next], fixture.Connector.Failing[next]) = (100, 0, "not found");
+        fixture.State.Put(FakeState.PinOf(old));
+        await fixture.UntilAsync(old, TrackerStatus.Pinned);
+        var update = FakeState.PinOf(next);
+        update.Options.PinUpdate = Google.Protobuf.ByteString.CopyFrom(old.Bytes);
+        fixture.State.Put(update);
+        await fixture.UntilAsync(next, TrackerStatus.PinError);
+        fixture.State.Remove(old);
+        await fixture.UntilAsync(old, TrackerStatus.Unpinned);
+        Assert.False(fixture.Tracker.CanReclaim(old));
+
+        fixture.Connector.Failing.Clear();
+        fixture.State.Remove(next);
+        await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 100);
+        Assert.Equal((1, 100), await fixture.Removed.EndOldestAsync(100, repoSize: 500, default));
+        await TrackerFixture.UntilAsync(() => fixture.Connector.Pins.IsEmpty);
+    }
 }

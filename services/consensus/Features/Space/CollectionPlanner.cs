@@ -44,7 +44,7 @@ public sealed class CollectionPlanner(TimeSpan interval)
     public bool IsCollectionDue(RepoSpace space, TimeSpan now) =>
         now >= (space.HasWaitingUploads ? _minRestUntil : _restUntil) && NeedsCollection(space, now);
 
-    /// <summary>Returns whether graces have just ended, so that a collection would be in vain while the tracker has unpins to make.</summary>
+    /// <summary>Returns whether graces have just ended, so that a collection is in vain until the tracker has unpinned.</summary>
     public bool ExpectsUnpins(TimeSpan now) => now < _unpinsDueUntil;
 
     /// <summary>Records a completed collection.</summary>
@@ -78,7 +78,7 @@ public sealed class CollectionPlanner(TimeSpan interval)
         _restUntil = _minRestUntil = now + LimitRest(duration);
     }
 
-    /// <summary>Returns whether space is short although the garbage has been collected, so that only removed content can make room.</summary>
+    /// <summary>Returns whether space is still short after a collection, so that only removed content can make room.</summary>
     /// <param name="space">The current space.</param>
     /// <param name="hasJustCollected">Whether a collection has just ended. On a busy peer there is always some new garbage.</param>
     public bool MayEndGrace(RepoSpace space, bool hasJustCollected) =>

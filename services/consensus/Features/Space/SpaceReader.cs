@@ -28,7 +28,7 @@ public sealed class SpaceReader(PeerId localPeer, IConsensus consensus, V1.Conne
     // The bound keeps sums of sizes from overflowing.
     private static long ToBytes(ulong bytes) => (long)Math.Min(bytes, 1UL << 56);
 
-    /// <summary>A pin may have been removed or moved since it was rejected, and a quota would end its fetch even if there were room.</summary>
+    /// <summary>A pin may have been removed or moved since it was rejected, and a quota may end its fetch even with room.</summary>
     private bool DeservesRoom(WaitingPin waiting)
     {
         if (consensus.State.Find(waiting.Cid) is not { } pin || pin.IsRemoteFor(localPeer))

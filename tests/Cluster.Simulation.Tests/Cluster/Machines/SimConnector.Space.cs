@@ -57,13 +57,12 @@ internal sealed partial class SimConnector : IKuboRepository
         OpenRepo();
         var stat = await GetStatAsync();
         _cluster.Graces.Observe(_machine);
-        var waiting = Room.WaitingPins.GetAll();
         return new()
         {
             RepoSize = stat.RepoSize,
             StorageMax = stat.StorageMax,
             Unpins = _unpins,
-            WaitingPins = { waiting.Select(pin => new RepoStatResponse.Types.WaitingPin { Cid = pin.Cid.ToByteString(), Bytes = pin.Bytes }) },
+            WaitingPins = { Room.WaitingPins.GetAll().Select(ConnectorMapper.WaitingPin) },
             WaitingUploads = (uint)Admission.WaitingUploads,
         };
     }

@@ -78,7 +78,8 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         cluster.Note("uploads without room", $"  {machine} ends an upload; {Describe(machine)}");
         var facts = GetFacts(machine);
-        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastHeld[content] + ReactionTime < Now);
+        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastHeld[content] + ReactionTime < Now)
+            .Where(content => !MayBeNeededByUpdate(machine, content));
         var wouldFit = machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax;
         if (wouldFit && !cluster.Oracle.IsDisturbed(machine))
             cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
@@ -107,6 +108,15 @@ internal sealed class GraceOracle(SimCluster cluster)
         foreach (var (content, missing) in facts.Rejected.Where(each => IsAllocated(machine, each.Key)))
             needs.AddRange(needs.ConvertAll(need => (need.Least + missing, need.Most + content.Bytes)));
         return needs.Exists(need => need.Most > room && need.Least <= reachable);
+    }
+
+    /// <summary>An old version stays until the versions that update it are whole.</summary>
+    private bool MayBeNeededByUpdate(Machine machine, Content content)
+    {
+        List<Content> later = [.. cluster.Oracle.GetLedger(content).Successors];
+        for (var i = 0; i < later.Count; i++)
+            later.AddRange([.. cluster.Oracle.GetLedger(later[i]).Successors.Except(later)]);
+        return later.Exists(version => IsListed(machine, version));
     }
 
     private bool IsInGrace(Machine machine, Content content) => !IsListed(machine, content)
