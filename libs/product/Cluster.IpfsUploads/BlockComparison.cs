@@ -108,7 +108,7 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
             _hasTimedOut = true;
             return false;
         }
-        catch (KuboException error) when (!error.IsDaemonAway)
+        catch (KuboException error) when (error is KuboResponseException or { IsDaemonAway: false })
         {
             // A proxy before the IPFS daemon may forbid the request. Its copies cannot be healed then, but uploads must still work.
             _isUnsupported = true;
