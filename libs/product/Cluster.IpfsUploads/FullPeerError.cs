@@ -1,22 +1,18 @@
+using Cluster.Contracts;
 using Grpc.Core;
 using KuboRpc;
 using static System.FormattableString;
 
 namespace Cluster.IpfsUploads;
 
-/// <summary>The error with which a full peer rejects an upload. Only its text reaches the gateway of another peer.</summary>
+/// <summary>The error with which a full peer rejects an upload.</summary>
 public static class FullPeerError
 {
-    private const string Marker = " is full: its IPFS daemon uses ";
-
     /// <summary>Returns the error for a peer and the size of its repository.</summary>
-    public static RpcException Create(string peerName, RepoStat stat) => new(new Status(
+    public static RpcException Create(string peerName, RepoStat stat) => new Status(
         StatusCode.ResourceExhausted,
-        $"peer \"{peerName}\"{Marker}{Format(stat.RepoSize)} and may use {Format(stat.StorageMax)}. "
-        + "Free space with \"ipfs-cluster-ctl ipfs gc\", or raise its Datastore.StorageMax"));
-
-    /// <summary>Returns whether the reason for which an upload has failed is this error.</summary>
-    public static bool Matches(string reason) => reason.Contains(Marker, StringComparison.Ordinal);
+        $"peer \"{peerName}\" is full: its IPFS daemon uses {Format(stat.RepoSize)} and may use {Format(stat.StorageMax)}. "
+        + "Free space with \"ipfs-cluster-ctl ipfs gc\", or raise its Datastore.StorageMax").ToException(ErrorCause.PeerFull);
 
     private static string Format(ulong bytes) => bytes switch
     {

@@ -35,7 +35,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             await OpenAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && !FullPeerError.Matches(error.Status.Detail))
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && error.GetCause() != ErrorCause.PeerFull)
         {
             // The connector may be restarting, and is not needed before the claim.
             UploadLog.NotReported(logger, error.Status.Detail);
@@ -51,7 +51,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && !FullPeerError.Matches(error.Status.Detail))
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && error.GetCause() != ErrorCause.PeerFull)
         {
             UploadLog.NotReported(logger, error.Status.Detail);
             await OpenAsync(cancellationToken).ConfigureAwait(false);

@@ -108,7 +108,7 @@ public sealed class ConnectorService(
         }
         catch (KuboResponseException error) when (GrpcErrors.GetPathCode(error.Cause) is { } code)
         {
-            throw new RpcException(new Status(code, error.Message));
+            throw new Status(code, error.Message).ToException(GrpcErrors.GetCause(error));
         }
         catch (OperationCanceledException) when (!cancelled.IsCancellationRequested)
         {

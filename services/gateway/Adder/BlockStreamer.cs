@@ -177,8 +177,8 @@ internal sealed class BlockStreamer : IAsyncDisposable
         // Damage and a lack of space are the reasons that the user can do something about.
         if (Failures.FirstOrDefault(failure => OlderPeerErrors.Recognize(failure.Reason) == ErrorCause.CopyNotHealed).Reason is { } damage)
             throw new AddException($"{AllFailed}: {damage}") { Cause = ErrorCause.CopyNotHealed };
-        string[] fullPeers = [.. Failures.Select(failure => failure.Reason).Where(IpfsUploads.FullPeerError.Matches).Take(MaxNamedPeers)];
-        if (fullPeers.Length > 0) throw new AddException($"{AllFailed}: {string.Join("; ", fullPeers)}");
+        string[] fullPeers = [.. Failures.Select(failure => failure.Reason).Where(reason => OlderPeerErrors.Recognize(reason) == ErrorCause.PeerFull).Take(MaxNamedPeers)];
+        if (fullPeers.Length > 0) throw new AddException($"{AllFailed}: {string.Join("; ", fullPeers)}") { Cause = ErrorCause.PeerFull };
         string? full = Failures.Select(failure => failure.Reason).FirstOrDefault(IsDiskFull);
         throw new AddException(full is null ? AllFailed : $"{AllFailed}: the disk of the IPFS daemon is full: {full}");
     }
