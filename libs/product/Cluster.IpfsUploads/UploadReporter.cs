@@ -112,7 +112,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         {
             return _isOpen ? await SendAsync(request, cancellationToken).ConfigureAwait(false) : null;
         }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && !FullPeerError.Matches(error.Status.Detail))
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested && error.GetCause() != ErrorCause.PeerFull)
         {
             UploadLog.NotReported(logger, error.Status.Detail);
             _isOpen = false;
