@@ -35,6 +35,8 @@ internal sealed class FakeSite : IKnownContent
 
     public HeaderRules? FindHeaders(Cid file) => _parsed.Contains(file) ? HeaderRules.Parse(_blocks[file]) : null;
 
+    public Task<byte[]> ReadAsync(Cid cid) => Task.FromResult(_blocks[cid]);
+
     public void Forget()
     {
         _read.Clear();
