@@ -2,12 +2,14 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Tests.Placement;
+using Cluster.Consensus.Tests.Sites;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Storage;
@@ -55,6 +57,7 @@ internal sealed class TestPeer : IAsyncDisposable
         services.AddSingleton<INetworkView>(new FixedNetworkView(this, self));
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LoweringPlanner>(provider, IPinTracker (PeerId _) => Tracker));
         services.AddSingleton<IExpiryClock>(new LaggingMajority(this));
+        services.AddSingleton<IPeerCalls>(Holders);
         replace?.Invoke(services);
         _services = services.BuildServiceProvider();
     }
@@ -68,6 +71,8 @@ internal sealed class TestPeer : IAsyncDisposable
     public FakePinTracker Tracker { get; } = new();
 
     public FakeIpfsConnector Daemon { get; } = new();
+
+    public FakeHolders Holders { get; } = new();
 
     public IRemotePeers Remote { get; }
 

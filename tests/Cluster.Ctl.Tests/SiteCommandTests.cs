@@ -1,3 +1,4 @@
+using Cluster.CommandLine;
 using static Cluster.Ctl.Tests.StubPeer;
 
 namespace Cluster.Ctl.Tests;
@@ -67,13 +68,69 @@ public sealed class SiteCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_with_unreadable_redirects_is_not_uploaded()
+    public async Task A_rejected_version_ends_the_command_with_its_findings()
     {
-        await File.WriteAllTextAsync(Path.Combine(_folder, "_redirects"), "/old /new", System.Text.Encoding.Unicode);
+        var findings = """ "errors":["_redirects:7: bad","_headers:1: \u001b"], "warnings":["a link"], """;
+        await using var peer = new StubPeer(Json(Site), Version("WAITING"), Version("FAILED", findings));
+        var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "docs", Cid);
+        Assert.Equal(2, result.Exit);
+        Assert.Contains("Version 7 of docs was rejected:\n  _redirects:7: bad\n  _headers:1: ", result.Error);
+        Assert.Contains("a link", result.Error);
+        Assert.DoesNotContain('\u001b', result.Error);
+    }
+
+    [Fact]
+    public async Task A_preview_is_uploaded_as_the_peer_announces_and_prints_its_own_address()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "index.html"), "text");
+        await using var peer = new StubPeer(
+            Json("""{"name":"docs","id":"1a","replicationMin":2,"replicationMax":3,"style":2,"upload":{"name":"announced","ttl":"60s"}}"""),
+            Stream([Added("site")]),
+            Version("PREVIEW", """ "url":"http://docs--a.localhost/", "unchanged":true, """));
+        var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "--preview", "-m", "New prices", "docs", _folder);
+        Assert.Equal((0, $"Version 7 of docs is a preview: {Cid}\nhttp://docs--a.localhost/\n"), (result.Exit, result.Output));
+        Assert.Contains("no version was added", result.Error);
+        Assert.Contains("name=announced", peer.Requests.ElementAt(1));
+        Assert.Contains("\"preview\": true, \"message\": \"New prices\"", peer.Requests.ElementAt(2));
+    }
+
+    [Fact]
+    public async Task A_preview_is_not_sent_to_a_peer_that_would_make_it_live()
+    {
         await using var peer = new StubPeer(Json(Site));
-        var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "docs", _folder);
+        var result = await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "--preview", "docs", Cid);
         Assert.Equal((1, 1), (result.Exit, peer.Requests.Count));
-        Assert.Contains("_redirects begins with a byte order mark", result.Error);
+        Assert.Contains("has no previews", result.Error);
+    }
+
+    [Fact]
+    public async Task Promote_names_the_preview_and_only_the_served_version_is_listed_as_live()
+    {
+        const string Kept = """ "state":"SITE_VERSION_STATE_LIVE","createTime":"2026-01-01T00:00:00Z" """;
+        await using var peer = new StubPeer(
+            Json(Site),
+            Version("WAITING"),
+            Json($$"""{"versions":[{"number":"7","served":true,"message":"New prices",{{Kept}}},{"number":"6",{{Kept}}}]}"""));
+        Assert.Equal(0, (await CtlResult.OfAsync("-l", peer.Host, "sites", "promote", "--no-wait", "--version", "5", "docs")).Exit);
+        Assert.Contains("\"version\": \"5\"", peer.Requests.ElementAt(1));
+        Assert.Matches(@"\n7 +live .*New prices\n6 +kept ", (await CtlResult.OfAsync("-l", peer.Host, "sites", "versions", "docs")).Output);
+    }
+
+    [Theory]
+    [InlineData("y", 0, 2)]
+    [InlineData("", 1, 1)]
+    public async Task Removing_a_site_on_a_terminal_says_what_is_lost_and_asks(string answer, int exit, int requests)
+    {
+        await using var peer = new StubPeer(Json("""{"name":"docs","hosts":["example.org"],"versionCount":3}"""), Json("{}"));
+        var error = new StringWriter();
+        var terminal = new StandardStreams(new StringWriter(), error, new StringReader(answer), new Dictionary<string, string>())
+        {
+            IsTerminal = true,
+            IsInputTerminal = true,
+        };
+        var code = await CommandLineRunner.RunAsync(CtlProgram.Create(), ["-l", peer.Host, "sites", "rm", "docs"], terminal, default);
+        Assert.Equal((exit, requests), (code, peer.Requests.Count));
+        Assert.Matches("offline at example.org.*\n.*its 3 versions", error.ToString());
     }
 
     [Fact]

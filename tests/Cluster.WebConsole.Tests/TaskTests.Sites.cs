@@ -51,9 +51,47 @@ public sealed partial class TaskTests
         await Tab.SeeAsync("No sites yet.");
         await Peer.WaitAsync("PinService/ListPins", null, page => page["pins"]!.AsArray().Count == 1);
 
-        ILocator FindRow(string state) => Tab.Page.Locator("tbody tr", new() { Has = Tab.Page.GetByText(state, new() { Exact = true }) });
-
         async Task<string> GetServedAsync() =>
             (string)(await Peer.CallAsync("SiteService/GetSite", new { name = "docs" }))["served"]!["cid"]!;
     }
+
+    [BrowserFact]
+    public async Task A_bad_version_is_explained_and_a_preview_is_made_live_and_guarded_from_an_unpin()
+    {
+        using var files = new TemporaryFiles();
+        files.Create("build/index.html");
+        await File.WriteAllTextAsync(files.Create("build/_redirects"), "/old /gone\n/admin/* 200! Role=<b>admin</b>\n");
+        await Peer.CallAsync("SiteService/CreateSite", new { name = "shop" });
+        await BeginAsync(InputDevice.Mouse, "/sites/shop");
+        await Tab.ChooseFilesAsync("Choose a folder", $"{files.Root}/build");
+        await Tab.ConfirmAsync("Publish");
+        await Expect(FindRow("Rejected")).ToContainTextAsync("_redirects:2: the condition Role is not supported");
+
+        await Tab.ChooseFilesAsync("Choose a folder", $"{files.Root}/build");
+        await Tab.TypeAsync("Message", "New <i>prices</i>");
+        await Tab.PressAsync(Tab.Field("Publish as a preview, under an address of its own"), "Space");
+        await Tab.PressAsync(Tab.Field("Accept unusable lines in _redirects and _headers"), "Space");
+        Assert.Empty(await Tab.AuditLooksAsync("site-publish"));
+        await Tab.ConfirmAsync("Publish");
+        await Tab.PressAsync(FindRow("Preview").Locator("summary"));
+        await Expect(FindRow("Preview")).ToContainTextAsync("the target /gone does not exist");
+        await Expect(Tab.Fact("Status")).ToHaveTextAsync("Nothing published");
+        Assert.Empty(await Tab.AuditLooksAsync("site-preview"));
+        await Tab.PressAsync("Make live", FindRow("Preview"));
+        await Expect(FindRow("Live")).ToContainTextAsync("New <i>prices</i>");
+
+        var cid = (string)(await Peer.CallAsync("SiteService/GetSite", new { name = "shop" }))["served"]!["cid"]!;
+        await Tab.LoadAsync($"/pins/{cid}");
+        await Tab.PressAsync("Unpin");
+        await Tab.SeeAsync("This is the live content of the site shop");
+        await Tab.PressAsync(Tab.Field("Unpin it although it is live"), "Space");
+        Tab.ExpectedErrors.Add("status of 404");
+        await Tab.ConfirmAsync("Unpin");
+        await Tab.LoadAsync("/problems");
+        await Tab.SeeAsync("The site shop cannot be served");
+        await Peer.CallAsync("SiteService/DeleteSite", new { name = "shop" });
+    }
+
+    private ILocator FindRow(string state) =>
+        Tab.Page.Locator("tbody tr", new() { Has = Tab.Page.GetByText(state, new() { Exact = true }) });
 }

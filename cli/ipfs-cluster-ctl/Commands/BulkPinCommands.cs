@@ -47,7 +47,12 @@ internal static class BulkPinCommands
         await using var run = new BulkPinRun(invocation, context, items.Count, isRemoval: true);
         foreach (var batch in Split(items, item => item.Target, target => target.Length))
         {
-            var request = new BatchDeletePinsRequest { Cids = { batch.Select(entry => entry.Request) }, Wait = run.CreateWait() };
+            var request = new BatchDeletePinsRequest
+            {
+                Cids = { batch.Select(entry => entry.Request) },
+                Wait = run.CreateWait(),
+                Force = invocation.Boolean("force"),
+            };
             await run.SendAsync(batch.Select(entry => entry.Item), request, cancellationToken);
         }
 

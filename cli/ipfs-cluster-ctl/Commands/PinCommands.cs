@@ -65,7 +65,13 @@ internal static class PinCommands
         Description = HelpTexts.PinRemove,
         Arguments = "<CID|Path>",
         MaxArguments = 1,
-        Options = [Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"), .. WaitOptions, BulkPinCommands.From],
+        Options =
+        [
+            Option.Boolean("Print the pin instead of its status, which saves a second", "no-status", "ns"),
+            .. WaitOptions,
+            BulkPinCommands.From,
+            Option.Boolean("Also unpin content that a site serves", "force"),
+        ],
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             if (invocation.IsGiven("from"))
@@ -74,7 +80,8 @@ internal static class PinCommands
                 return;
             }
 
-            var pin = await session.Client.UnpinPathAsync(CidArgument.ParsePath(invocation.Argument(0)), cancel);
+            var path = CidArgument.ParsePath(invocation.Argument(0));
+            var pin = await session.Client.UnpinPathAsync(path, cancel, invocation.Boolean("force"));
             await PrintResultAsync(invocation, session, pin, TrackerStatus.Unpinned, cancel);
         }),
     };

@@ -11,11 +11,12 @@ internal static class SiteCommands
     [
         Option.Texts("Serve the site under this host name; repeat for more", "host"),
         Option.Text("Let this user with the role pin publish, within its quota", "owner"),
-        Option.Integer("Keep this many live versions, from 1 to 99; a new site keeps 10", "keep"),
+        Option.Integer("Keep this many versions, from 1 to 99; a new site keeps 10", "keep"),
         Option.Integer("Copies that a version needs to be served; -1: all peers, 0: as configured", "replication-min", "rmin"),
         Option.Integer("Copies to aim for; -1: all peers, 0: as configured", "replication-max", "rmax"),
         Option.Boolean("Give the site an IPNS name; --ipns=false ends that", "ipns"),
         Option.Text("Take the versions from a name, such as /ipns/k51... or /ipns/example.org", "follow"),
+        Option.Text("web serves it as static hosts do, and ipfs as IPFS gateways do; a new site has web", "style"),
     ];
 
     public static Command Group { get; } = new("sites", "Host web sites with versions on the content gateways")
@@ -56,11 +57,19 @@ internal static class SiteCommands
             },
             new("rm", "Remove a site with all its versions")
             {
-                Description = "Content that has other pins stays.\n\nExample:\n  ipfs-cluster-ctl sites rm docs",
+                Description = """
+                    The site goes offline, and the content of its versions is unpinned unless it has
+                    other pins. On a terminal, the command asks first.
+
+                    Example:
+                      ipfs-cluster-ctl sites rm docs
+                    """,
                 Arguments = "<name>",
+                Options = [Option.Boolean("Do not ask on a terminal", "force", "f")],
                 Action = CtlContext.Command(RemoveAsync),
             },
             SitePublishCommands.Publish,
+            SitePublishCommands.Promote,
             new("versions", "List the versions of a site, the newest first")
             {
                 Description = "Example:\n  ipfs-cluster-ctl sites versions docs",
@@ -68,7 +77,7 @@ internal static class SiteCommands
                 Action = CtlContext.Command(ListVersionsAsync),
             },
             SitePublishCommands.RollBack,
-            new("drop", "Remove a version that is not being served")
+            new("drop", "Remove a version that is not live")
             {
                 Description = """
                     The cluster drops old versions by itself. Use this command to free quota at
@@ -99,6 +108,7 @@ internal static class SiteCommands
             ReplicationMax = invocation.Integer("replication-max"),
             Ipns = invocation.Boolean("ipns"),
             Follow = invocation.Text("follow"),
+            Style = ParseStyle(invocation),
         };
         await PrintAsync(invocation, context, await context.Client.CallAsync<Site>(request, cancellationToken));
     }
@@ -110,6 +120,7 @@ internal static class SiteCommands
             Name = GetName(invocation),
             AddHosts = { invocation.GetStrings("host") },
             RemoveHosts = { invocation.GetStrings("remove-host") },
+            Style = ParseStyle(invocation),
         };
         if (invocation.IsGiven("owner"))
             request.Owner = invocation.Text("owner");
@@ -135,9 +146,23 @@ internal static class SiteCommands
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var request = new DeleteSiteRequest { Name = GetName(invocation) };
+        if (invocation.Channels is { IsTerminal: true, IsInputTerminal: true } && !invocation.Boolean("force"))
+            await ConfirmRemovalAsync(invocation, context, request.Name, cancellationToken);
         var response = await context.Client.CallAsync<DeleteSiteResponse>(request, cancellationToken);
         var text = $"Removed the site {request.Name}. Versions removed: {response.RemovedVersions}.\n";
         await ApiCommand.PrintAsync(invocation, context, response, text);
+    }
+
+    /// <exception cref="CommandException">The user has not agreed.</exception>
+    private static async Task ConfirmRemovalAsync(
+        Invocation invocation, CtlContext context, string name, CancellationToken cancellationToken)
+    {
+        var site = await context.Client.CallAsync<Site>(new GetSiteRequest { Name = name }, cancellationToken);
+        await invocation.Error.WriteAsync($"{SiteOutput.FormatLoss(site)}Remove the site? [y/N]: ");
+        await invocation.Error.FlushAsync(cancellationToken);
+        var answer = await invocation.Channels.Input.ReadLineAsync(cancellationToken);
+        if (answer?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+            throw new CommandException(string.Empty, "the site was not removed, because the question was not answered with y.");
     }
 
     private static async Task ListVersionsAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
@@ -156,6 +181,18 @@ internal static class SiteCommands
         await ApiCommand.PrintAsync(invocation, context, version, $"Removed version {version.Number} of {name}.\n");
     }
 
-    private static Task PrintAsync(Invocation invocation, CtlContext context, Site site) =>
-        ApiCommand.PrintAsync(invocation, context, site, SiteOutput.Format([site]));
+    private static SiteStyle ParseStyle(Invocation invocation) => invocation.Text("style") switch
+    {
+        "web" => SiteStyle.Web,
+        "ipfs" => SiteStyle.Ipfs,
+        _ when invocation.IsGiven("style") => throw new CommandException("parsing style", "give web or ipfs"),
+        _ => SiteStyle.Unspecified,
+    };
+
+    private static async Task PrintAsync(Invocation invocation, CtlContext context, Site site)
+    {
+        foreach (var warning in site.Warnings)
+            await invocation.NoteAsync(warning);
+        await ApiCommand.PrintAsync(invocation, context, site, SiteOutput.Format([site]));
+    }
 }

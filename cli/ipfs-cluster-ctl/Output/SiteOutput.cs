@@ -10,28 +10,87 @@ internal static class SiteOutput
 {
     /// <summary>Returns a table, followed by a line for each thing about a site that needs more room than a cell.</summary>
     public static string Format(IReadOnlyCollection<Site> sites) =>
-        FormatTable(["SITE", "VERSION", "KEEP", "OWNER", "HOSTS", "URL"], sites.Select(GetCells))
-        + string.Concat(sites.SelectMany(site => ListRemarks(site).Select(line => TerminalText.Escape($"{site.Name}: {line}") + "\n")));
+        FormatTable(["SITE", "VERSION", "STYLE", "KEEP", "OWNER", "HOSTS", "URL"], sites.Select(GetCells))
+        + ToLines(sites.SelectMany(site => ListRemarks(site).Select(line => $"{site.Name}: {line}")));
 
-    public static string Format(IEnumerable<SiteVersion> versions) =>
-        FormatTable(["VERSION", "STATE", "CID", "PUBLISHED", "BY", "NOTE"], versions.Select(GetCells));
+    /// <summary>Returns a table, followed by the addresses of the previews, and the warnings about those and the live version.</summary>
+    public static string Format(IReadOnlyCollection<SiteVersion> versions) =>
+        FormatTable(["VERSION", "STATE", "CID", "PUBLISHED", "BY", "NOTE"], versions.Select(GetCells))
+        + ToLines(versions.SelectMany(version => ListRemarks(version).Select(line => $"{version.Number}: {line}")));
+
+    /// <summary>Returns the result of a command that has added a version, with the addresses at which readers get it.</summary>
+    public static string FormatPublication(Site site, SiteVersion version)
+    {
+        var (state, links) = version switch
+        {
+            { Served: true } => ("is live", new[] { site.HostUrl, site.Url }),
+            { State: SiteVersionState.Preview } => ("is a preview", [version.Url]),
+            { State: SiteVersionState.Live } => ("has its copies, but a newer one is live", []),
+            _ => ("is waiting for its copies", Array.Empty<string>()),
+        };
+        return ToLines([$"Version {version.Number} of {site.Name} {state}: {version.Cid}", .. links.Except([""])]);
+    }
+
+    public static string FormatRejection(Site site, SiteVersion version) =>
+        ToLines([$"Version {version.Number} of {site.Name} was rejected:", .. version.Errors.Select(static error => "  " + error)]);
+
+    /// <summary>Says what the removal of a site takes away.</summary>
+    public static string FormatLoss(Site site)
+    {
+        var addresses = site.Hosts.Count > 0 ? string.Join(", ", site.Hosts) : site.Url;
+        var versions = site.VersionCount == 1 ? "its only version" : $"its {site.VersionCount} versions";
+        return ToLines(new[]
+        {
+            $"The site {site.Name} will go offline{(addresses.Length > 0 ? $" at {addresses}" : "")}, and its settings will be lost.",
+            site.VersionCount == 0 ? null : $"The content of {versions} will be unpinned, unless it has other pins.",
+            site.IpnsName.Length == 0 ? null : $"Its name {site.IpnsName} will no longer be published.",
+        }.OfType<string>());
+    }
 
     public static string Format(IEnumerable<Denial> denials) => FormatTable(
         ["CID", "DENIED", "BY", "REASON"],
         denials.Select(string[] (denial) => [denial.Cid, FormatTime(denial.CreateTime), OrDash(denial.Author), denial.Reason]));
 
     private static string[] GetCells(Site site) =>
-        [site.Name, OrDash($"{site.Served?.Number}"), $"{site.Keep}", OrDash(site.Owner), OrDash(string.Join(',', site.Hosts)), site.Url];
+    [
+        site.Name,
+        OrDash($"{site.Served?.Number}"),
+        site.Style == SiteStyle.Web ? "web" : "ipfs",
+        $"{site.Keep}",
+        OrDash(site.Owner),
+        OrDash(string.Join(',', site.Hosts)),
+        site.HostUrl.Length > 0 ? site.HostUrl : site.Url,
+    ];
 
     private static string[] GetCells(SiteVersion version) =>
     [
         $"{version.Number}",
-        version.Served ? "served" : version.State.ToString().ToLowerInvariant(),
+        version switch
+        {
+            { Served: true } => "live",
+            { State: SiteVersionState.Live } => "kept",
+            { Errors.Count: > 0 } => "rejected",
+            _ => version.State.ToString().ToLowerInvariant(),
+        },
         version.Cid,
         FormatTime(version.CreateTime),
         OrDash(version.Author),
-        version.Reason.Length == 0 && version.RestoredNumber > 0 ? $"rollback to {version.RestoredNumber}" : version.Reason,
+        string.Join("; ", new[] { GetNote(version), version.Message }.Except([""])),
     ];
+
+    private static string GetNote(SiteVersion version) => version switch
+    {
+        { Errors: [var first, ..] } => first,
+        { Reason.Length: 0, RestoredNumber: > 0 } => $"rollback to {version.RestoredNumber}",
+        _ => version.Reason,
+    };
+
+    private static IEnumerable<string> ListRemarks(SiteVersion version) => version switch
+    {
+        { State: SiteVersionState.Preview } => version.Warnings.Prepend(version.Url).Except([""]),
+        { Served: true } => version.Warnings,
+        _ => [],
+    };
 
     private static IEnumerable<string> ListRemarks(Site site)
     {
@@ -48,6 +107,9 @@ internal static class SiteOutput
         foreach (var conflict in site.Conflicts)
             yield return conflict;
     }
+
+    private static string ToLines(IEnumerable<string> lines) =>
+        string.Concat(lines.Select(static line => TerminalText.Escape(line) + "\n"));
 
     private static string OrDash(string text) => text.Length > 0 ? text : "-";
 

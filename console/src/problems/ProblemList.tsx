@@ -33,6 +33,13 @@ function linkTo({ type, peer }: Problem) {
       )
     );
   }
+  if (type === 'PROBLEM_TYPE_SITE_UNSERVED') {
+    return (
+      <a class="button" href={links.sites}>
+        {text.problems.showSites}
+      </a>
+    );
+  }
   const href = peer ? links.peer(peer.id) : links.peers;
   return (
     location.pathname !== href && (
@@ -48,7 +55,7 @@ export function ProblemList({ problems }: { problems: Problem[] }) {
   return (
     <ul class="problems">
       {problems.map((problem) => (
-        <li key={problem.type + problem.peer?.id}>
+        <li key={problem.type + (problem.peer?.id ?? problem.site)}>
           <Notice tone={problem.severity === 'VERDICT_CRITICAL' ? 'bad' : 'warning'} actions={linkTo(problem)}>
             <p>{describe(problem)}</p>
             {isOutage(problem) && <RepairState problem={problem} />}

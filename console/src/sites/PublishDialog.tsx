@@ -5,16 +5,21 @@ import { toMultipart } from '../add/multipart';
 import { suggestName } from '../add/upload';
 import { postFiles, toAddUrl } from '../api/add';
 import { call } from '../api/client';
-import type { Site } from '../api/schema';
+import type { PublishSiteRequest, Site } from '../api/schema';
 import { percent } from '../format';
 import { text } from '../text';
 import { Bar } from '../ui/Bar';
 import { Copyable } from '../ui/Copyable';
 import { FormDialog } from '../ui/FormDialog';
-import { Checkbox } from '../ui/fields';
+import { Checkbox, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
+import { notify } from '../ui/Toast';
+import { notifyWarnings } from './Findings';
 
 const words = text.sites;
+
+/** A consensus service of an older release announces no expiry for uploads. */
+const OLDER_PEERS_TTL = '86400s';
 
 /** Browsers and other servers look for files in .well-known, so that folder does not count as hidden. */
 const HIDDEN_PART = /\/\.(?!well-known(\/|$)).*/s;
@@ -25,16 +30,23 @@ function findFolder(entries: Entry[]) {
   return others.length === 0 && !entries.some(({ path, file }) => file && path === name) ? name : undefined;
 }
 
-async function publish(site: Site, entries: Entry[], signal: AbortSignal, onProgress: (fraction: number) => void) {
+type Choices = Pick<PublishSiteRequest, 'preview' | 'message' | 'skipBadRules'>;
+
+async function publish(site: Site, entries: Entry[], choices: Choices, signal: AbortSignal, onProgress: (fraction: number) => void) {
   // The version takes the place of this pin. If publishing fails, the pin expires.
-  const pin = toOptions({ ...EMPTY_DRAFT, name: site.name, expiry: '86400s' });
+  const pin = toOptions({ ...EMPTY_DRAFT, name: site.upload?.name ?? site.name, expiry: site.upload?.ttl ?? OLDER_PEERS_TTL });
   const url = toAddUrl({ ...pin, minCopies: site.replicationMin, maxCopies: site.replicationMax }, '', !findFolder(entries));
   const cid = await postFiles(url, await toMultipart(entries, signal, () => {}), signal, onProgress);
-  await call('SiteService/PublishSite', { name: site.id, cid, endUpload: true });
+  const version = await call('SiteService/PublishSite', { ...choices, name: site.id, cid, endUpload: true });
+  if (version.unchanged) notify(words.unchanged);
+  else notifyWarnings(version.warnings);
 }
 
 export function PublishDialog({ site, chosen }: { site: Site; chosen: Entry[] }) {
   const [includesHidden, setIncludesHidden] = useState(false);
+  const [preview, setPreview] = useState(false);
+  const [message, setMessage] = useState('');
+  const [skipBadRules, setSkipBadRules] = useState(false);
   const [sent, setSent] = useState<number>();
   const stop = useRef(new AbortController());
   const entries = useMemo(() => arrange(chosen, includesHidden, HIDDEN_PART), [chosen, includesHidden]);
@@ -43,13 +55,15 @@ export function PublishDialog({ site, chosen }: { site: Site; chosen: Entry[] })
     [chosen],
   );
   const hasIndex = entries.some(({ path }) => path === (folder ? `${folder}/index.html` : 'index.html'));
+  const hasRules = entries.some(({ path }) => /(^|\/)_(redirects|headers)$/.test(path));
+  const size = text.add.chosen(entries.filter(({ file }) => file).length, totalBytes(entries));
   const isTooLarge = chosen.length > MAX_FILES;
 
   async function run() {
     const { signal } = stop.current;
     setSent(0);
     try {
-      await publish(site, entries, signal, setSent);
+      await publish(site, entries, { preview, message: message.trim(), skipBadRules }, signal, setSent);
     } catch (error) {
       // Stop closes the dialog, and nothing is published.
       if (!signal.aborted) throw error;
@@ -67,7 +81,14 @@ export function PublishDialog({ site, chosen }: { site: Site; chosen: Entry[] })
       action={run}
       onStop={sent === 1 ? undefined : () => stop.current.abort()}
     >
-      <p>{words.publishMeaning(suggestName(entries), text.add.chosen(entries.filter(({ file }) => file).length, totalBytes(entries)))}</p>
+      <p>{(preview ? words.previewMeaning : words.publishMeaning)(suggestName(entries), size)}</p>
+      {sent === undefined && (
+        <>
+          <TextField label={words.message} hint={words.messageHint} value={message} onChange={setMessage} />
+          {site.upload && <Checkbox label={words.asPreview} value={preview} onChange={setPreview} />}
+          {hasRules && <Checkbox label={words.skipBadRules} value={skipBadRules} onChange={setSkipBadRules} />}
+        </>
+      )}
       {hidden > 0 && sent === undefined && <Checkbox label={text.add.hidden(hidden)} value={includesHidden} onChange={setIncludesHidden} />}
       {!hasIndex && !isTooLarge && <Notice tone="warning">{words.noIndex}</Notice>}
       {isTooLarge && (

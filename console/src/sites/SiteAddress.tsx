@@ -1,11 +1,12 @@
-import type { Site } from '../api/schema';
 import { text } from '../text';
 import { UserText } from '../ui/UserText';
 import { Absent } from '../ui/values';
 
-/** The link to a site on the content gateway of the peer that serves this console. */
-export const SiteAddress = ({ site: { url } }: { site: Site }) =>
-  /^https?:\/\//i.test(url) ? (
+export const isLink = (url: string) => /^https?:\/\//i.test(url);
+
+/** An address of a site. The peer that serves this console knows none if it has no content gateway. */
+export const SiteAddress = ({ url }: { url: string }) =>
+  isLink(url) ? (
     <a href={url} target="_blank" rel="noreferrer">
       <UserText>{url}</UserText>
     </a>

@@ -8,9 +8,14 @@ import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { FormDialog } from '../ui/FormDialog';
 import { Checkbox, LinesField, NumberField, Select, TextField } from '../ui/fields';
+import { notifyWarnings } from './Findings';
 
 const words = text.sites;
 const DEFAULT_KEEP = 10;
+
+type Style = keyof typeof words.styles;
+
+export const getStyle = ({ style }: Site): Style => (style === 'SITE_STYLE_WEB' ? style : 'SITE_STYLE_IPFS');
 
 /** Changes a site, or without one creates it. */
 export function SiteDialog({ site }: { site?: Site }) {
@@ -21,16 +26,19 @@ export function SiteDialog({ site }: { site?: Site }) {
   const [keep, setKeep] = useState(String(site?.keep ?? DEFAULT_KEEP));
   const [ipns, setIpns] = useState(site?.ipns ?? false);
   const [follow, setFollow] = useState(site?.follow ?? '');
+  const [chosenStyle, setChosenStyle] = useState<Style>();
+  // Until the user chooses, the field shows what the cluster will use.
+  const style = chosenStyle ?? (site ? getStyle(site) : follow.trim() ? 'SITE_STYLE_IPFS' : 'SITE_STYLE_WEB');
   const users = useCall('UserService/ListUsers', {}).data?.users ?? [];
   const owners = [owner, ...users.filter(({ role }) => role === 'USER_ROLE_PIN').map((user) => user.name)].filter(Boolean);
 
   async function save() {
     const hosts = toLines(typedHosts.toLowerCase());
-    const settings = { owner, keep: Number(keep), ipns, follow: follow.trim() };
+    const settings = { owner, keep: Number(keep), ipns, follow: follow.trim(), style: chosenStyle };
     if (!site) return route(links.site((await call('SiteService/CreateSite', { ...settings, name: name.trim(), hosts })).id));
     const addHosts = hosts.filter((host) => !site.hosts.includes(host));
     const removeHosts = site.hosts.filter((host) => !hosts.includes(host));
-    await call('SiteService/UpdateSite', { ...settings, name: site.id, addHosts, removeHosts });
+    notifyWarnings((await call('SiteService/UpdateSite', { ...settings, name: site.id, addHosts, removeHosts })).warnings);
   }
 
   return (
@@ -43,6 +51,13 @@ export function SiteDialog({ site }: { site?: Site }) {
         options={Object.fromEntries([['', text.none], ...owners.map((user) => [user, user])])}
         value={owner}
         onChange={setOwner}
+      />
+      <Select
+        label={words.style}
+        hint={words.styleHint}
+        options={words.styles}
+        value={style}
+        onChange={(value) => setChosenStyle(value as Style)}
       />
       <NumberField required min={1} label={words.keep} value={keep} onChange={setKeep} />
       <Checkbox label={words.wantsIpns} value={ipns} onChange={setIpns} />

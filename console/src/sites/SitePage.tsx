@@ -19,7 +19,7 @@ import { UserText } from '../ui/UserText';
 import { Absent } from '../ui/values';
 import { PublishZone } from './PublishZone';
 import { SiteAddress } from './SiteAddress';
-import { SiteDialog } from './SiteDialog';
+import { getStyle, SiteDialog } from './SiteDialog';
 import { SiteNotices, SiteStatus } from './SiteStatus';
 import { Versions } from './Versions';
 
@@ -47,8 +47,14 @@ function SiteFacts({ site }: { site: Site }) {
           <SiteStatus site={site} />
         </Fact>
         <Fact title={words.address}>
-          <SiteAddress site={site} />
+          <SiteAddress url={site.hostUrl || site.url} />
         </Fact>
+        {site.hostUrl && site.hostUrl !== site.url && (
+          <Fact title={words.gatewayAddress}>
+            <SiteAddress url={site.url} />
+          </Fact>
+        )}
+        <Fact title={words.style}>{words.styles[getStyle(site)]}</Fact>
         <Fact title={words.hosts}>{orNone(list(site.hosts))}</Fact>
         <Fact title={words.owner}>{orNone(site.owner)}</Fact>
         <Fact title={words.keep}>{site.keep}</Fact>

@@ -2,6 +2,7 @@ import type { Site, SiteVersion } from '../api/schema';
 import { text } from '../text';
 import { Notice, Status } from '../ui/Status';
 import { UserText } from '../ui/UserText';
+import { Findings } from './Findings';
 
 const words = text.sites.states;
 
@@ -11,27 +12,34 @@ export const hasFailed = (version?: SiteVersion) => version?.state === 'SITE_VER
 export function VersionStatus({ version }: { version: SiteVersion }) {
   if (version.served) return <Status tone="good">{words.live}</Status>;
   if (isWaiting(version)) return <Status tone="busy">{words.waiting}</Status>;
+  if (version.state === 'SITE_VERSION_STATE_PREVIEW') return <Status tone="neutral">{words.preview}</Status>;
+  if (version.errors.length > 0) return <Status tone="bad">{words.rejected}</Status>;
   return hasFailed(version) ? <Status tone="bad">{words.failed}</Status> : <Status tone="neutral">{words.kept}</Status>;
 }
 
 export function SiteStatus({ site: { served, latest, conflicts } }: { site: Site }) {
   if (conflicts.length > 0) return <Status tone="warning">{words.conflict}</Status>;
-  if (isWaiting(latest)) return <Status tone="busy">{words.publishing}</Status>;
-  if (hasFailed(latest)) return <Status tone={served ? 'warning' : 'bad'}>{served ? words.updateFailed : words.failed}</Status>;
+  // A preview changes nothing for the readers of the site.
+  const update = latest?.preview ? undefined : latest;
+  if (isWaiting(update)) return <Status tone="busy">{words.publishing}</Status>;
+  if (hasFailed(update)) return <Status tone={served ? 'warning' : 'bad'}>{served ? words.updateFailed : words.failed}</Status>;
   return served ? <Status tone="good">{words.live}</Status> : <Status tone="neutral">{words.empty}</Status>;
 }
 
 /** Explains why readers do not get the newest version, or do not get this site under one of its names. */
 export function SiteNotices({ site: { served, latest, conflicts } }: { site: Site }) {
   const tone = isWaiting(latest) ? 'busy' : hasFailed(latest) && 'bad';
+  const errors = latest?.errors ?? [];
+  const waiting = latest?.preview ? text.sites.previewWaiting : text.sites.waiting;
+  const failed = errors.length > 0 ? text.sites.rejected : text.sites.failed;
   return (
     <>
       {tone && (
         <Notice tone={tone} role="status">
           <p>
-            {tone === 'busy' ? text.sites.waiting : text.sites.failed} {served && text.sites.previousStays}
+            {tone === 'busy' ? waiting : failed} {served && text.sites.previousStays}
           </p>
-          {latest?.reason && <UserText>{latest.reason}</UserText>}
+          {errors.length > 0 ? <Findings lines={errors} /> : latest?.reason && <UserText>{latest.reason}</UserText>}
         </Notice>
       )}
       {conflicts.map((conflict) => (

@@ -32,7 +32,7 @@ const SiteTable = ({ sites }: { sites: Site[] }) => (
         ),
       },
       { title: text.columns.status, cell: (site) => <SiteStatus site={site} /> },
-      { title: text.sites.address, cell: (site) => <SiteAddress site={site} /> },
+      { title: text.sites.address, cell: ({ hostUrl, url }) => <SiteAddress url={hostUrl || url} /> },
       seesCluster.value && { title: text.sites.owner, cell: ({ owner }) => (owner ? <UserText>{owner}</UserText> : <Absent />) },
       { title: text.sites.published, cell: ({ served }) => <Time value={served?.createTime} /> },
     ]}

@@ -1,4 +1,4 @@
-import { History, Trash2, Undo2 } from 'lucide';
+import { History, Rocket, Trash2, Undo2 } from 'lucide';
 import { call } from '../api/client';
 import type { Site, SiteVersion } from '../api/schema';
 import { shortId } from '../format';
@@ -15,6 +15,8 @@ import { Card, Empty } from '../ui/layout';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { Absent, Time } from '../ui/values';
+import { Findings } from './Findings';
+import { isLink } from './SiteAddress';
 import { VersionStatus } from './SiteStatus';
 
 const words = text.sites;
@@ -39,6 +41,21 @@ function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }
   );
   return (
     <div class="row end">
+      {isLink(version.url) && !version.served && (
+        <a class="button" href={version.url} target="_blank" rel="noreferrer">
+          {words.openVersion}
+        </a>
+      )}
+      {mayPublish && version.state === 'SITE_VERSION_STATE_PREVIEW' && version.cid !== site.served?.cid && (
+        <ActionButton
+          icon={Rocket}
+          attempt={text.attempts.promote}
+          action={() => call('SiteService/PromoteSite', request)}
+          done={words.promoting}
+        >
+          {words.promote}
+        </ActionButton>
+      )}
       {mayPublish && version.state === 'SITE_VERSION_STATE_LIVE' && version.cid !== site.served?.cid && (
         <ActionButton
           icon={Undo2}
@@ -56,6 +73,32 @@ function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }
   );
 }
 
+function Summary({ version }: { version: SiteVersion }) {
+  const { restoredNumber, message, reason, errors, warnings } = version;
+  return (
+    <>
+      <VersionStatus version={version} /> {restoredNumber !== '0' && <small>{words.isRollBack}</small>}
+      {message && (
+        <p>
+          <UserText>{message}</UserText>
+        </p>
+      )}
+      {errors.length > 0 && <Findings lines={errors} />}
+      {errors.length === 0 && reason && (
+        <p class="muted">
+          <UserText>{reason}</UserText>
+        </p>
+      )}
+      {warnings.length > 0 && (
+        <details>
+          <summary>{words.warnings(warnings.length)}</summary>
+          <Findings lines={warnings} />
+        </details>
+      )}
+    </>
+  );
+}
+
 export function Versions({ site, mayPublish }: Props) {
   const query = useCall('SiteService/ListSiteVersions', { name: site.id }, 2000);
   return (
@@ -70,19 +113,7 @@ export function Versions({ site, mayPublish }: Props) {
               rowKey={({ id }) => id}
               columns={[
                 { title: words.published, cell: ({ createTime }) => <Time value={createTime} /> },
-                {
-                  title: text.columns.status,
-                  cell: (version) => (
-                    <>
-                      <VersionStatus version={version} /> {version.restoredNumber !== '0' && <small>{words.isRollBack}</small>}
-                      {version.reason && (
-                        <p class="muted">
-                          <UserText>{version.reason}</UserText>
-                        </p>
-                      )}
-                    </>
-                  ),
-                },
+                { title: text.columns.status, cell: (version) => <Summary version={version} /> },
                 {
                   title: text.columns.cid,
                   cell: ({ cid }) => (

@@ -56,8 +56,8 @@ public sealed partial class ClusterClient
     public Task<Pin> PinPathAsync(string path, PinOptions options, CancellationToken cancel) =>
         ReadAsync("POST", $"/pins{ContentPath.Normalize(path)}?{PinOptionsQuery.ToQuery(options)}", ApiJsonReader.ReadPin, cancel);
 
-    public Task<Pin> UnpinPathAsync(string path, CancellationToken cancel) =>
-        ReadAsync("DELETE", "/pins" + ContentPath.Normalize(path), ApiJsonReader.ReadPin, cancel);
+    public Task<Pin> UnpinPathAsync(string path, CancellationToken cancel, bool force = false) =>
+        ReadAsync("DELETE", "/pins" + ContentPath.Normalize(path) + (force ? "?force=true" : ""), ApiJsonReader.ReadPin, cancel);
 
     public IAsyncEnumerable<Pin> AllocationsAsync(PinType filter, CancellationToken cancel)
     {

@@ -21,6 +21,9 @@ public sealed record PinScope
     /// <summary>Whether this is <see cref="Background"/>.</summary>
     public bool IsBackground { get; private init; }
 
+    /// <summary>Whether the caller has confirmed that its unpin may remove content that a site serves.</summary>
+    public bool IsForced { get; private init; }
+
     /// <summary>The name of the caller if it reaches only its own pins; otherwise null.</summary>
     public string? Owner { get; private init; }
 
@@ -37,6 +40,9 @@ public sealed record PinScope
         Author = caller.User,
         MayWritePinset = caller.Role is not (Role.Pin or Role.Read),
     };
+
+    /// <summary>Returns the scope of an unpin, which the caller may have forced.</summary>
+    public PinScope WithForce(bool force) => force ? this with { IsForced = true } : this;
 
     /// <summary>Returns the scope for writing a system record, after a feature has checked the caller's right to that record.</summary>
     public PinScope ForCheckedRecord() => MayWritePinset ? this : All;

@@ -56,11 +56,11 @@ internal static class PinLookup
 
     /// <summary>Unpins exactly this CID, and returns the pin as it was.</summary>
     /// <exception cref="RpcException">The unpin failed. If only the other version is pinned, the message names it.</exception>
-    public static async ValueTask<Pin> UnpinAsync(this ServiceClients peer, ByteString cid, CancellationToken cancellationToken)
+    public static async ValueTask<Pin> UnpinAsync(this ServiceClients peer, ByteString cid, bool force, CancellationToken cancellationToken)
     {
         try
         {
-            return (await peer.CallAsync(new Call { Unpin = new() { Cid = cid } }, cancellationToken)).Pin;
+            return (await peer.CallAsync(new Call { Unpin = new() { Cid = cid, Force = force } }, cancellationToken)).Pin;
         }
         catch (RpcException error) when (error.GetCause() == ErrorCause.NotPinned)
         {

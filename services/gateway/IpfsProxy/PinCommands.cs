@@ -62,7 +62,8 @@ internal sealed class PinCommands(ServiceClients peer)
     public async ValueTask RemoveAsync(RequestContext exchange)
     {
         List<ContentPath> paths = await ReadPathsAsync(exchange).ConfigureAwait(false);
-        await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, path => UnpinAsync(path, exchange.Aborted)).ConfigureAwait(false)).ConfigureAwait(false);
+        bool force = exchange.Query.GetFlag("force") ?? false;
+        await ProxyResponses.SendPinsAsync(exchange, await ForEachAsync(paths, path => UnpinAsync(path, force, exchange.Aborted)).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     /// <summary>Pins the second argument with the options of the first, and unpins that.</summary>
@@ -74,6 +75,7 @@ internal sealed class PinCommands(ServiceClients peer)
         if (!CommandArguments.TryParsePath(arguments[0], out ContentPath fromPath, out string error)) throw new ProxyException(500, $"error parsing \"from-path\" argument: {error}");
         if (!CommandArguments.TryParsePath(arguments[1], out ContentPath toPath, out error)) throw new ProxyException(500, $"error parsing \"to-path\" argument: {error}");
         bool unpins = exchange.Query.GetFlag("unpin") ?? true;
+        bool force = exchange.Query.GetFlag("force") ?? false;
 
         Cid from = await ResolveAsync(fromPath, exchange.Aborted).ConfigureAwait(false);
         ByteString to = await PinAsync(toPath, Model.PinOptions.Default with { PinUpdate = from }, exchange.Aborted).ConfigureAwait(false);
@@ -89,7 +91,7 @@ internal sealed class PinCommands(ServiceClients peer)
                     500, $"{to.ToCid()} is being pinned and may need the shards of {from}. Unpin that when the new version has its copies");
             }
 
-            await peer.CallAsync(new Call { Unpin = new() { Cid = old } }, exchange.Aborted).ConfigureAwait(false);
+            await peer.CallAsync(new Call { Unpin = new() { Cid = old, Force = force } }, exchange.Aborted).ConfigureAwait(false);
         }
 
         await ProxyResponses.SendPinsAsync(exchange, [old, to]).ConfigureAwait(false);
@@ -157,10 +159,10 @@ internal sealed class PinCommands(ServiceClients peer)
         return (await peer.UnaryAsync("PinPath", o => peer.Cluster.PinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false)).Cid;
     }
 
-    private async Task<ByteString> UnpinAsync(ContentPath path, CancellationToken cancellationToken)
+    private async Task<ByteString> UnpinAsync(ContentPath path, bool force, CancellationToken cancellationToken)
     {
-        if (path.Plain is { } cid) return (await peer.UnpinAsync(cid.ToByteString(), cancellationToken).ConfigureAwait(false)).Cid;
-        var request = new UnpinPathRequest { Path = path.Text };
+        if (path.Plain is { } cid) return (await peer.UnpinAsync(cid.ToByteString(), force, cancellationToken).ConfigureAwait(false)).Cid;
+        var request = new UnpinPathRequest { Path = path.Text, Force = force };
         return (await peer.UnaryAsync("UnpinPath", o => peer.Cluster.UnpinPathAsync(request, o), ServiceClients.CallDeadline, cancellationToken).ConfigureAwait(false)).Cid;
     }
 }

@@ -106,7 +106,7 @@ internal sealed class PinEndpoints(ServiceClients peer)
             return;
         }
 
-        var request = new UnpinPathRequest { Path = path.Text };
+        var request = new UnpinPathRequest { Path = path.Text, Force = IsForced(exchange) };
         Contracts.V1.Pin pin = await peer.UnaryAsync("UnpinPath", o => peer.Cluster.UnpinPathAsync(request, o), ServiceClients.CallDeadline, exchange.Aborted).ConfigureAwait(false);
         await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
     }
@@ -118,9 +118,11 @@ internal sealed class PinEndpoints(ServiceClients peer)
         await SendSubmittedPinAsync(exchange, result.Pin, options).ConfigureAwait(false);
     }
 
+    private static bool IsForced(RequestContext exchange) => exchange.Query.Get("force") == "true";
+
     private async ValueTask UnpinAsync(RequestContext exchange, Cid cid)
     {
-        Contracts.V1.Pin pin = await peer.UnpinAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false);
+        Contracts.V1.Pin pin = await peer.UnpinAsync(cid.ToByteString(), IsForced(exchange), exchange.Aborted).ConfigureAwait(false);
         await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
     }
 

@@ -242,7 +242,9 @@ paths:
     delete:
       operationId: RestUnpin
       description: Unpins a CID.
-      parameters: [*hash]
+      parameters:
+        - *hash
+        - &force {name: force, in: query, schema: {type: boolean}, description: 'Also unpins content that a site serves.'}
       responses:
         200: {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/RestPin'}}}}
   /pins/{hash}/recover:
@@ -266,7 +268,7 @@ paths:
     delete:
       operationId: RestUnpinPath
       description: Unpins the CID that a path resolves to.
-      parameters: [*path]
+      parameters: [*path, *force]
       responses:
         200: {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/RestPin'}}}}
   /add:

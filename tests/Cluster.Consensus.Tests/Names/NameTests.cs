@@ -75,7 +75,7 @@ public sealed class NameTests : IAsyncLifetime
         await StepAsync();
         var before = Own;
 
-        await _peer.UnpinAsync(2);
+        await _peer.ForceUnpinAsync(2);
         await StepAsync();
 
         Assert.Equal((PathOf(1), before.Sequence + 1), (Own.Value, Own.Sequence));

@@ -5,6 +5,7 @@ using Cluster.Consensus.Figures;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Serving;
+using Cluster.Consensus.Sites;
 using Cluster.Consensus.Space;
 using Cluster.Consensus.Tests.PeerRpc;
 using Cluster.Consensus.Undo;
@@ -31,6 +32,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["block"] = ($"14 0a08{Cid} 1208{Cid}", "06 0a04'data'", "00"),
         ["counts"] = ("00", "08 0a020805 12020807", "00"),
         ["gc-turn"] = ("00", "00", "00"),
+        ["site-styles"] = ("00", "00", "00"),
         ["holds"] = ($"0a 1208{Cid}", "02 0801", "1f 0804 121b'it does not trust this peer'"),
         ["purge"] = ($"0a 0a08{Cid}", "02 0801", "26 1224'it does not trust the contacted peer'"),
     };
@@ -80,6 +82,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("block", BlockHandler.Method, new() { Cid = cid, Pin = cid }, null);
         await CheckAsync("counts", TrackerCountsHandler.Method, new(), PeerFailure.NotTrusted);
         await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
+        await CheckAsync("site-styles", OlderGateways.Method, new(), null);
         await CheckAsync("holds", HoldsHandler.Method, new() { Cid = cid }, PeerFailure.NotTrusted);
         await CheckAsync("purge", PinPurger.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
 

@@ -15,10 +15,13 @@ internal static class SiteActions
         return peer.Get<SiteAdministration>().CreateAsync(PinScope.All, request, default);
     }
 
-    public static Task<SiteVersion> PublishAsync(this TestPeer peer, int content, PinScope? scope = null, bool endsUpload = false)
+    public static async Task<SiteVersion> PublishAsync(this TestPeer peer, int content, PinScope? scope = null, bool endsUpload = false) =>
+        (await peer.PublishAsync(new VersionDraft(TestPeer.Cid(content)) { EndsUpload = endsUpload }, scope)).Version;
+
+    public static Task<Publication> PublishAsync(this TestPeer peer, VersionDraft draft, PinScope? scope = null)
     {
         peer.HaveFreeSpace(0, 1, 2);
-        return peer.Get<SitePublisher>().PublishAsync(scope ?? PinScope.All, "docs", TestPeer.Cid(content), endsUpload, default);
+        return peer.Get<SitePublisher>().PublishAsync(scope ?? PinScope.All, "docs", draft, default);
     }
 
     /// <summary>Publishes contents, and lets each become live.</summary>
@@ -31,8 +34,11 @@ internal static class SiteActions
         }
     }
 
-    public static Task<SiteVersion> RollBackAsync(this TestPeer peer, string target = "") =>
-        peer.Get<SitePublisher>().RollBackAsync(PinScope.All, "docs", target, default);
+    public static async Task<SiteVersion> RollBackAsync(this TestPeer peer, string target = "") =>
+        (await peer.Get<SitePublisher>().RollBackAsync(PinScope.All, "docs", target, default)).Version;
+
+    public static async Task ForceUnpinAsync(this TestPeer peer, int content) =>
+        await peer.Operations.UnpinAsync(PinScope.All.WithForce(true), TestPeer.Cid(content), default);
 
     public static Task PromoteAsync(this TestPeer peer) => peer.Get<PromotionWorker>().StepAsync(default);
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Consensus.Events;
+using Cluster.Consensus.Figures;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Serving;
@@ -61,13 +62,13 @@ public sealed class SiteTests : IAsyncLifetime
     {
         await _peer.AddSiteAsync();
         await _peer.PublishLiveAsync(1);
-        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "no earlier live version", _peer.RollBackAsync());
-        await _peer.PublishLiveAsync(2, 3, 3);
-        var second = _peer.GetVersions()[2];
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "no earlier version", _peer.RollBackAsync());
+        await _peer.PublishLiveAsync(2, 3);
+        var second = _peer.GetVersions()[1];
         Assert.Equal(second.Number, (await _peer.RollBackAsync()).RestoredNumber);
         await _peer.RollBackAsync($"{_peer.GetVersions()[^1].Number}");
         await _peer.PromoteAsync();
-        Assert.Equal([1, 2, 3, 3, 2, 1], _peer.GetContents());
+        Assert.Equal([1, 2, 3, 2, 1], _peer.GetContents());
         Assert.Equal(1, _peer.GetServed());
         await AssertFailsAsync(ClusterErrorKind.NotFound, "no version 5", _peer.RollBackAsync("5"));
     }
@@ -116,7 +117,7 @@ public sealed class SiteTests : IAsyncLifetime
         var (served, publisher) = (_peer.GetVersions()[0].Id.ToString(), _peer.Get<SitePublisher>());
         await AssertFailsAsync(ClusterErrorKind.NotFound, "", _peer.GetRequests().RemoveAsync(Alice.GetScope(), served, default).AsTask());
         await AssertFailsAsync(
-            ClusterErrorKind.FailedPrecondition, "being served", publisher.DeleteAsync(Alice.GetScope(), "docs", served, default));
+            ClusterErrorKind.FailedPrecondition, "is live", publisher.DeleteAsync(Alice.GetScope(), "docs", served, default));
 
         // A rollback needs no further quota.
         await publisher.RollBackAsync(Alice.GetScope(), "docs", "", default);
@@ -196,7 +197,7 @@ public sealed class SiteTests : IAsyncLifetime
         await _peer.AddSiteAsync("alice", keep: 1);
         await _peer.PublishLiveAsync(1, 2);
         await _peer.Create<SiteObserver>().StepAsync(default);
-        await _peer.UnpinAsync(2);
+        await _peer.ForceUnpinAsync(2);
         await _peer.PruneAsync();
         Assert.Contains("unpinned by an administrator", _peer.GetVersions()[0].Failure);
         Assert.Equal(1, _peer.GetServed());
@@ -213,6 +214,28 @@ public sealed class SiteTests : IAsyncLifetime
         Assert.Empty(ReadEvents("bob"));
 
         static string Text(int content) => TestPeer.Cid(content).ToString();
+    }
+
+    [Fact]
+    public async Task Served_content_is_unpinned_only_by_force_and_the_site_then_is_a_problem()
+    {
+        await _peer.AddSiteAsync();
+        Assert.Empty(UnservedSites.List(_peer.State.Sites.Current));
+        await _peer.PublishLiveAsync(1, 2);
+        await _peer.PinAsync(TestPeer.Request(2));
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "site docs, which would fall back", _peer.UnpinAsync(2));
+        await _peer.UnpinAsync(1);
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "site docs, which would go offline", _peer.UnpinAsync(2));
+        var byCid = _peer.GetRequests().RemoveAsync(PinScope.All, TestPeer.Cid(2).ToString(), default).AsTask();
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "site docs", byCid);
+        Assert.Empty(UnservedSites.List(_peer.State.Sites.Current));
+
+        await _peer.ForceUnpinAsync(2);
+        Assert.Contains("unpinned by an administrator", Assert.Single(UnservedSites.List(_peer.State.Sites.Current)).Reason);
+        await _peer.PublishLiveAsync(2);
+        Assert.Empty(UnservedSites.List(_peer.State.Sites.Current));
+        await _peer.Get<DenialAdministration>().AddAsync(PinScope.All, TestPeer.Cid(2), "", default);
+        Assert.Contains("is denied", Assert.Single(UnservedSites.List(_peer.State.Sites.Current)).Reason);
     }
 
     [Fact]
@@ -255,7 +278,7 @@ public sealed class SiteTests : IAsyncLifetime
         await _peer.AddSiteAsync("alice", host: "a.org");
         await _peer.PublishLiveAsync(1, 2);
         await _peer.PublishAsync(3);
-        await _peer.UnpinAsync(2);
+        await _peer.ForceUnpinAsync(2);
         await _peer.Get<DenialAdministration>().AddAsync(PinScope.All, TestPeer.Cid(9), "ticket", default);
         Assert.Equal([1, 3], _peer.GetPinned());
 

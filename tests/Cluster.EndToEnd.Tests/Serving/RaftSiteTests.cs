@@ -40,6 +40,7 @@ public sealed class RaftSiteTests : IDisposable
         await peers.ShowsAsync(async () => await RunAsync(leader, "pin", "ls") is var pins && pins.Contains(second) ? pins : null);
         await RunAsync(others[0], "deny", "add", third);
         await ShowsAsync("410 ", peers);
+        await UnpinLiveContentAsync(others[0], third);
 
         async Task ShowsAsync(string expected, IEnumerable<PeerProcess> readers)
         {
@@ -53,6 +54,33 @@ public sealed class RaftSiteTests : IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Get, ServingFixture.GetUrl(peer)) { Headers = { Host = "docs.example.org" } };
         using var response = await peer.Http.SendAsync(request);
         return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+    }
+
+    /// <summary>Every API refuses the unpin and names the site. The IPFS proxy and the command line then force theirs.</summary>
+    private static async Task UnpinLiveContentAsync(PeerProcess peer, string cid)
+    {
+        (HttpMethod Method, Uri Url)[] unpins =
+        [
+            (HttpMethod.Delete, new(peer.Rest, $"pins/{cid}")),
+            (HttpMethod.Delete, new(peer.Rest, $"api/v1/pins/{cid}")),
+            (HttpMethod.Post, new(peer.Proxy, $"api/v0/pin/rm?arg={cid}")),
+        ];
+        foreach (var (method, url) in unpins)
+        {
+            using var request = new HttpRequestMessage(method, url);
+            using var response = await peer.Http.SendAsync(request);
+            Assert.False(response.IsSuccessStatusCode);
+            Assert.Contains("live content of the site docs", await response.Content.ReadAsStringAsync());
+        }
+
+        using var forced = await peer.Http.PostAsync(new Uri($"{unpins[^1].Url}&force=true"), content: null);
+        forced.EnsureSuccessStatusCode();
+        var older = (string)(await ReadServedAsync())!["cid"]!;
+        await RunAsync(peer, "pin", "rm", "--force", "--no-status", older);
+        Assert.Null(await ReadServedAsync());
+
+        async Task<JsonNode?> ReadServedAsync() =>
+            JsonNode.Parse(await peer.Http.GetStringAsync(new Uri(peer.Rest, "api/v1/sites/docs")))!["served"];
     }
 
     private static async Task<string> RunAsync(PeerProcess peer, params string[] arguments)

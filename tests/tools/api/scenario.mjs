@@ -80,6 +80,9 @@ async function callSites(call, each) {
     while ((await call('GetSiteVersion', { name, version: id, wait: true })).state === 'SITE_VERSION_STATE_WAITING');
   };
   await waitUntilLive(version);
+  const [{ cid: next }] = (await call('Add', { path: 'site/index.html', data: btoa('<h1>New docs</h1>') })).roots;
+  await waitUntilLive((await call('PublishSite', { name, cid: next, preview: true, message: 'New heading' })).id);
+  await waitUntilLive((await call('PromoteSite', { name })).id);
   await waitUntilLive((await call('RollBackSite', { name, version })).id);
   await call('ListSites');
   await each('GetSite ListSiteVersions', { name });
@@ -88,6 +91,7 @@ async function callSites(call, each) {
   await call('ListDenials');
   await call('DeleteSite', { name });
   await each('DeleteDenial DeletePin', { cid });
+  await call('DeletePin', { cid: next });
 }
 
 async function callEvents(call) {

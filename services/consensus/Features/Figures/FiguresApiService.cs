@@ -25,6 +25,7 @@ public sealed class FiguresApiService(
             Peers = { await reader.ReadAsync(context.CancellationToken) },
             Pins = consensus.State.Totals.Count,
             Consensus = consensus.Kind,
+            UnservedSites = { UnservedSites.List(consensus.State.Sites.Current) },
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(context.CancellationToken) },
             ExpiryObstacle = await expiry.RunAsync(context.CancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
         };

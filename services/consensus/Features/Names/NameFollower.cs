@@ -66,7 +66,7 @@ internal sealed class NameFollower(
             var sites = _consensus.State.Sites.Current;
             if (sites.FindById(site.Id) is not { } current || current.Follow != site.Follow)
                 return;
-            if (sites.GetVersions(site.Id).FirstOrDefault()?.Cid != cid)
+            if (sites.GetVersions(site.Id).FirstOrDefault(static version => !version.IsPreview)?.Cid != cid)
                 await publisher.AddVersionAsync(PinScope.Background, current, cid, cancellationToken);
             report = $"{site.Follow} points to {cid}";
         }

@@ -48,6 +48,7 @@ public sealed class UserWriteBatch
             throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}only administrators write the pinset directly");
         ThrowIfRemovingUnasked(scope, operations);
         ThrowIfDenied(content, operations);
+        ThrowIfServed(scope, content, operations);
         Stage(content, traceContext, operations, scope.Author);
     }
 
@@ -81,6 +82,22 @@ public sealed class UserWriteBatch
         {
             if (RemovalRule.TakesAway(operation, _consensus.State))
                 throw new InvalidOperationException($"background work can take {operation.Cid} away only through the removal gate");
+        }
+    }
+
+    /// <summary>Rejects the unpin of content that a site serves. In a list of pins it can look like a leftover.</summary>
+    private void ThrowIfServed(PinScope scope, Cid content, ReadOnlySpan<StateOperation> operations)
+    {
+        var catalog = _consensus.State.Sites.Current;
+        foreach (var (kind, cid, _) in scope.IsForced || catalog.Sites.Count == 0 ? [] : operations)
+        {
+            if (kind != StateOperationKind.Unpin || cid != content || catalog.ListServing(cid).FirstOrDefault() is not { } site)
+                continue;
+            var older = catalog.GetVersions(site.Id).FirstOrDefault(version => version.IsLive && version.Cid != content);
+            var effect = older is null ? "go offline" : $"fall back to its version {older.Number}";
+            var text = $"this is the live content of the site {site.Name}, which would {effect}. To unpin it all the same, "
+                + "use 'pin rm --force', or force=true in the API";
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, ErrorCause.ServedBySite, text);
         }
     }
 

@@ -8,15 +8,18 @@ using Cluster.Pinset.SystemRecords;
 namespace Cluster.Consensus.Sites;
 
 /// <summary>
-/// Marks waiting versions as live when they have their copies. The peer that accepted a version watches it closely. In case that peer
-/// stops, the coordinator of moves checks all waiting versions every few seconds. The other peers do so once a minute, because the
-/// coordinator may be of a release that knows no sites.
+/// Checks waiting versions when they have their copies, and marks them as ready or rejected. The peer that accepted a version watches it
+/// closely. In case that peer stops, the coordinator of moves looks at all waiting versions every few seconds. The other peers do so once
+/// a minute, because the coordinator may be of a release that knows no sites.
 /// </summary>
 internal sealed class PromotionWorker(
-    SiteStore sites, IConsensus consensus, VersionCopies copies, MoveCoordinator coordinator, TimeProvider timeProvider) : IWorker
+    SiteStore sites, IConsensus consensus, VersionCopies copies, VersionChecker checker, MoveCoordinator coordinator,
+    TimeProvider timeProvider) : IWorker
 {
     /// <summary>The pause between two checks of an accepted version is its age divided by this.</summary>
     private const int AgeToDelayRatio = 10;
+
+    private const int ConcurrentChecks = 4;
 
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan CoordinatorInterval = TimeSpan.FromSeconds(3);
@@ -77,14 +80,23 @@ internal sealed class PromotionWorker(
         await consensus.StateMergedAsync(cancellationToken);
         var ready = (await copies.CountAsync(versions, cancellationToken)).FindAll(static progress => progress.Good >= progress.Needed);
 
+        // Checks run side by side, so that a site whose holders are slow does not hold up the others.
+        foreach (var group in ready.Chunk(ConcurrentChecks))
+            await Task.WhenAll(group.Select(progress => CheckAsync(progress, cancellationToken)));
+    }
+
+    private async Task CheckAsync(VersionCopies.Progress progress, CancellationToken cancellationToken)
+    {
+        var version = progress.Version;
+        if (sites.Catalog.FindById(version.SiteId) is not { } site
+            || await checker.CheckAsync(site, version, progress.Holders, cancellationToken) is not { } judged)
+        {
+            return;
+        }
+
         // A version may have been removed while the holders reported, and writing its record would bring it back.
         await sites.MaintainAsync(
-            catalog =>
-            [
-                .. ready.Select(static progress => progress.Version)
-                    .Where(version => catalog.GetVersions(version.SiteId).Contains(version) && MayBecomeLive(version))
-                    .Select(static version => StateOperation.Put((version with { HadCopies = true }).ToPin())),
-            ],
+            catalog => catalog.GetVersions(site.Id).Contains(version) && MayBecomeLive(version) ? [StateOperation.Put(judged.ToPin())] : [],
             cancellationToken);
     }
 }

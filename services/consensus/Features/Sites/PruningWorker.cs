@@ -40,8 +40,8 @@ internal sealed class PruningWorker(SiteStore sites, RemovalGate gate, MoveCoord
         _surplusSince = surplus.ToDictionary(each => each.Version.Id, each => _surplusSince.GetValueOrDefault(each.Version.Id, timestamp));
         if (surplus.Count == 0)
         {
-            var hasUnfinished = catalog.Versions.Values.Any(static versions => versions.Any(static version => !version.HadCopies));
-            return (hasUnfinished ? Pace.IdleFor(UnfinishedInterval) : Pace.Idle).NotBefore(MinDelay);
+            var isAnyAging = catalog.Versions.Values.Any(static versions => versions.Any(static each => !each.HadCopies || each.IsPreview));
+            return (isAnyAging ? Pace.IdleFor(UnfinishedInterval) : Pace.Idle).NotBefore(MinDelay);
         }
 
         var grace = await coordinator.IsLocalAsync(cancellationToken) ? Grace : BystanderGrace;

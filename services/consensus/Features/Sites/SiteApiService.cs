@@ -10,7 +10,8 @@ namespace Cluster.Consensus.Sites;
 /// <summary>The contract <c>ipfscluster.api.v1.SiteService</c>. The gateway checks the caller's role and relays it.</summary>
 internal sealed class SiteApiService(
     SiteStore sites, SiteAdministration administration, SitePublisher publisher, SiteMapper mapper, VersionCopies copies,
-    IConsensus consensus, ISiteNames names, TimeProvider timeProvider) : SiteService.SiteServiceBase
+    VersionChecker checker, OlderGateways olderGateways, IConsensus consensus, ISiteNames names, TimeProvider timeProvider)
+    : SiteService.SiteServiceBase
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
@@ -28,20 +29,35 @@ internal sealed class SiteApiService(
     public override async Task<Site> GetSite(GetSiteRequest request, ServerCallContext context) =>
         Describe(await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken));
 
-    public override async Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context) =>
-        await DescribeWithNameAsync(await administration.UpdateAsync(context.GetScope(), request, context.CancellationToken), context);
+    public override async Task<Site> UpdateSite(UpdateSiteRequest request, ServerCallContext context)
+    {
+        var site = await administration.UpdateAsync(context.GetScope(), request, context.CancellationToken);
+        var message = await DescribeWithNameAsync(site, context);
+        if (request.Style != SiteStyle.Unspecified)
+            message.Warnings.Add(await WarnOfStyleAsync(site, context.CancellationToken));
+        return message;
+    }
 
     public override async Task<DeleteSiteResponse> DeleteSite(DeleteSiteRequest request, ServerCallContext context) =>
         new() { RemovedVersions = await administration.DeleteAsync(context.GetScope(), request.Name, context.CancellationToken) };
 
     public override async Task<SiteVersion> PublishSite(PublishSiteRequest request, ServerCallContext context)
     {
-        var cid = ParseCid(request.Cid);
-        return Describe(await publisher.PublishAsync(context.GetScope(), request.Name, cid, request.EndUpload, context.CancellationToken));
+        var draft = new VersionDraft(ParseCid(request.Cid))
+        {
+            Message = request.Message,
+            IsPreview = request.Preview,
+            SkipsBadRules = request.SkipBadRules,
+            EndsUpload = request.EndUpload,
+        };
+        return await DescribeAsync(publisher.PublishAsync(context.GetScope(), request.Name, draft, context.CancellationToken), context);
     }
 
-    public override async Task<SiteVersion> RollBackSite(RollBackSiteRequest request, ServerCallContext context) =>
-        Describe(await publisher.RollBackAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken));
+    public override Task<SiteVersion> RollBackSite(RollBackSiteRequest request, ServerCallContext context) =>
+        DescribeAsync(publisher.RollBackAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken), context);
+
+    public override Task<SiteVersion> PromoteSite(PromoteSiteRequest request, ServerCallContext context) =>
+        DescribeAsync(publisher.PromoteAsync(context.GetScope(), request.Name, request.Version, context.CancellationToken), context);
 
     public override async Task<ListSiteVersionsResponse> ListSiteVersions(ListSiteVersionsRequest request, ServerCallContext context)
     {
@@ -62,7 +78,11 @@ internal sealed class SiteApiService(
         var version = publisher.GetVersion(site, request.Version);
         var message = Describe(version);
         if (message.State == SiteVersionState.Waiting && await copies.CountAsync([version], context.CancellationToken) is [var progress])
-            message.Reason = $"{progress.Good} of {progress.Needed} copies" + (progress.Error is { } error ? $": {error}" : string.Empty);
+        {
+            var obstacle = checker.FindObstacle(version) ?? progress.Error;
+            message.Reason = $"{progress.Good} of {progress.Needed} copies" + (obstacle is null ? string.Empty : $": {obstacle}");
+        }
+
         return message;
     }
 
@@ -77,6 +97,31 @@ internal sealed class SiteApiService(
     private Site Describe(Records.Site site) => mapper.ToMessage(sites.Catalog, site);
 
     private SiteVersion Describe(Records.SiteVersion version) => mapper.ToMessage(sites.Catalog, version);
+
+    private async Task<SiteVersion> DescribeAsync(Task<Publication> publishing, ServerCallContext context)
+    {
+        var (version, isUnchanged) = await publishing;
+        var message = Describe(version);
+        message.Unchanged = isUnchanged;
+        if ((version.HasWebStyle || version.IsPreview) && await olderGateways.WarnAsync(context.CancellationToken) is { } warning)
+            message.Warnings.Add(warning);
+        return message;
+    }
+
+    /// <summary>A new style applies to the served version at once, although that was checked for the former one.</summary>
+    private async Task<List<string>> WarnOfStyleAsync(Records.Site site, CancellationToken cancellationToken)
+    {
+        var warnings = new List<string>();
+        if (sites.Catalog.GetServed(site.Id) is { } served && served.HasWebStyle != site.HasWebStyle
+            && await copies.CountAsync([served], cancellationToken) is [var progress])
+        {
+            warnings.AddRange(await checker.CheckStyleAsync(site, served, progress.Holders, cancellationToken));
+        }
+
+        if (site.HasWebStyle && await olderGateways.WarnAsync(cancellationToken) is { } warning)
+            warnings.Add(warning);
+        return warnings;
+    }
 
     private async Task<Site> DescribeWithNameAsync(Records.Site site, ServerCallContext context)
     {

@@ -28,6 +28,7 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
             VersionCount = versions.Length,
             IpnsName = names.GetIpnsName(site),
             NameStatus = names.GetStatus(site),
+            Upload = new() { Name = SitePublisher.GetPinName(site), Ttl = SitePublisher.UploadTtl.ToDuration() },
             Conflicts = { SiteSettingsRule.ListConflicts(catalog, site) },
         };
     }
@@ -42,12 +43,18 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
             Cid = version.Cid.ToString(),
             State = failure is not null ? Api.SiteVersionState.Failed
                 : version.IsLive ? Api.SiteVersionState.Live
+                : version.IsReady ? Api.SiteVersionState.Preview
                 : Api.SiteVersionState.Waiting,
             Served = version.IsLive && catalog.GetServed(version.SiteId)?.Id == version.Id,
             Reason = failure ?? string.Empty,
             Author = version.Author,
             CreateTime = version.Created.ToTimestamp(),
             RestoredNumber = version.RestoredNumber,
+            Message = version.Message,
+            Preview = version.IsPreview,
+            Errors = { version.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries) },
+            Warnings = { version.Warnings.Split('\n', StringSplitOptions.RemoveEmptyEntries) },
+            HostLabel = (catalog.FindById(version.SiteId) is { } site ? VersionHost.GetLabel(site, version) : null) ?? string.Empty,
         };
     }
 }

@@ -49,6 +49,10 @@ internal sealed class SiteObserver(PinStore state, TimeProvider timeProvider) : 
                 continue;
             }
 
+            // A preview changes nothing for the readers of the site.
+            if (failure is null && version.IsPreview)
+                continue;
+
             var phase = current[version.Id] = failure is null ? Live : Failed;
             if (_recorded.GetValueOrDefault(version.Id) == phase)
                 continue;

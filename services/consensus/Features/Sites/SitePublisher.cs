@@ -16,36 +16,58 @@ namespace Cluster.Consensus.Sites;
 internal sealed class SitePublisher(
     SiteStore sites, PinStore state, PinOperations pins, PinPlanner planner, PromotionWorker promotion, TimeProvider timeProvider)
 {
-    /// <summary>Clients let the pin of an upload expire after a day. The further hour allows for a client's clock.</summary>
-    private static readonly TimeSpan MaxUploadTtl = TimeSpan.FromHours(25);
+    /// <summary>The expiry that clients are told to give the pin of an upload. It matters only if they never publish it.</summary>
+    public static readonly TimeSpan UploadTtl = TimeSpan.FromDays(1);
+
+    /// <summary>The further hour allows for a client's clock.</summary>
+    private static readonly TimeSpan MaxUploadTtl = UploadTtl + TimeSpan.FromHours(1);
+
+    /// <summary>Returns the name of the pins of a site. An upload has it too, because the pin keeps the name that it got first.</summary>
+    public static string GetPinName(Site site) => $"site {site.Name}";
 
     /// <summary>Adds a waiting version for a client.</summary>
-    /// <param name="scope">The caller.</param>
-    /// <param name="name">The name or ID of the site.</param>
-    /// <param name="cid">The content.</param>
-    /// <param name="endsUpload">Whether the version replaces the caller's short-lived pin of the content.</param>
-    /// <param name="cancellationToken">Cancels the call until the commit begins.</param>
-    public Task<SiteVersion> PublishAsync(PinScope scope, string name, Cid cid, bool endsUpload, CancellationToken cancellationToken) =>
-        sites.ChangeAsync(
-            () => AddAsync(scope, GetPublishable(scope, name), cid, restoredNumber: 0, endsUpload ? PlanEndOfUpload(scope, cid) : []),
-            cancellationToken);
+    public Task<Publication> PublishAsync(PinScope scope, string name, VersionDraft draft, CancellationToken cancellationToken) =>
+        sites.ChangeAsync(() => AddAsync(scope, GetPublishable(scope, name), draft), cancellationToken);
 
-    /// <summary>Adds a waiting version to any site, also to one that follows a name.</summary>
-    public Task<SiteVersion> AddVersionAsync(PinScope scope, Site site, Cid cid, CancellationToken cancellationToken) =>
-        sites.ChangeAsync(() => AddAsync(scope, sites.Get(scope, site.Id.ToString("N")), cid, restoredNumber: 0, []), cancellationToken);
+    /// <summary>Adds a waiting version to a site that follows a name. Its rules are another's, so they do not reject it.</summary>
+    public Task<Publication> AddVersionAsync(PinScope scope, Site site, Cid cid, CancellationToken cancellationToken) => sites.ChangeAsync(
+        () => AddAsync(scope, sites.Get(scope, site.Id.ToString("N")), new VersionDraft(cid) { SkipsBadRules = true }), cancellationToken);
 
-    /// <summary>Adds a waiting version with the content of a live one. An empty <paramref name="target"/> selects the previous.</summary>
-    public Task<SiteVersion> RollBackAsync(PinScope scope, string name, string target, CancellationToken cancellationToken) =>
+    /// <summary>Adds a waiting version with the content of a kept one. An empty <paramref name="target"/> selects the previous.</summary>
+    public Task<Publication> RollBackAsync(PinScope scope, string name, string target, CancellationToken cancellationToken) =>
         sites.ChangeAsync(
             () =>
             {
                 var site = GetPublishable(scope, name);
                 var old = target.Length > 0 ? GetVersion(site, target) : VersionRule.FindPrevious(sites.Catalog.GetVersions(site.Id));
                 if (old is null)
-                    throw Rejected($"the site {site.Name} has no earlier live version with other content: see 'sites versions'");
+                    throw Rejected($"the site {site.Name} has no earlier version with other content: see 'sites versions'");
+                if (old.IsPreview)
+                    throw Rejected($"the version {old.Number} is a preview: make it live with 'sites promote'");
                 if (!old.IsLive)
-                    throw Rejected($"the version {old.Number} is not live. To try its content again, publish the CID {old.Cid}");
-                return AddAsync(scope, site, old.Cid, old.Number, []);
+                    throw Rejected($"the version {old.Number} cannot be served. To try its content again, publish the CID {old.Cid}");
+
+                // A rollback is the way out of a bad version, so it must not be rejected for rules that readers have already had.
+                return AddAsync(scope, site, new(old.Cid) { Message = old.Message, RestoredNumber = old.Number, SkipsBadRules = true });
+            },
+            cancellationToken);
+
+    /// <summary>Adds a waiting version with the content of a preview. An empty <paramref name="target"/> selects the newest.</summary>
+    public Task<Publication> PromoteAsync(PinScope scope, string name, string target, CancellationToken cancellationToken) =>
+        sites.ChangeAsync(
+            () =>
+            {
+                var site = GetPublishable(scope, name);
+                var preview = target.Length > 0
+                    ? GetVersion(site, target)
+                    : sites.Catalog.GetVersions(site.Id).FirstOrDefault(static version => version.IsPreview);
+                if (preview is null)
+                    throw Rejected($"the site {site.Name} has no preview: make one with 'sites publish --preview'");
+                if (!preview.IsPreview)
+                    throw Rejected($"the version {preview.Number} is no preview: bring it back with 'sites rollback --to'");
+                if (VersionRule.GetFailure(preview, timeProvider.GetUtcNow()) is { } failure)
+                    throw Rejected($"the preview {preview.Number} cannot be promoted: {failure}");
+                return AddAsync(scope, site, new(preview.Cid) { Message = preview.Message, SkipsBadRules = preview.SkipsBadRules });
             },
             cancellationToken);
 
@@ -57,7 +79,7 @@ internal sealed class SitePublisher(
                 var site = sites.Get(scope, name);
                 var version = GetVersion(site, target);
                 if (version.Id == sites.Catalog.GetServed(site.Id)?.Id)
-                    throw Rejected($"the version {version.Number} is being served: publish another one or roll back first");
+                    throw Rejected($"the version {version.Number} is live: publish another one or roll back first");
 
                 // An owner may not write records directly. Its right to this one was checked with the site.
                 await sites.WriteAsync(scope.ForCheckedRecord(), SiteStore.PlanRemoval([version]));
@@ -73,6 +95,16 @@ internal sealed class SitePublisher(
 
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
+    private static void ThrowIfFull(IReadOnlyList<SiteVersion> versions, bool isPreview)
+    {
+        var (limit, kind) = isPreview ? (VersionRule.MaxPreviews, "previews") : (VersionRule.MaxVersions, "versions");
+        if (versions.Count(version => version.IsPreview == isPreview) >= limit)
+        {
+            throw Rejected($"a site has at most {limit} {kind}. Remove some with 'sites drop', or wait for the cluster to drop old ones, "
+                + "which it does only while a majority of its peers is up");
+        }
+    }
+
     private Site GetPublishable(PinScope scope, string name)
     {
         var site = sites.Get(scope, name);
@@ -81,34 +113,58 @@ internal sealed class SitePublisher(
             : throw Rejected($"the site {site.Name} takes its versions from {site.Follow}. An administrator can end that with 'sites set'");
     }
 
-    private async Task<SiteVersion> AddAsync(PinScope scope, Site site, Cid cid, long restoredNumber, StateOperation[] further)
+    private async Task<Publication> AddAsync(PinScope scope, Site site, VersionDraft draft)
     {
-        var versions = sites.Catalog.GetVersions(site.Id);
-        if (versions.Length >= VersionRule.MaxVersions)
+        if (draft.Message.EnumerateRunes().Count() > VersionRule.MaxMessageLength || draft.Message.Any(char.IsControl))
         {
-            throw Rejected($"a site has at most {VersionRule.MaxVersions} versions. Remove some with 'sites drop', or wait for the cluster "
-                + "to drop old ones, which it does only while a majority of its peers is up");
+            throw new ClusterException(
+                ClusterErrorKind.InvalidArgument, $"a message is one line of at most {VersionRule.MaxMessageLength} characters");
         }
 
-        if (state.Find(cid) is { Type: not PinType.Data })
+        if (state.Find(draft.Cid) is { Type: not PinType.Data })
             throw Rejected("a sharded file cannot be a site, because no peer has all of it: add it without --shard");
-        var number = VersionRule.GetNextNumber(versions, timeProvider.GetUtcNow());
-        var version = new SiteVersion(pins.Requests.CreateId(), site.Id, number, cid)
+        var (versions, now) = (sites.Catalog.GetVersions(site.Id), timeProvider.GetUtcNow());
+        var version = new SiteVersion(pins.Requests.CreateId(), site.Id, VersionRule.GetNextNumber(versions, now), draft.Cid)
         {
             Author = scope.Author ?? string.Empty,
-            RestoredNumber = restoredNumber,
+            RestoredNumber = draft.RestoredNumber,
+            Message = draft.Message,
+            IsPreview = draft.IsPreview,
+            SkipsBadRules = draft.SkipsBadRules,
+            HasWebStyle = site.HasWebStyle,
         };
+        var endOfUpload = draft.EndsUpload ? PlanEndOfUpload(scope, draft.Cid) : [];
+        if (VersionRule.FindSame(versions, version, now) is { } same && HasPresentTerms(site, same))
+        {
+            if (endOfUpload.Length > 0)
+                await pins.WriteAsync(scope, draft.Cid, [.. endOfUpload, StateOperation.Settle(draft.Cid)], CancellationToken.None);
+            return new(same, IsUnchanged: true);
+        }
+
+        ThrowIfFull(versions, draft.IsPreview);
         var write = PlanRequest(site, version);
-        write = write with { Operations = [.. write.Operations, .. further, StateOperation.Put(version.ToPin())] };
+        write = write with { Operations = [.. write.Operations, .. endOfUpload, StateOperation.Put(version.ToPin())] };
         await pins.WriteAsync(scope, write, CancellationToken.None);
         promotion.Watch(version);
-        return version;
+        return new(version, IsUnchanged: false);
+    }
+
+    /// <summary>
+    /// Returns whether a version is kept as a new one would be. Publishing the same content again is the way to give it a site's new
+    /// owner or factors. Denied content takes the way of a new version, on which it is refused.
+    /// </summary>
+    private bool HasPresentTerms(Site site, SiteVersion version)
+    {
+        var factors = SiteSettingsRule.GetFactors(site, planner.DefaultReplication);
+        using var snapshot = state.CreateSnapshot();
+        return sites.Catalog.FindDenial(version.Cid) is null && snapshot.Requests.FindRequest(version.Id) is { } request
+            && request.Owner == site.Owner && (factors == default || request.Replication == factors);
     }
 
     private PlannedWrite PlanRequest(Site site, SiteVersion version)
     {
         var factors = SiteSettingsRule.GetFactors(site, planner.DefaultReplication);
-        var pin = Pin.WithOptions(version.Cid, new PinOptions { Name = $"site {site.Name}", Replication = factors });
+        var pin = Pin.WithOptions(version.Cid, new PinOptions { Name = GetPinName(site), Replication = factors });
         if (site.Owner.Length > 0)
             return pins.Owned.PlanHidden(site.Owner, version.Id, pin, site.RecordCid);
         var request = new PinningRequest

@@ -1,3 +1,4 @@
+using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Serving;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
@@ -14,6 +15,9 @@ internal static class SitesRegistration
         services.AddSingleton<SitePublisher>();
         services.AddSingleton<SiteMapper>();
         services.AddSingleton<VersionCopies>();
+        services.AddSingleton<VersionChecker>();
+        services.AddSingleton<OlderGateways>();
+        services.AddPeerHandler(OlderGateways.Method, static _ => OlderGateways.HandleAsync);
         services.AddSingleton<PromotionWorker>();
         services.AddSingleton<DenialAdministration>();
         services.AddSingleton<IServedNames, ServedSites>();

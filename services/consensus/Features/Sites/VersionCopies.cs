@@ -2,6 +2,7 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Replication;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
+using Libp2p;
 
 namespace Cluster.Consensus.Sites;
 
@@ -28,12 +29,14 @@ internal sealed class VersionCopies(IConsensus consensus, ICopyCensus census)
             // The shared pin may have the higher minimum of another party.
             var (good, needed) = VersionRule.CountCopies(request.Replication, counted, consensus.IsTrusted);
             var error = counted.Copies.Select(static copy => copy.Error).FirstOrDefault(static text => text.Length > 0);
-            progress.Add(new(version, good, needed, error));
+            var holders = counted.Copies
+                .Where(copy => copy.State is CopyState.Good or CopyState.Retained && consensus.IsTrusted(copy.Peer));
+            progress.Add(new(version, good, needed, error, [.. holders.Select(static copy => copy.Peer)]));
         }
 
         return progress;
     }
 
-    /// <summary>The good and the needed copies of a version, and the error of a holder if one has reported any.</summary>
-    internal sealed record Progress(SiteVersion Version, int Good, int Needed, string? Error);
+    /// <summary>The good and the needed copies of a version, the error of a holder if there is one, and its trusted holders.</summary>
+    internal sealed record Progress(SiteVersion Version, int Good, int Needed, string? Error, IReadOnlyList<PeerId> Holders);
 }

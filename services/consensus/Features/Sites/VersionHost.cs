@@ -19,7 +19,7 @@ internal static class VersionHost
     /// <summary>Returns the first label of a version's host; null if the version cannot be read there.</summary>
     public static string? GetLabel(Site site, SiteVersion version)
     {
-        if (!version.HadCopies || version.Failure is not null)
+        if (!version.IsReady)
             return null;
         var hash = SHA256.HashData([.. site.Id.ToByteArray(bigEndian: true), .. version.Cid.Bytes]);
         return string.Concat(Shorten(site.Name), Separator, Base32.EncodeUpper(hash)[..HashLength].ToLowerInvariant());

@@ -12,7 +12,21 @@ namespace Cluster.Consensus.Sites;
 /// </summary>
 internal static class VersionRule
 {
+    /// <summary>The most versions of a site, without its previews.</summary>
     public const int MaxVersions = 100;
+
+    /// <summary>The previews that a site keeps.</summary>
+    public const int KeptPreviews = 20;
+
+    /// <summary>The most previews of a site. There are more than it keeps only until the oldest have been dropped.</summary>
+    public const int MaxPreviews = 2 * KeptPreviews;
+
+    /// <summary>The rejected versions that a site keeps, so that a build that keeps failing does not fill it.</summary>
+    public const int KeptRejections = 10;
+
+    public const int MaxMessageLength = 200;
+
+    public static readonly TimeSpan PreviewTtl = TimeSpan.FromDays(7);
 
     /// <summary>The time after which a version no longer becomes live.</summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromDays(1);
@@ -27,8 +41,29 @@ internal static class VersionRule
         Math.Max(now.ToUnixTimeMilliseconds(), versions.Count > 0 ? versions[0].Number + 1 : 1);
 
     /// <summary>Returns why a version has failed; null if it is live or may still become so.</summary>
-    public static string? GetFailure(SiteVersion version, DateTimeOffset now) => version.Failure
-        ?? (version.IsWaiting && now - version.Created >= WaitTimeout ? "the content did not get its copies within a day" : null);
+    public static string? GetFailure(SiteVersion version, DateTimeOffset now) => version switch
+    {
+        { IsRejected: true } => $"it was rejected: {version.Errors.Split('\n')[0]}",
+        { IsWaiting: true } when now - version.Created >= WaitTimeout => "the content did not get readable copies within a day",
+        _ => version.Failure,
+    };
+
+    /// <summary>Returns the version that makes a new one needless, because it gives readers the same; null if there is none.</summary>
+    /// <param name="versions">The versions of the site.</param>
+    /// <param name="wanted">The new version.</param>
+    /// <param name="now">The current time.</param>
+    public static SiteVersion? FindSame(IReadOnlyList<SiteVersion> versions, SiteVersion wanted, DateTimeOffset now)
+    {
+        // Only the newest counts. A waiting version would replace an older one, and "sites promote" takes the newest preview.
+        var newest = wanted.IsPreview
+            ? versions.FirstOrDefault(static version => version.IsPreview)
+            : versions.FirstOrDefault(version => !version.IsPreview && GetFailure(version, now) is null);
+        return newest is not null && GetFailure(newest, now) is null && newest.Cid == wanted.Cid && newest.HasWebStyle == wanted.HasWebStyle
+            && (newest.IsReady || newest.SkipsBadRules == wanted.SkipsBadRules)
+            && !(newest.IsPreview && now - newest.Created >= PreviewTtl)
+                ? newest
+                : null;
+    }
 
     /// <summary>Returns the version with a number or an ID; null if there is none.</summary>
     public static SiteVersion? Find(IReadOnlyList<SiteVersion> versions, string text) =>
@@ -52,12 +87,17 @@ internal static class VersionRule
     /// <param name="now">The current time.</param>
     public static IEnumerable<SiteVersion> ListSurplus(Site? site, IReadOnlyList<SiteVersion> versions, DateTimeOffset now)
     {
-        var liveAbove = 0;
+        var (liveAbove, previewsAbove, rejectedAbove) = (0, 0, 0);
         foreach (var version in versions)
         {
-            if (site is null || liveAbove >= site.Keep || (!version.HadCopies && now - version.Created >= UnfinishedTtl))
+            var age = now - version.Created;
+            var isReplaced = version.IsPreview ? previewsAbove >= KeptPreviews || age >= PreviewTtl : liveAbove >= site?.Keep;
+            var isAbandoned = (!version.HadCopies && age >= UnfinishedTtl) || (version.IsRejected && rejectedAbove >= KeptRejections);
+            if (site is null || isReplaced || isAbandoned)
                 yield return version;
             liveAbove += version.IsLive ? 1 : 0;
+            previewsAbove += version is { IsPreview: true, IsRejected: false } ? 1 : 0;
+            rejectedAbove += version.IsRejected ? 1 : 0;
         }
     }
 

@@ -46,13 +46,14 @@ internal sealed class ClusterCallHandler(
                 {
                     case V1.Call.CallOneofCase.Pin or V1.Call.CallOneofCase.Unpin:
                         var span = StartWrite(call, ref spans);
+                        var writer = scope.WithForce(call.Unpin is { Force: true });
                         var planning = call.CallCase == V1.Call.CallOneofCase.Pin
                             ? PlanPinAsync(operations, scope, call.Pin, cancellationToken)
                             : operations.PlanUnpinAsync(scope, call.Unpin.Cid.ToCid(), cancellationToken);
                         if (planning.IsCompletedSuccessfully)
-                            written.Add(AddWrite(writes, scope, call.Id, planning.Result, span));
+                            written.Add(AddWrite(writes, writer, call.Id, planning.Result, span));
                         else
-                            (others ??= []).Add(SendResultAsync(results, call.Id, WriteAsync(scope, planning, span, cancellationToken)));
+                            (others ??= []).Add(SendResultAsync(results, call.Id, WriteAsync(writer, planning, span, cancellationToken)));
                         break;
                     case V1.Call.CallOneofCase.Allocation:
                         var finding = call.Allocation.OwnClaim

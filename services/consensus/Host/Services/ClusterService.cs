@@ -118,7 +118,8 @@ public class ClusterService(
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> Unpin(V1.UnpinRequest request, ServerCallContext context) =>
-        (await operations.UnpinAsync(context.GetScope(), request.Cid.ToCid(), context.CancellationToken)).ToMessage();
+        (await operations.UnpinAsync(context.GetScope().WithForce(request.Force), request.Cid.ToCid(), context.CancellationToken))
+            .ToMessage();
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) =>
@@ -135,7 +136,7 @@ public class ClusterService(
     public override async Task<V1.Pin> UnpinPath(V1.UnpinPathRequest request, ServerCallContext context)
     {
         var cid = await operations.ResolveAsync(request.Path, context.CancellationToken);
-        return (await operations.UnpinAsync(context.GetScope(), cid, context.CancellationToken)).ToMessage();
+        return (await operations.UnpinAsync(context.GetScope().WithForce(request.Force), cid, context.CancellationToken)).ToMessage();
     }
 
     /// <summary>See the contract.</summary>

@@ -55,6 +55,7 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
         if (figures.ExpiryObstacle.Length > 0)
             overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
+        overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
         return overview;
     }

@@ -51,6 +51,15 @@ internal static class ProblemFinder
         }
     }
 
+    /// <summary>Returns the problem of a site whose readers get an error.</summary>
+    public static Problem DescribeUnserved(string site, string reason) => new()
+    {
+        Type = ProblemType.SiteUnserved,
+        Severity = Verdict.Critical,
+        Site = site,
+        Message = $"The site {site} cannot be served. {reason}",
+    };
+
     private static IEnumerable<Problem> FindInCluster(Overview overview, PlanPinResponse? plan)
     {
         if (overview.Pins is { Unavailable: > 0 and var unavailable })

@@ -46,7 +46,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     public override async Task<Pin> DeletePin(DeletePinRequest request, ServerCallContext context)
     {
         PinStatusReader.Validate(request.Wait);
-        var pin = await UnpinAsync(request.Cid, context.CancellationToken);
+        var pin = await UnpinAsync(request.Cid, request.Force, context.CancellationToken);
         return request.Wait is { } wait && await _statuses.WaitForUnpinsAsync([pin], wait, context.CancellationToken) is [{ } error]
             ? throw error
             : ApiPinMapper.ToApi(pin);
@@ -112,12 +112,12 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         var (cids, cancellationToken) = (request.Cids, context.CancellationToken);
         Validate(cids, request.Wait);
         var batch = new PinCallBatch(peer, cids.Count);
-        await batch.SendAsync(index => CreateUnpinCall(cids[index]), cancellationToken);
+        await batch.SendAsync(index => CreateUnpinCall(cids[index], request.Force), cancellationToken);
         return await RunBatchAsync(cids, WriteAsync, IsPath, request.Wait, _statuses.WaitForUnpinsAsync, cancellationToken);
 
         async ValueTask<V1.Pin> WriteAsync(int index) => batch.IsNotFound(index)
             ? throw await peer.ExplainNotFoundAsync(ApiFields.ParseCid(cids[index], "cid"), cancellationToken)
-            : batch.GetPin(index) ?? await UnpinAsync(cids[index], cancellationToken);
+            : batch.GetPin(index) ?? await UnpinAsync(cids[index], request.Force, cancellationToken);
     }
 
     public override Task<BatchPinsResponse> BatchRetryPins(BatchRetryPinsRequest request, ServerCallContext context)
@@ -159,8 +159,8 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         return IsPath(request.Cid) ? null : new() { Pin = new() { Cid = ApiFields.ParseCid(request.Cid, "cid"), Options = options } };
     }
 
-    private static V1.Call? CreateUnpinCall(string text) =>
-        IsPath(text) ? null : new() { Unpin = new() { Cid = ApiFields.ParseCid(text, "cid") } };
+    private static V1.Call? CreateUnpinCall(string text, bool force) =>
+        IsPath(text) ? null : new() { Unpin = new() { Cid = ApiFields.ParseCid(text, "cid"), Force = force } };
 
     internal static PinError ToError(RpcException error)
     {
@@ -183,11 +183,12 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
         return await CallAsync("PinPath", call => peer.Cluster.PinPathAsync(path, call), cancellationToken);
     }
 
-    private async ValueTask<V1.Pin> UnpinAsync(string text, CancellationToken cancellationToken) => CreateUnpinCall(text) is { } unpin
-        ? await peer.UnpinAsync(unpin.Unpin.Cid, cancellationToken)
+    private async ValueTask<V1.Pin> UnpinAsync(string text, bool force, CancellationToken cancellationToken) =>
+        CreateUnpinCall(text, force) is { } unpin
+        ? await peer.UnpinAsync(unpin.Unpin.Cid, force, cancellationToken)
         : text.TrimEnd('/').Split('/') is ["", "ipfs", var root]
-        ? await peer.UnpinAsync(ApiFields.ParseCid(root, "cid"), cancellationToken)
-        : await CallAsync("UnpinPath", call => peer.Cluster.UnpinPathAsync(new() { Path = text }, call), cancellationToken);
+        ? await peer.UnpinAsync(ApiFields.ParseCid(root, "cid"), force, cancellationToken)
+        : await CallAsync("UnpinPath", call => peer.Cluster.UnpinPathAsync(new() { Path = text, Force = force }, call), cancellationToken);
 
     private async ValueTask<V1.Pin> RetryAsync(string text, CancellationToken cancellationToken)
     {

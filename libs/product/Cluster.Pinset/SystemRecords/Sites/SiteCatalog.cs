@@ -49,6 +49,9 @@ public sealed record SiteCatalog
     /// <summary>Returns the version that readers get, which is the live one with the highest number; null if none is live.</summary>
     public SiteVersion? GetServed(Guid site) => GetVersions(site).FirstOrDefault(static version => version.IsLive);
 
+    /// <summary>Returns the sites whose served version has a CID as its root.</summary>
+    public IEnumerable<Site> ListServing(Cid cid) => Sites.Where(site => GetServed(site.Id)?.Cid == cid);
+
     /// <summary>Returns the denial of a CID in any version or codec; null if it is allowed.</summary>
     public DeniedCid? FindDenial(Cid cid) =>
         Denials.IsEmpty || !cid.IsDefined ? null : Denials.GetValueOrDefault(SiteRecordCodec.GetDenialCid(cid));

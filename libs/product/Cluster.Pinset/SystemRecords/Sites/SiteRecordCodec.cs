@@ -38,12 +38,23 @@ public static class SiteRecordCodec
         version.RecordCid,
         "site version",
         version.Created,
-        ("site", version.SiteId.ToString("N")),
-        ("number", version.Number),
-        ("cid", version.Cid.ToString()),
-        ("author", version.Author),
-        ("live", version.HadCopies ? 1 : 0),
-        ("restored", version.RestoredNumber));
+        [
+            ("site", version.SiteId.ToString("N")),
+
+            // Older peers neither promote nor serve a record without "number", but they keep its content.
+            (version is { HadCopies: true, IsPreview: false } ? "number" : "candidate", version.Number),
+            ("cid", version.Cid.ToString()),
+            ("author", version.Author),
+            ("live", version.HadCopies ? 1 : 0),
+            ("restored", version.RestoredNumber),
+            .. OmitEmpty(
+                ("message", version.Message),
+                ("preview", version.IsPreview ? "1" : ""),
+                ("style", version.HasWebStyle ? WebStyle : ""),
+                ("skip", version.SkipsBadRules ? "1" : ""),
+                ("errors", version.Errors),
+                ("warnings", version.Warnings)),
+        ]);
 
     public static Pin ToPin(this DeniedCid denial) => CreateSince(
         denial.RecordCid,
@@ -71,13 +82,22 @@ public static class SiteRecordCodec
 
     public static SiteVersion? ReadVersion(Pin pin) =>
         IsType(pin, VersionType) && Guid.TryParseExact(ReadText(pin, "site"), "N", out var site)
-        && ReadNumber(pin, "number", 1, MaxMilliseconds) is { } number && Cid.TryParse(ReadText(pin, "cid"), out var cid, out _)
+        && (ReadNumber(pin, "number", 1, MaxMilliseconds) ?? ReadNumber(pin, "candidate", 1, MaxMilliseconds)) is { } number
+        && Cid.TryParse(ReadText(pin, "cid"), out var cid, out _)
         && PinningRequestId.FromBytes(pin.Cid.Bytes[^KeyLength..]) is var id && id.Microseconds / 1000 <= MaxMilliseconds
             ? new SiteVersion(id, site, number, cid)
             {
                 Author = ReadText(pin, "author"),
                 HadCopies = ReadText(pin, "live") == "1",
                 RestoredNumber = ReadNumber(pin, "restored", 0, MaxMilliseconds) ?? 0,
+                Message = ReadText(pin, "message"),
+                IsPreview = ReadText(pin, "preview") == "1",
+                HasWebStyle = ReadText(pin, "style") == WebStyle,
+
+                // An older peer makes the version that it has accepted live without a check, so no other peer may reject that one.
+                SkipsBadRules = ReadText(pin, "skip") == "1" || (ReadText(pin, "live") != "1" && ReadText(pin, "number").Length > 0),
+                Errors = ReadText(pin, "errors"),
+                Warnings = ReadText(pin, "warnings"),
             }
             : null;
 
@@ -112,7 +132,7 @@ public static class SiteRecordCodec
 
     internal static Cid GetDenialCid(Cid denied) => GetCid(DenialType, SHA256.HashData(denied.Multihash.Bytes).AsSpan(0, KeyLength));
 
-    /// <summary>Leaves out the fields that have no value, so that a record which uses nothing new has the bytes that it always had.</summary>
+    /// <summary>Leaves out the fields without a value, so that a record which uses nothing new keeps the bytes that it had.</summary>
     private static IEnumerable<(string Key, IConvertible Value)> OmitEmpty(params (string Key, string Value)[] fields) =>
         fields.Where(static field => field.Value.Length > 0).Select(static field => (field.Key, (IConvertible)field.Value));
 

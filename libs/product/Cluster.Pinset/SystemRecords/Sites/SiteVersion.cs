@@ -16,8 +16,26 @@ public sealed record SiteVersion(PinningRequestId Id, Guid SiteId, long Number, 
     /// <summary>The user who published it; empty if there is none.</summary>
     public string Author { get; init; } = string.Empty;
 
-    /// <summary>Whether a peer has seen the content with its minimum of copies.</summary>
+    /// <summary>The publisher's note about it; empty if there is none.</summary>
+    public string Message { get; init; } = string.Empty;
+
+    /// <summary>Whether it is read only under its own host, and never becomes the served version.</summary>
+    public bool IsPreview { get; init; }
+
+    /// <summary>The style of the site at its publication. Peers that disagree about the site's style still check it alike.</summary>
+    public bool HasWebStyle { get; init; }
+
+    /// <summary>Whether unusable lines of its rule files are warnings, and do not reject it.</summary>
+    public bool SkipsBadRules { get; init; }
+
+    /// <summary>Whether a peer has seen the content with its minimum of copies, and has not rejected it.</summary>
     public bool HadCopies { get; init; }
+
+    /// <summary>The findings for which the check has rejected it, one on each line; empty if it was not rejected.</summary>
+    public string Errors { get; init; } = string.Empty;
+
+    /// <summary>The other findings of the check, one on each line.</summary>
+    public string Warnings { get; init; } = string.Empty;
 
     /// <summary>The number of the version that a roll-back has brought back; 0 for any other version.</summary>
     public long RestoredNumber { get; init; }
@@ -25,11 +43,16 @@ public sealed record SiteVersion(PinningRequestId Id, Guid SiteId, long Number, 
     /// <summary>The reason why the cluster does not keep the content; null if it does. It is derived locally and not replicated.</summary>
     public string? Failure { get; init; }
 
-    /// <summary>Whether the version can be served.</summary>
-    public bool IsLive => HadCopies && Failure is null;
+    /// <summary>Whether the version can be read under its own host.</summary>
+    public bool IsReady => HadCopies && Failure is null;
 
-    /// <summary>Whether the version still waits for its copies.</summary>
-    public bool IsWaiting => !HadCopies && Failure is null;
+    /// <summary>Whether the version can be the served one. Texts for people call only that one live, and the others kept.</summary>
+    public bool IsLive => IsReady && !IsPreview;
+
+    public bool IsRejected => Errors.Length > 0;
+
+    /// <summary>Whether the version still waits for its copies, or for the check that follows them.</summary>
+    public bool IsWaiting => !HadCopies && !IsRejected && Failure is null;
 
     /// <summary>The time of publication, by the clock of the accepting peer.</summary>
     public DateTimeOffset Created => DateTimeOffset.FromUnixTimeMilliseconds(Id.Microseconds / 1000);

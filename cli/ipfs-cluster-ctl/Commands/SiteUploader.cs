@@ -1,0 +1,75 @@
+using Cluster.CommandLine;
+using Cluster.Contracts.Api.V1;
+using Cluster.Model;
+using Cluster.RestClient;
+using Ipld;
+
+namespace Cluster.Ctl.Commands;
+
+/// <summary>Uploads the directory or the CAR file of <c>sites publish</c>.</summary>
+internal static class SiteUploader
+{
+    /// <summary>The expiry of an upload for a peer that announces none, because its release is older.</summary>
+    private static readonly TimeSpan OlderPeersTtl = TimeSpan.FromDays(1);
+
+    /// <summary>Adds a directory or a CAR with the site's factors, so that its blocks go to the peers that will hold the version.</summary>
+    public static async Task<Cid> UploadAsync(
+        Invocation invocation, CtlContext context, Site site, string path, CancellationToken cancellationToken)
+    {
+        var isCar = invocation.IsGiven("car");
+        var input = isCar && path == "-" ? await invocation.OpenInputAsync() : Stream.Null;
+        var sources = UploadSources.Open([path], recursive: !isCar, invocation.Boolean("hidden"), context.Endpoints, input);
+        sources.IncludedDotName = ".well-known";
+
+        // A build that has failed often leaves an empty directory, which would replace the whole site.
+        if (!isCar && sources.TotalBytes() == 0)
+            throw new CommandException(string.Empty, $"{path} has no files to publish. Check that the site was built into it.");
+        var options = new Model.PinOptions
+        {
+            Name = site.Upload?.Name ?? $"site {site.Name}",
+            ExpireAt = GoTime.FromDateTimeOffset(context.Clock.GetUtcNow() + (site.Upload?.Ttl?.ToTimeSpan() ?? OlderPeersTtl)),
+            Replication = await PinOptionArguments.CompleteFactorsAsync(
+                new(site.ReplicationMin, site.ReplicationMax), context, cancellationToken),
+        };
+        var parameters = PinOptionsQuery.ToValues(options)
+            .Set("format", isCar ? "car" : "unixfs").Set("cid-version", "1").Set("raw-leaves", "true")
+            .Set("recursive", "true").Set("hidden", "true").Set("stream-channels", "true");
+        var root = await SendAsync(invocation, context, sources, parameters, cancellationToken);
+        foreach (var note in sources.GetNotes(invocation.Channels.IsTerminal))
+            await invocation.NoteAsync(note);
+        return root;
+    }
+
+    private static async Task<Cid> SendAsync(
+        Invocation invocation, CtlContext context, UploadSources sources, GoQuery parameters, CancellationToken cancellationToken)
+    {
+        var progress = AddProgress.Create(invocation.Channels, sources, quiet: context.Json);
+        var upload = new MultipartUpload(sources.PartsAsync(cancellationToken)) { Progress = progress is null ? null : progress.Report };
+        var (last, roots) = (default(AddedOutput), 0);
+        try
+        {
+            await foreach (var added in context.Client.AddAsync(parameters, upload, cancellationToken))
+            {
+                if (added.Cid.IsDefined)
+                    (last, roots) = (added, roots + (added.Name.Contains('/', StringComparison.Ordinal) ? 0 : 1));
+            }
+        }
+        catch (Exception) when (sources.Failure is not null)
+        {
+            throw sources.Failure;
+        }
+        finally
+        {
+            progress?.Clear();
+        }
+
+        // The root comes last. A proxy that drops trailers can turn a failed upload into a response that just ends early.
+        return roots switch
+        {
+            1 => last!.Cid,
+            0 => throw new CommandException(
+                "uploading", "the response ended before the CID of the root; see the log of the peer.", ExitCodes.PeerError),
+            _ => throw new CommandException("uploading", $"the CAR has {roots} roots, and a site has one. Publish one of them by its CID."),
+        };
+    }
+}
