@@ -33,6 +33,7 @@ public sealed class ClusterSimulationTests
         "machines destroyed after a drain", "machines destroyed after ok-to-stop", "partitions", "kills", "outages of IPFS daemons",
         "lost disks", "rotten blocks", "wrong clocks", "slow peers", "blocks healed", "states merged", "releases of wanted content",
         "automatic collections", "publications", "rollbacks", "removals of sites",
+        "previews", "promotions", "rejected versions", "unchanged publications",
         "sharded adds", "changes of sharded files", "unpins of sharded files", "restores of sharded files", "confirmed restores", "purges",
         "pins without room", "pins that met a full disk", "graces ended early", "uploads resumed", "uploads without room",
     ];

@@ -47,7 +47,11 @@ internal sealed class SimCluster : IDisposable
         Contents =
         [
             .. Enumerable.Range(0, ContentCount)
-                .Select(number => new Content($"file{number}", new($"root {seed} {number}"), leaves[number % leaves.Length])),
+                .Select(number => (Number: number, Leaf: leaves[number % leaves.Length]))
+                .Select(each => new Content(
+                    $"file{each.Number}",
+                    HasSite ? SiteOracle.CreateRoot(each.Number, each.Leaf) : new($"root {seed} {each.Number}"),
+                    each.Leaf)),
         ];
         AllContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct()];
         Shards = new ShardOracle(this);

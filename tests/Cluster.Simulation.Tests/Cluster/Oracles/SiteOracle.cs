@@ -1,16 +1,41 @@
 using Cluster.Pinset.SystemRecords;
+using Google.Protobuf;
+using Ipld;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>Checks that the served version of the site is never pruned, and that the peers come to serve the same one.</summary>
+/// <summary>
+/// Checks that the served version of the site is never pruned, that it is no preview and has no unusable rules, that no good version is
+/// rejected, and that the peers come to serve the same one.
+/// </summary>
 internal sealed class SiteOracle(SimCluster cluster)
 {
     /// <summary>Each version that some peer has served, with the position of that peer when it was first seen to.</summary>
     private readonly Dictionary<long, Acknowledgement> _served = [];
 
-    private readonly HashSet<Ipld.Cid> _versionContents = [];
-    private readonly HashSet<Ipld.Cid> _unpinned = [];
+    private readonly HashSet<Cid> _versionContents = [];
+    private readonly HashSet<Cid> _unpinned = [];
+    private readonly HashSet<Content> _acceptedWithBadRules = [];
+    private readonly HashSet<string> _previews = [];
+    private readonly HashSet<long> _rejected = [];
     private bool _isExcused;
+
+    /// <summary>Creates the root of a site. Every third content has its leaf as <c>_redirects</c>, where that text is no rule.</summary>
+    public static SimBlock CreateRoot(int number, SimBlock leaf)
+    {
+        DagPbLink[] links = [new(leaf.Cid, number % 3 == 0 ? "_redirects" : "index.html", 0), new(leaf.Cid, $"file{number}", 0)];
+        var bytes = DagPbNode.Encode(links, new UnixFsNode { Type = UnixFsType.Directory }.Encode());
+        return new(CidPrefix.V1.Sum(Multicodec.DagPb, bytes), ByteString.CopyFrom(bytes));
+    }
+
+    /// <summary>Notes that a publisher sends a content. If it skips unusable rules, the content may be served with them.</summary>
+    public void OnPublishing(Content content, bool skipsBadRules)
+    {
+        if (skipsBadRules)
+            _acceptedWithBadRules.Add(content);
+    }
+
+    public void OnPreview(string id) => _previews.Add(id);
 
     /// <summary>Notes that the administrator unpins a content. If it is a version, the site may fall back to an older one.</summary>
     public void OnUnpinning(Content content) => _unpinned.Add(content.Root.Cid);
@@ -28,6 +53,7 @@ internal sealed class SiteOracle(SimCluster cluster)
             if (served is not null && !_served.ContainsKey(served.Number))
                 _served[served.Number] = new(machine.Replica!.GetPosition());
 
+            CheckVerdicts(machine, versions, served);
             _versionContents.UnionWith(versions.Select(version => version.Cid));
             if (_isExcused || _unpinned.Overlaps(_versionContents))
                 continue;
@@ -48,6 +74,25 @@ internal sealed class SiteOracle(SimCluster cluster)
             && cluster.Contents.First(content => content.Root.Cid == version.Cid) is var content
             && cluster.Machines.TrueForAll(machine => machine.Repo.Keeps(content)));
         return late is null ? null : $"check 9: the version {late.Number} is waiting, although every machine has its content";
+    }
+
+    private static bool HasBadRules(Content content) =>
+        DagPbNode.Decode(content.Root.Bytes.Span).Links.Any(link => link.Name == "_redirects");
+
+    private void CheckVerdicts(Machine machine, SiteVersion[] versions, SiteVersion? served)
+    {
+        if (served is not null && _previews.Contains(served.Id.ToString()))
+            cluster.Fail($"check 9: {machine} serves the preview {served.Number}");
+        foreach (var version in versions)
+        {
+            var content = cluster.Contents.First(each => each.Root.Cid == version.Cid);
+            if (version.HadCopies && HasBadRules(content) && !_acceptedWithBadRules.Contains(content))
+                cluster.Fail($"check 9: {machine} has accepted the version {version.Number}, although its rules are unusable");
+            if (version.IsRejected && (!HasBadRules(content) || _served.ContainsKey(version.Number)))
+                cluster.Fail($"check 9: {machine} has rejected the version {version.Number}, which is good or has been served");
+            if (version.IsRejected && _rejected.Add(version.Number))
+                cluster.Note("rejected versions", $"{machine} knows that the version {version.Number} was rejected", content);
+        }
     }
 
     private static (Site? Site, SiteVersion[] Versions) Read(Machine machine) =>

@@ -72,7 +72,7 @@ internal sealed class ClusterScenario
 
         // Each seed uses only some kinds of action, so that rare combinations of few kinds are not drowned by all the others.
         Func<Task>[] requests = [_users.AddRequestAsync, _users.RemoveRequestAsync, .. Choose(_users.ReplaceRequestAsync)];
-        Func<Task>[] versions = [_users.PublishAsync, _users.PublishAsync, _users.RollBackAsync];
+        Func<Task>[] versions = [_users.PublishAsync, _users.PublishAsync, _users.RollBackAsync, _users.PreviewAsync, _users.PromoteAsync];
         Func<Task>[] calls =
         [
             _users.AddAsync,

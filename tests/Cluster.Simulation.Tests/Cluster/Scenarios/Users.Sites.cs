@@ -1,3 +1,4 @@
+using Cluster.Consensus.Sites;
 using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
 
@@ -27,13 +28,16 @@ internal sealed partial class Users
         });
     }
 
-    public Task PublishAsync() => AddVersionAsync("publications", PickContent(isUnused: _random.OneIn(2)), (call, client, headers) =>
-    {
-        PublishIfUnused(call.Content);
-        return client.PublishSiteAsync(new Api.PublishSiteRequest { Name = _site!.Name, Cid = $"{call.Content.Root.Cid}" }, headers);
-    });
+    public Task PublishAsync() => PublishAsync("publications", isPreview: false);
 
-    public Task RollBackAsync() => _random.PickOrNull(_publications.TakeLast(3)) is { } old
+    public Task PreviewAsync() => PublishAsync("previews", isPreview: true);
+
+    public Task PromoteAsync() => _random.PickOrNull(_publications.Where(each => each.Version.Preview).TakeLast(2)) is { } preview
+        ? AddVersionAsync("promotions", preview.Content, (_, client, headers) =>
+            client.PromoteSiteAsync(new Api.PromoteSiteRequest { Name = _site!.Name, Version = preview.Version.Id }, headers))
+        : Task.CompletedTask;
+
+    public Task RollBackAsync() => _random.PickOrNull(_publications.Where(each => !each.Version.Preview).TakeLast(3)) is { } old
         ? AddVersionAsync("rollbacks", old.Content, (_, client, headers) =>
             client.RollBackSiteAsync(new Api.RollBackSiteRequest { Name = _site!.Name, Version = old.Version.Id }, headers))
         : Task.CompletedTask;
@@ -58,6 +62,22 @@ internal sealed partial class Users
         _publications.ForEach(publication => publication.Wish.State = WishState.Ended);
     }
 
+    private Task PublishAsync(string kind, bool isPreview) =>
+        AddVersionAsync(kind, PickContent(isUnused: _random.OneIn(2)), (call, client, headers) =>
+        {
+            PublishIfUnused(call.Content);
+            var skipsBadRules = _random.OneIn(4);
+            cluster.Sites.OnPublishing(call.Content, skipsBadRules);
+            var request = new Api.PublishSiteRequest
+            {
+                Name = _site!.Name,
+                Cid = $"{call.Content.Root.Cid}",
+                Preview = isPreview,
+                SkipBadRules = skipsBadRules,
+            };
+            return client.PublishSiteAsync(request, headers);
+        });
+
     private async Task AddVersionAsync(
         string kind, Content content, Func<UserCall, Api.SiteService.SiteServiceClient, Metadata, AsyncUnaryCall<Api.SiteVersion>> send)
     {
@@ -70,7 +90,9 @@ internal sealed partial class Users
             call.Text = $"{party} makes {content} a version of the site";
 
             // The cluster may drop an earlier version as soon as this one is live, which can be before the answer arrives.
-            _publications.ForEach(Doubt);
+            // Previews stay, unless there may be more of them or more rejections than a site keeps.
+            var keepsPreviews = !_hasUnknownVersion && _publications.Count < VersionRule.KeptRejections;
+            _publications.FindAll(each => !(each.Version.Preview && keepsPreviews)).ForEach(Doubt);
             try
             {
                 Record(call, await send(call, new(call.Peer.Channel), CreateHeaders(party)));
@@ -84,9 +106,17 @@ internal sealed partial class Users
         _isPublishing = false;
     }
 
-    /// <summary>Notes an acknowledged version. Only that with the highest number is certain to stay.</summary>
+    /// <summary>Notes an acknowledged version. Only previews and the version with the highest number are certain to stay.</summary>
     private void Record(UserCall call, Api.SiteVersion version)
     {
+        if (version.Preview)
+            cluster.Sites.OnPreview(version.Id);
+        if (version.Unchanged)
+        {
+            cluster.Note("unchanged publications", $"the version {version.Number} already has {call.Content}", call.Content);
+            return;
+        }
+
         var copies = GetMinCopies(new() { ReplicationFactorMin = _site!.ReplicationMin });
         var publication = new Publication(version, call.Content, call.AddWish(version.Id, copies, TimeSpan.MaxValue, TimeSpan.MaxValue));
         publication.Wish.Payer = _site.Owner.Length > 0 ? _site.Owner : null;

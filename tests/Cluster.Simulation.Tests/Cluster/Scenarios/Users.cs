@@ -174,7 +174,7 @@ internal sealed partial class Users(SimCluster cluster)
         call.Text = $"{party} unpins {content}";
         if (party == Wish.Administrator)
             cluster.Sites.OnUnpinning(content);
-        var request = new UnpinRequest { Cid = content.Cid };
+        var request = new UnpinRequest { Cid = content.Cid, Force = cluster.HasSite && _random.OneIn(2) };
         return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
     });
 
