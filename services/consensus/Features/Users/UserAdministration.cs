@@ -149,7 +149,7 @@ public sealed class UserAdministration(
             throw new ClusterException(
                 ClusterErrorKind.Unavailable,
                 "this peer has not caught up with its cluster, so it cannot change users or create keys. Start another peer and try again. "
-                + "If the others are gone for good, say so with 'peers drain NAME...'; 'health' lists them. "
+                + "If the others are gone for good, say so with 'peers drain NAME...'; 'health summary' lists them. "
                 + "A password from basic_auth_credentials needs no other peer, and neither does 'keys revoke'");
         }
 
