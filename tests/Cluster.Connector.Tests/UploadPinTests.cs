@@ -215,15 +215,15 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     [InlineData(false)]
     public async Task An_import_that_pauses_lets_garbage_be_collected_and_loses_no_block(bool pausesAtEnd)
     {
-        var filler = new byte[8 << 20];
+        var filler = new byte[1 << 20];
         var large = new KuboBlock(CidPrefix.V1.Sum(Multicodec.Raw, filler), filler);
-        KuboBlock[] blocks = [_blocks[1], _blocks[2], large, _blocks[0]];
+        KuboBlock[] blocks = [_blocks[1], _blocks[2], .. Enumerable.Repeat(large, 8), _blocks[0]];
         var pacer = new CollectingPacer(_kubo, pausesAtEnd);
         var anchors = new List<Cid>();
 
         var stored = await _kubo.ImportAsync(blocks.ToAsyncEnumerable(), SelectPins, pacer);
 
-        Assert.Equal((4, 1, 1), (stored.Blocks, pacer.Pauses, anchors.Count));
+        Assert.Equal((11, 1, 1), (stored.Blocks, pacer.Pauses, anchors.Count));
         Assert.True(await _kubo.TryRemovePinAsync(anchors[0]));
         Assert.Equal(3, await CountBlocksAsync());
 

@@ -172,6 +172,7 @@ public sealed partial class KuboClient
             // A request that has failed may have removed the pin too.
             _importedPins.Forget(cid);
         }
+        _observer.PinRemoved();
         return true;
     }
 

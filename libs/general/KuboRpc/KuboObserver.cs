@@ -37,6 +37,9 @@ public class KuboObserver
     /// <summary>A CID was unpinned.</summary>
     public virtual void Unpinned(Cid cid) { }
 
+    /// <summary>Any pin was removed, also the anchor of an upload, so there may be new garbage.</summary>
+    public virtual void PinRemoved() { }
+
     /// <summary>A stream of blocks began.</summary>
     public virtual void BlockStreamOpened() { }
 

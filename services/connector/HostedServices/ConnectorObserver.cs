@@ -117,10 +117,12 @@ public sealed class ConnectorObserver : KuboObserver
     }
 
     /// <inheritdoc/>
+    public override void PinRemoved() => Interlocked.Increment(ref _unpins);
+
+    /// <inheritdoc/>
     public override void Unpinned(Cid cid)
     {
         Interlocked.Decrement(ref _pins);
-        Interlocked.Increment(ref _unpins);
         ConnectorLog.Unpinned(_logger, cid);
     }
 
