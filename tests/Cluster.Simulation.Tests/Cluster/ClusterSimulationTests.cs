@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -18,6 +19,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Check 12: a purge takes no shard of another file.
 /// Check 13: removed content stays for its grace, unless giving it up made room for something.
 /// Check 14: removed content yields to an upload that has room without it.
+/// Check 15: no request is given up while a peer has its content.
 /// </remarks>
 public sealed class ClusterSimulationTests
 {
@@ -34,6 +36,7 @@ public sealed class ClusterSimulationTests
         "lost disks", "rotten blocks", "wrong clocks", "slow peers", "blocks healed", "states merged", "releases of wanted content",
         "automatic collections", "publications", "rollbacks", "removals of sites",
         "previews", "promotions", "rejected versions", "unchanged publications",
+        "direct pins", "fetches that timed out", "fetches beyond a quota",
         "sharded adds", "changes of sharded files", "unpins of sharded files", "restores of sharded files", "confirmed restores", "purges",
         "pins without room", "pins that met a full disk", "graces ended early", "uploads resumed", "uploads without room",
     ];
@@ -63,6 +66,7 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.WritesSumAsClaim, "check")]
     [InlineData(BrokenFeature.RestoresPins, "check 7")]
     [InlineData(BrokenFeature.OmitsBasedOn, "check")]
+    [InlineData(BrokenFeature.GivesUpAlone, "check 15")]
     [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 10")]
     [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]
     [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
@@ -70,11 +74,16 @@ public sealed class ClusterSimulationTests
         Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
 
     // In parts, because the test runner ends a test that takes longer than 40 minutes.
-    public static TheoryData<int> LongRanges => [.. Enumerable.Range(0, 20_000 / (2 * SeedsPerProcess)).Select(part => 1 + (part * 1000))];
+    public static TheoryData<int> LongOffsets => [.. Enumerable.Range(0, 20).Select(part => part * 2 * SeedsPerProcess)];
 
-    [Theory, MemberData(nameof(LongRanges)), Trait("Category", "Long")]
-    public Task The_cluster_keeps_its_promises_for_many_seeds(int first) =>
-        Task.WhenAll(RunAsync(first, SeedsPerProcess), RunAsync(first + SeedsPerProcess, SeedsPerProcess));
+    [Theory, MemberData(nameof(LongOffsets)), Trait("Category", "Long")]
+    public Task The_cluster_keeps_its_promises_for_many_seeds(int offset)
+    {
+        // './test long' chooses the first seed at random, so that each run tries new ones.
+        var given = Environment.GetEnvironmentVariable("SIMULATION_FIRST_SEED");
+        var first = offset + (string.IsNullOrEmpty(given) ? 1 : int.Parse(given, CultureInfo.InvariantCulture));
+        return Task.WhenAll(RunAsync(first, SeedsPerProcess), RunAsync(first + SeedsPerProcess, SeedsPerProcess));
+    }
 
     private static async Task<string[]> RunAsync(int first, int count)
     {

@@ -53,6 +53,7 @@ internal sealed class RecordTracer(SimCluster cluster)
         ' ', [DescribeTerms(pin), .. pin.Allocations!.Select(peer => pin.LeavingPeers.Contains(peer) ? $"-{peer}" : $"{peer}")]);
 
     private static string DescribeTerms(Pin pin) => $"{pin.Options.Replication.Minimum}/{pin.Options.Replication.Maximum}"
+        + (pin.MaxDepth == 0 ? " direct" : string.Empty)
         + (pin.Options.HasExpiry ? $" until {pin.Options.ExpireAt.UnixSeconds - SimClock.Start.ToUnixTimeSeconds()}" : string.Empty)
         + (RequestedContent.IsOwned(pin) ? " requested" : RequestedContent.IsMarked(pin) ? " postponed" : string.Empty);
 

@@ -25,6 +25,8 @@ internal sealed class SimCluster : IDisposable
         Scheduler = new Scheduler(Random);
         HasOnlyPartitions = seed % 300 is > 100 and <= 115;
         HasOnlyRot = seed % 300 is > 60 and <= 75;
+        HasLimits = seed % 300 is > 75 and <= 100;
+        HasDirectPins = seed % 300 is (> 90 and <= 100) or (> 180 and <= 210);
         HasSite = seed % 300 is > 200 and <= 260;
         Settings = settings ?? ClusterSettings.Choose(Random);
         if (HasOnlyPartitions)
@@ -59,6 +61,7 @@ internal sealed class SimCluster : IDisposable
         Graces = new GraceOracle(this);
         Claims = new ClaimOracle(this);
         Sites = new SiteOracle(this);
+        Fetches = new FetchOracle(this);
     }
 
     public Random Random { get; }
@@ -106,6 +109,14 @@ internal sealed class SimCluster : IDisposable
     public ClaimOracle Claims { get; }
 
     public SiteOracle Sites { get; }
+
+    public FetchOracle Fetches { get; }
+
+    /// <summary>Whether two users have a fetch timeout and a quota, and a machine that is cut off loses the IPFS network too.</summary>
+    public bool HasLimits { get; }
+
+    /// <summary>Whether the administrator also pins root blocks alone.</summary>
+    public bool HasDirectPins { get; }
 
     /// <summary>Whether the users also publish a site.</summary>
     public bool HasSite { get; }

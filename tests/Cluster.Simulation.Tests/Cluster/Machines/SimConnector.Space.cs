@@ -107,17 +107,31 @@ internal sealed partial class SimConnector : IKuboRepository
         KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
         var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
-        while (Array.Find(content.Blocks, block => !ReachRepo().Has(block)) is { } missing)
+        var (blocks, fetched) = (request.MaxDepth == 0 ? [content.Root] : content.Blocks, new List<SimBlock>());
+        while (Array.Find(blocks, block => !ReachRepo().Has(block)) is { } missing)
         {
             if (request.IsBatchOnly)
                 throw new NotBatchedException();
             if (process.Clock.GetElapsedTime(start) > PinTimeout)
                 throw new KuboTimeoutException("context canceled", KuboErrorCause.NoProgress);
             await SearchAsync(content, missing, cancellationToken);
+
+            // The bytes of an unfinished fetch count against a quota.
+            if (!_cluster.HasLimits || !ReachRepo().Has(missing))
+                continue;
+            fetched.Add(missing);
+            progress?.Report(new KuboPinProgress(fetched.Count, fetched.Sum(block => block.Size)));
+        }
+
+        if (request.MaxDepth == 0)
+        {
+            PinRoot(content, replacesRecursive: false);
+            return KuboPinOutcome.Added;
         }
 
         progress?.Report(new KuboPinProgress(content.Blocks.Length, content.Bytes));
         ReachRepo().Uploads.Remove(content);
+        ReachRepo().DirectPins.Remove(content);
         ReachRepo().Pins.Add(content);
         _cluster.Oracle.OnPinned(_machine, content);
         return KuboPinOutcome.Added;
@@ -134,6 +148,8 @@ internal sealed partial class SimConnector : IKuboRepository
         try
         {
             await _fetches.RunAsync(request.Cid, interrupted => Room.PinAsync(request, progress, interrupted), cancellationToken);
+            if (call.Pin is { MaxDepth: 0, ReplacesRecursive: true } && _machine.IsIpfsUp && process.IsAlive)
+                PinRoot(Find(request.Cid), replacesRecursive: true);
             return new() { Done = new() };
         }
         catch (KuboException error)

@@ -51,7 +51,8 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
 
     public override Task ListPins(ListPinsRequest request, IServerStreamWriter<ListPinsResponse> responseStream, ServerCallContext context)
     {
-        var pins = OpenRepo().Pins.Select(content => new ListPinsResponse.Types.Item { Cid = content.Cid, Pin = DaemonPin.Recursive });
+        var pins = OpenRepo().Pins.Concat(OpenRepo().DirectPins)
+            .Select(content => new ListPinsResponse.Types.Item { Cid = content.Cid, Pin = GetPin(content) });
         return responseStream.WriteAsync(new ListPinsResponse { Items = { pins } });
     }
 
@@ -74,26 +75,47 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
             case ConnectorCall.CallOneofCase.Pin:
                 return await PinAsync(call, sendInterim, cancellationToken);
             case ConnectorCall.CallOneofCase.Unpin:
-                // All pins here are recursive.
-                if (!call.Unpin.DirectOnly)
-                    Unpin(_cluster.FindContent(call.Unpin.Cid));
+                Unpin(_cluster.FindContent(call.Unpin.Cid), call.Unpin.DirectOnly);
                 return new() { Done = new() };
             default:
-                var isPinned = OpenRepo().Pins.Contains(_cluster.FindContent(call.Status.Cid));
-                return new() { Status = new() { Pin = isPinned ? DaemonPin.Recursive : DaemonPin.Unpinned } };
+                return new() { Status = new() { Pin = GetPin(_cluster.FindContent(call.Status.Cid)) } };
         }
     }
+
+    private DaemonPin GetPin(Content content) => OpenRepo().Pins.Contains(content) ? DaemonPin.Recursive
+        : OpenRepo().DirectPins.Contains(content) ? DaemonPin.Direct
+        : DaemonPin.Unpinned;
 
     private static ConnectorCallResult CreateError(StatusCode code, string message) =>
         new() { Error = new() { Code = (int)code, Message = message } };
 
     /// <summary>Returns whether bitswap finds a block. A receiver discards a rotten one.</summary>
-    private bool IsOffered(Content content, SimBlock block) => content.IsPublished
+    private bool IsOffered(Content content, SimBlock block) => (content.IsPublished && (_machine.Side == 0 || !_cluster.HasLimits))
         || _cluster.Machines.Any(other => other.IsIpfsUp && other.Side == _machine.Side && other.Repo.HasWhole(block));
 
-    private void Unpin(Content content)
+    /// <summary>Makes a direct pin. A recursive one satisfies it, unless it is to be replaced.</summary>
+    private void PinRoot(Content content, bool replacesRecursive)
     {
         var repo = OpenRepo();
+        var wasKept = repo.Keeps(content);
+        if (repo.Pins.Contains(content) && !replacesRecursive)
+            return;
+        repo.DirectPins.Add(content);
+        repo.Uploads.Remove(content);
+        _cluster.Note("direct pins", $"  {_machine} pins the root of {content}", content);
+        if (!repo.Pins.Remove(content))
+            return;
+        _cluster.Count("pins that became direct");
+        _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
+    }
+
+    private void Unpin(Content content, bool directOnly)
+    {
+        var repo = OpenRepo();
+        if (directOnly && repo.Pins.Contains(content))
+            return;
+        if (repo.DirectPins.Remove(content))
+            _cluster.Oracle.OnRootUnpinned(_machine, content);
         var wasKept = repo.Keeps(content);
         _unpins++;
         _cluster.Graces.OnUnpinning(_machine, content);
@@ -106,10 +128,18 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
             repo.CollectGarbage(fetching: []);
     }
 
-    private async Task<VerifyContentResponse> VerifyAsync(Content content, CancellationToken cancellationToken)
+    private async Task<VerifyContentResponse> VerifyAsync(Content content, bool isDirect, CancellationToken cancellationToken)
     {
         await Task.Delay(_cluster.Random.Seconds(0.01, 0.5), process.Clock, cancellationToken);
         var repo = OpenRepo();
+
+        // Only leaves rot, so a root that is there is whole.
+        if (isDirect)
+        {
+            var damage = repo.Has(content.Root) ? string.Empty : $"block {content.Root.Cid} is missing";
+            return new() { Damage = damage, Bytes = Content.BlockBytes, Unpinned = GetPin(content) == DaemonPin.Unpinned };
+        }
+
         var damaged = Array.Find(content.Blocks, block => !repo.HasWhole(block));
         _cluster.Oracle.OnHashing(_machine, content, isWhole: damaged is null);
         repo.LastChecks[content] = damaged is null;
@@ -121,10 +151,10 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         };
     }
 
-    private async Task<HealContentResponse> HealAsync(Content content, CancellationToken cancellationToken)
+    private async Task<HealContentResponse> HealAsync(Content content, bool isDirect, CancellationToken cancellationToken)
     {
         var peers = new ClusterScrubService.ClusterScrubServiceClient(process.Channel);
-        foreach (var block in content.Blocks.Where(block => !OpenRepo().HasWhole(block)))
+        foreach (var block in content.Blocks.Where(block => !OpenRepo().HasWhole(block) && (!isDirect || block == content.Root)))
         {
             var request = new FetchBlockRequest { Block = new() { Cid = block.Cid.ToByteString(), Pin = content.Cid } };
             var response = await peers.FetchBlockAsync(request, cancellationToken: cancellationToken);
@@ -149,13 +179,13 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private sealed class Verifier(SimConnector connector) : ContentService.ContentServiceBase
     {
         public override Task<VerifyContentResponse> VerifyContent(VerifyContentRequest request, ServerCallContext context) =>
-            connector.VerifyAsync(connector._cluster.FindContent(request.Cid), context.CancellationToken);
+            connector.VerifyAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken);
     }
 
     private sealed class Healer(SimConnector connector) : HealingService.HealingServiceBase
     {
         public override Task<HealContentResponse> HealContent(HealContentRequest request, ServerCallContext context) =>
-            connector.HealAsync(connector._cluster.FindContent(request.Cid), context.CancellationToken);
+            connector.HealAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken);
 
         public override Task<ReadBlockResponse> ReadBlock(ReadBlockRequest request, ServerCallContext context) =>
             Task.FromResult(connector.Read(request));

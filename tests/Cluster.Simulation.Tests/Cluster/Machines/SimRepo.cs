@@ -5,7 +5,11 @@ internal sealed class SimRepo
 {
     private readonly Dictionary<SimBlock, bool> _isWhole = [];
 
+    /// <summary>The recursive pins.</summary>
     public HashSet<Content> Pins { get; } = [];
+
+    /// <summary>The pins of a root block alone. A recursive pin replaces a direct one.</summary>
+    public HashSet<Content> DirectPins { get; } = [];
 
     /// <summary>The pins that an upload has made and that the tracker has not taken over.</summary>
     public HashSet<Content> Uploads { get; } = [];
@@ -31,6 +35,9 @@ internal sealed class SimRepo
     /// <summary>Returns whether a content could be read here after a garbage collection.</summary>
     public bool Keeps(Content content) => Pins.Contains(content) && content.Blocks.All(HasWhole);
 
+    /// <summary>Returns whether the root block of a content could be read here after a garbage collection.</summary>
+    public bool KeepsRoot(Content content) => (Pins.Contains(content) || DirectPins.Contains(content)) && HasWhole(content.Root);
+
     public void Put(SimBlock block) => _isWhole.TryAdd(block, true);
 
     public void Replace(SimBlock block) => _isWhole[block] = true;
@@ -40,7 +47,8 @@ internal sealed class SimRepo
     /// <summary>Deletes the blocks that belong to no pin, no upload and none of the given fetches.</summary>
     public void CollectGarbage(IEnumerable<Content> fetching)
     {
-        foreach (var block in _isWhole.Keys.Except(Pins.Concat(Importing).Concat(fetching).SelectMany(content => content.Blocks)).ToList())
+        var kept = Pins.Concat(Importing).Concat(fetching).SelectMany(content => content.Blocks);
+        foreach (var block in _isWhole.Keys.Except(kept).Except(DirectPins.Select(content => content.Root)).ToList())
             _isWhole.Remove(block);
     }
 }

@@ -16,6 +16,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
     public void CheckKept()
     {
         cluster.Oracle.ExcuseLoneClock();
+        cluster.Fetches.CheckFailures();
         foreach (var (content, ledger) in ListCertain().Where(each => each.Ledger.IsWanted))
         {
             foreach (var machine in cluster.Machines.Where(machine => machine.Replica is not null))
@@ -58,6 +59,8 @@ internal sealed class ClaimOracle(SimCluster cluster)
             return "does not list it";
         if (Wish.ToCopies(pin.Options.Replication.Minimum) < wish.MinCopies)
             return $"shows it with the factor {pin.Options.Replication.Minimum}";
+        if (pin.MaxDepth == 0 && !wish.MayBeDirect)
+            return "shows it as a direct pin";
         var expiry = DateTimeOffset.FromUnixTimeSeconds(pin.Options.HasExpiry ? pin.Options.ExpireAt.UnixSeconds : 0) - SimClock.Start;
         return pin.Options.HasExpiry && expiry < wish.WantedUntil ? $"lets it expire at {expiry.TotalSeconds}" : null;
     }

@@ -45,7 +45,19 @@ internal sealed class Ledger(SimCluster cluster)
     public bool IsWanted => !IsUncertain && Standing.Any();
 
     /// <summary>Whether the cluster has promised to keep the bytes that it has.</summary>
-    public bool IsProtected => !IsUncertain && Standing.Any(wish => wish.ProtectsBytes);
+    public bool IsProtected => !IsUncertain && Standing.Any(wish => wish.ProtectsBytes && !wish.MayBeDirect);
+
+    /// <summary>Whether the cluster has promised to keep at least the root block.</summary>
+    public bool IsRootProtected => !IsUncertain && Standing.Any(wish => wish.ProtectsBytes);
+
+    /// <summary>Whether some wish that stands is certain to ask for all blocks.</summary>
+    public bool IsWantedWhole => !IsUncertain && Standing.Any(wish => !wish.MayBeDirect);
+
+    /// <summary>Whether the content is wanted, and no party has ever asked for more than its root block.</summary>
+    public bool IsWantedAsRoot => IsWanted && _wishes.TrueForAll(wish => wish.IsDirect);
+
+    /// <summary>Whether a call may have made the administrator's claim direct.</summary>
+    public bool MayHaveBeenDirect { get; private set; }
 
     public bool IsUnwanted => !IsUncertain && _wishes.TrueForAll(wish => wish.State == WishState.Ended);
 
@@ -100,6 +112,7 @@ internal sealed class Ledger(SimCluster cluster)
                 earlier.State = WishState.Doubtful;
             if (known.Contains(earlier) && !isRacing)
                 continue;
+            wish.MayBeDirect |= earlier.MayBeDirect;
             wish.MinCopies = Math.Min(wish.MinCopies, earlier.MinCopies);
             wish.WantedUntil = earlier.WantedUntil < wish.WantedUntil ? earlier.WantedUntil : wish.WantedUntil;
         }
@@ -112,7 +125,20 @@ internal sealed class Ledger(SimCluster cluster)
 
     /// <summary>Gives up the promises that a removal may end. Call it before the removal, which acts before it is acknowledged.</summary>
     /// <returns>An action that restores them, for a removal that was rejected.</returns>
-    public Action BeginRemoval(string party, HashSet<Wish> known)
+    /// <remarks>The administrator unpins for everybody, but the requests revive if the content is pinned again.</remarks>
+    public Action BeginRemoval(string party, HashSet<Wish> known) =>
+        BeginRemoval(wish => wish.Party == party || party == Wish.Administrator, known);
+
+    /// <summary>Gives up the promises that a direct claim of the administrator may end: those of the claim that it overwrites.</summary>
+    /// <returns>An action that restores them, for a call that was rejected; null if there are none.</returns>
+    public Action? BeginNarrowing(HashSet<Wish> known)
+    {
+        MayHaveBeenDirect = true;
+        var overwrites = GetWishes(Wish.Administrator).Any(wish => !wish.IsDirect);
+        return overwrites ? BeginRemoval(wish => wish.Party == Wish.Administrator, known) : null;
+    }
+
+    private Action BeginRemoval(Func<Wish, bool> isRemoved, HashSet<Wish> known)
     {
         var before = _wishes.ConvertAll(wish => (Wish: wish, wish.State, wish.ProtectsBytes));
         var version = ++Version;
@@ -120,9 +146,7 @@ internal sealed class Ledger(SimCluster cluster)
         foreach (var wish in Standing.ToList())
         {
             wish.ProtectsBytes &= known.Contains(wish);
-
-            // The administrator unpins for everybody, but the requests revive if the content is pinned again.
-            if (wish.Party == party || party == Wish.Administrator)
+            if (isRemoved(wish))
                 wish.State = WishState.Doubtful;
         }
 

@@ -36,6 +36,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         OnDisturbed([machine]);
         _drained.Add(machine);
+        cluster.Fetches.OnDraining(machine);
     }
 
     /// <summary>
@@ -57,6 +58,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         _facts[content].Changes++;
         _facts[content].HasHadCopy |= machine.Repo.Keeps(content);
+        cluster.Fetches.OnPinned(machine, content);
         cluster.Note("pins", $"  {machine} pins {content}", content);
     }
 
@@ -66,7 +68,7 @@ internal sealed class Oracle(SimCluster cluster)
         var facts = _facts[content];
         facts.Changes++;
         cluster.Note("unpins", $"  {machine} unpins {content}", content);
-        ExcuseLoneClock();
+        CheckRoot(machine, content);
         if (!facts.Ledger.IsProtected)
             return;
         cluster.Count("releases of wanted content");
@@ -74,6 +76,13 @@ internal sealed class Oracle(SimCluster cluster)
             cluster.Fail($"check 1: {machine} has unpinned the last good copy of {content}, which is still wanted", content);
         if (facts.SettledHolders.Contains(machine) && !_disturbed.Contains(machine))
             cluster.Fail($"check 1: {machine} has given up {content}, although it was well and with the majority all the time", content);
+    }
+
+    /// <summary>Checks that the end of a direct pin does not take the last root block of wanted content.</summary>
+    public void OnRootUnpinned(Machine machine, Content content)
+    {
+        cluster.Note("unpins", $"  {machine} unpins the root of {content}", content);
+        CheckRoot(machine, content);
     }
 
     /// <summary>Called before the result of a hashing is stored.</summary>
@@ -101,7 +110,7 @@ internal sealed class Oracle(SimCluster cluster)
     public void OnIpfsDiskFailing(Machine machine)
     {
         OnBlocksChanged();
-        foreach (var content in machine.Repo.Pins)
+        foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins))
             Excuse(content);
     }
 
@@ -109,6 +118,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         foreach (var facts in _facts.Values)
             facts.Ledger.OnReplicaLost();
+        cluster.Fetches.OnReplicaLost();
     }
 
     /// <summary>Notes the start of a question to a peer. Its answer covers the contents whose calls the peer knows by now.</summary>
@@ -122,7 +132,7 @@ internal sealed class Oracle(SimCluster cluster)
     {
         // A fetch can complete the very first copy between the check and its answer, which no check can prevent.
         var held = GetCovered(question).Except(question.WithoutCopy).Where(machine.Repo.Keeps).ToList();
-        foreach (var content in machine.Repo.Pins.Except(held))
+        foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins).Except(held))
             Excuse(content);
         OnBlocksChanged();
         destroy();
@@ -159,17 +169,30 @@ internal sealed class Oracle(SimCluster cluster)
     {
         foreach (var (content, ledger) in _facts.Select(each => (each.Key, each.Value.Ledger)))
         {
-            var copies = CountCopies(content);
+            var copies = ledger.IsWantedAsRoot ? CountRoots(content) : ledger.IsWantedWhole ? CountCopies(content) : 0;
             if (ledger.IsWanted && Math.Min(ledger.MinCopies, cluster.Machines.Count) is var needed && copies > 0 && copies < needed)
                 return (content, $"{content} has {copies} of {needed} copies");
 
             // The real connector removes the pin of an upload whose record never arrives.
-            var holder = cluster.Machines.Find(machine => machine.Repo.Pins.Contains(content) && !machine.Repo.Uploads.Contains(content));
+            var holder = cluster.Machines.Find(machine => machine.Repo.DirectPins.Contains(content)
+                || (machine.Repo.Pins.Contains(content) && !machine.Repo.Uploads.Contains(content)));
             if (ledger.IsUnwanted && holder is not null && ledger.Successors.TrueForAll(successor => CountCopies(successor) > 0))
                 return (content, $"{holder} still pins {content}, which no party wants");
         }
 
         return null;
+    }
+
+    private int CountRoots(Content content) => cluster.Machines.Count(machine => machine.Repo.KeepsRoot(content));
+
+    /// <summary>Brings the ledgers up to date after an unpin, and checks the promise of a direct pin.</summary>
+    private void CheckRoot(Machine machine, Content content)
+    {
+        ExcuseLoneClock();
+        cluster.Fetches.CheckFailures();
+        var facts = _facts[content];
+        if (facts.Ledger is { IsRootProtected: true, IsProtected: false } && CountRoots(content) == 0 && Now >= facts.ExcusedUntil)
+            cluster.Fail($"check 1: {machine} has unpinned the last root block of {content}, which is still wanted", content);
     }
 
     private IEnumerable<Content> GetCovered(Question question) =>

@@ -42,6 +42,12 @@ internal sealed class Wish(string party, Acknowledgement acknowledgement)
     /// <summary>The highest number of copies that the pin may ask for because of this wish.</summary>
     public int MaxCopies { get; set; }
 
+    /// <summary>Whether it asks for the root block alone.</summary>
+    public bool IsDirect { get; init; }
+
+    /// <summary>Whether its claim may be direct, also because it has copied its options or has raced with a direct wish.</summary>
+    public bool MayBeDirect { get; set; }
+
     /// <summary>The user whose quota the content counts against; null for none.</summary>
     public string? Payer { get; set; }
 

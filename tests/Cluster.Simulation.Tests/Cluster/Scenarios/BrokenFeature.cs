@@ -43,6 +43,9 @@ public enum BrokenFeature
     /// <summary>A move is a plain write, which does not end with the write that it is based on.</summary>
     OmitsBasedOn,
 
+    /// <summary>A peer that runs alone gives up a fetch, because it sees no other holder.</summary>
+    GivesUpAlone,
+
     /// <summary>A new name for a sharded file writes only its root, and nothing looks at a root whose shards have gone.</summary>
     ShardsIgnoreRoots,
 
@@ -67,6 +70,7 @@ internal static class BrokenFeatureRegistration
             BrokenFeature.ForgetsLostCopies => services.Wrap<ICopyReportSource>(inner => new ForgetfulReports(inner)),
             BrokenFeature.WritesSumAsClaim => services.ChangeConsensusOf<PinOperations>(LackHolds),
             BrokenFeature.RestoresPins => services.AddSingleton<IWorker, PinRestoringWorker>(),
+            BrokenFeature.GivesUpAlone => services.AuditBlindly<LocalExpiryClock>(),
             BrokenFeature.OmitsBasedOn => services.ChangeConsensusOf<RemovalGate>(TurnMovesIntoPins),
             BrokenFeature.ShardsIgnoreRoots => services.ChangeConsensusOf<PinOperations>(BrokenShards.DropRenewals)
                 .ChangeConsensusOf<RemovalGate>(BrokenShards.DropReturns)

@@ -73,12 +73,16 @@ internal sealed class ClusterScenario
         // Each seed uses only some kinds of action, so that rare combinations of few kinds are not drowned by all the others.
         Func<Task>[] requests = [_users.AddRequestAsync, _users.RemoveRequestAsync, .. Choose(_users.ReplaceRequestAsync)];
         Func<Task>[] versions = [_users.PublishAsync, _users.PublishAsync, _users.RollBackAsync, _users.PreviewAsync, _users.PromoteAsync];
+        Func<Task>[] fetches = [_users.PinAsOwnerAsync, _users.PinAsOwnerAsync, PinAndPartitionAsync];
+        Func<Task>[] directPins = [_users.PinDirectlyAsync, _users.PinDirectlyAsync, _users.PinAsync, _users.UnpinAsync];
         Func<Task>[] calls =
         [
             _users.AddAsync,
             .. Choose(_users.PinAsync, _users.UnpinAsync, _users.UpdateAsync, _users.RestoreAsync, _users.PurgeAsync),
             .. _random.OneIn(2) ? requests : [],
             .. _cluster.HasSite ? versions : [],
+            .. _cluster.HasLimits ? fetches : [],
+            .. _cluster.HasDirectPins ? directPins : [],
         ];
         Func<Task>[] commands =
         [
@@ -110,6 +114,8 @@ internal sealed class ClusterScenario
         }
 
         await ActAsync([_cluster.Files.Count > 0 ? _users.AddShardedAsync : _users.AddAsync], 2, TimeSpan.FromSeconds(12));
+        if (_cluster.HasLimits)
+            _actions.Add(GuardAsync(PinAndPartitionAsync));
         var userCalls = ActAsync(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), FaultsEnd);
         await _scheduler.DelayAsync(FaultsBegin - _scheduler.Now);
         await Task.WhenAll(userCalls, ActAsync(commands, 8, FaultsEnd), ActAsync(faults, _random.Pick([10, 20]), FaultsEnd));
@@ -131,6 +137,14 @@ internal sealed class ClusterScenario
         await _users.RemoveAllRequestsAsync();
         await _users.RemoveSiteAsync();
         await CheckSettledAsync();
+    }
+
+    /// <summary>Splits the network while a fetch is running, so that only some peers get the content. By chance that is rare.</summary>
+    private async Task PinAndPartitionAsync()
+    {
+        await _users.PinEverywhereAsOwnerAsync();
+        await _scheduler.DelayAsync(_random.Seconds(0.04, 0.3));
+        await _faults.PartitionAsync();
     }
 
     private Func<Task>[] Choose(params Func<Task>[] actions) => Array.FindAll(actions, _ => _random.OneIn(2));

@@ -7,7 +7,8 @@ namespace Cluster.Simulation.Tests.Clusters;
 internal sealed partial class Users
 {
     /// <summary>Pins a content on all peers, which the allocator does not keep from those that have no room for it.</summary>
-    public Task PinEverywhereAsync() => PinAsync(isUnused: true, () => new() { ReplicationFactorMin = -1, ReplicationFactorMax = -1 });
+    public Task PinEverywhereAsync() =>
+        PinAsync(PickContent(isUnused: true), PickParty(), new() { ReplicationFactorMin = -1, ReplicationFactorMax = -1 });
 
     /// <summary>Sends a content to the connectors of its destinations, and pins it there once all of them have it.</summary>
     private async Task ImportAsync(List<Machine> destinations, Content content)

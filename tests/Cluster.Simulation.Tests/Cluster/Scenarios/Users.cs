@@ -16,7 +16,7 @@ internal sealed partial class Users(SimCluster cluster)
     /// <summary>The user of the Pinning Service API. The other two pin as with <c>ipfs-cluster-ctl</c>.</summary>
     private const string Requester = "carol";
 
-    private static readonly string[] Owners = ["alice", "bob"];
+    public static readonly string[] Owners = ["alice", "bob"];
 
     private readonly Random _random = cluster.Random;
     private readonly Oracle _oracle = cluster.Oracle;
@@ -26,7 +26,7 @@ internal sealed partial class Users(SimCluster cluster)
     {
         var users = new Api.UserService.UserServiceClient(cluster.PickPeer()!.Channel);
         foreach (var name in Owners.Append(Requester))
-            await users.CreateUserAsync(new Api.CreateUserRequest { Name = name });
+            await users.CreateUserAsync(new Api.CreateUserRequest { Name = name, Limits = ChooseLimits(name) });
     }
 
     /// <summary>Uploads a file as the gateway's adder does: to the allocated IPFS daemons first, and then into the pinset.</summary>
@@ -42,7 +42,8 @@ internal sealed partial class Users(SimCluster cluster)
 
         var isOnAllPeers = GetMinCopies(options) == Wish.AllPeers;
         var preset = new Pin { Type = PinType.Data, MaxDepth = -1, Allocations = { isOnAllPeers ? [] : allocation.Peers } };
-        var pin = await client.PinAsync(new PinRequest { Cid = content.Cid, Options = options, Preset = preset }, CreateHeaders(party));
+        var size = cluster.HasLimits ? content.Bytes : 0;
+        var pin = await client.PinAsync(new() { Cid = content.Cid, Options = options, Preset = preset, Size = size }, CreateHeaders(party));
         var wish = call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
 
         // An upload never weakens the claim that its sender has already.
@@ -53,17 +54,15 @@ internal sealed partial class Users(SimCluster cluster)
     });
 
     /// <summary>Pins a CID that the cluster or another node has, or that no node has.</summary>
-    public Task PinAsync() => PinAsync(isUnused: _random.OneIn(4), PickOptions);
+    public Task PinAsync() => PinAsync(PickContent(isUnused: _random.OneIn(4)), PickParty(), PickOptions());
 
-    private Task PinAsync(bool isUnused, Func<PinOptions> pickOptions) => CallAsync("pins by CID", PickContent(isUnused), async call =>
+    /// <summary>Pins a root block alone, which only an administrator can.</summary>
+    public Task PinDirectlyAsync()
     {
-        var (party, options) = (PickParty(), pickOptions());
-        call.Text = $"{party} pins {call.Content} with {Describe(options)}";
-        PublishIfUnused(call.Content);
-        var pin = await new ClusterClient(call.Peer.Channel)
-            .PinAsync(new PinRequest { Cid = call.Content.Cid, Options = options }, CreateHeaders(party));
-        call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
-    });
+        var options = PickOptions();
+        options.Mode = PinMode.Direct;
+        return PinAsync(PickContent(isUnused: _random.OneIn(2)), Wish.Administrator, options);
+    }
 
     public Task UnpinAsync()
     {
@@ -79,6 +78,8 @@ internal sealed partial class Users(SimCluster cluster)
         call.Text = $"{Wish.Administrator} updates {old} to {call.Content}";
         PublishIfUnused(call.Content);
         _oracle.GetLedger(old).Successors.Add(call.Content);
+        if (_oracle.GetLedger(old).MayHaveBeenDirect)
+            call.BeginDirect(isCertain: false);
         var pin = await new ClusterClient(call.Peer.Channel)
             .PinAsync(new PinRequest { Cid = call.Content.Cid, Options = new() { PinUpdate = old.Cid } });
 
@@ -92,12 +93,14 @@ internal sealed partial class Users(SimCluster cluster)
     public Task RestoreAsync() => CallAsync("restores", PickContent(isUnused: false, isWanted: false), async call =>
     {
         call.Text = $"{Wish.Administrator} restores {call.Content}";
+        if (call.Ledger.MayHaveBeenDirect)
+            call.BeginDirect(isCertain: false);
         var checkConfirmed = cluster.Shards.BeginRestore([call.Content]);
         using var restore = new UndoService.UndoServiceClient(call.Peer.Channel).Restore(new RemovedSelection { Cid = call.Content.Cid });
         var item = (await restore.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(page => page.Items).Single();
         if (item.Skipped.Length > 0)
             throw new RpcException(new Status(StatusCode.FailedPrecondition, item.Skipped));
-        if (!item.Unconfirmed)
+        if (!item.Unconfirmed && item.Pin.MaxDepth != 0)
             checkConfirmed();
 
         // A restore brings back the wishes of other parties too, and the answer does not say whose they are.
@@ -160,14 +163,27 @@ internal sealed partial class Users(SimCluster cluster)
     private static TimeSpan ToRunTime(Time? time) => time is null ? TimeSpan.MaxValue : time.ToDateTimeOffset() - SimClock.Start;
 
     private static string Describe(PinOptions options) => $"factors {options.ReplicationFactorMin}/{options.ReplicationFactorMax}"
+        + (options.Mode == PinMode.Direct ? " directly" : string.Empty)
         + (options.ExpireAt is { } expiry ? $" until {ToRunTime(expiry).TotalSeconds}" : string.Empty);
 
     private static void Upload(SimRepo repo, Content content)
     {
         Array.ForEach(content.Blocks, repo.Put);
+        repo.DirectPins.Remove(content);
         if (repo.Pins.Add(content))
             repo.Uploads.Add(content);
     }
+
+    private Task PinAsync(Content content, string party, PinOptions options) => CallAsync("pins by CID", content, async call =>
+    {
+        call.Text = $"{party} pins {content} with {Describe(options)}";
+        PublishIfUnused(content);
+        if (options.Mode == PinMode.Direct)
+            call.BeginDirect(isCertain: true);
+        var pin = await new ClusterClient(call.Peer.Channel)
+            .PinAsync(new PinRequest { Cid = content.Cid, Options = options }, CreateHeaders(party));
+        call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
+    });
 
     private Task UnpinAsync(Content content, string party) => CallAsync("unpins by CID", content, call =>
     {
@@ -257,6 +273,7 @@ internal sealed partial class Users(SimCluster cluster)
     private UserCall Begin(PeerProcess peer, Content content)
     {
         _oracle.SetSettledHolders(content, []);
+        cluster.Fetches.OnCalling(content);
         return new UserCall(peer, content, _oracle.GetLedger(content));
     }
 
@@ -272,6 +289,10 @@ internal sealed partial class Users(SimCluster cluster)
     /// <summary>A call in progress, with the wishes that its peer knew at its start.</summary>
     private sealed record UserCall(PeerProcess Peer, Content Content, Ledger Ledger)
     {
+        private bool _isDirect;
+        private bool _mayBeDirect;
+        private Action? _undoNarrowing;
+
         public HashSet<Wish> Known { get; } = Ledger.GetKnown(Peer.Machine);
 
         public bool KnowsAllCalls { get; } = Ledger.IsKnownTo(Peer.Machine);
@@ -287,9 +308,12 @@ internal sealed partial class Users(SimCluster cluster)
             {
                 await make();
             }
-            catch (RpcException error) when (!IsRejection(error))
+            catch (RpcException error)
             {
-                Ledger.IsUncertain = true;
+                if (IsRejection(error))
+                    _undoNarrowing?.Invoke();
+                else
+                    Ledger.IsUncertain = true;
                 throw;
             }
             finally
@@ -298,11 +322,17 @@ internal sealed partial class Users(SimCluster cluster)
             }
         }
 
+        /// <summary>Notes that the call writes a direct claim, or may do so because it copies the options of another.</summary>
+        public void BeginDirect(bool isCertain) =>
+            (_isDirect, _mayBeDirect, _undoNarrowing) = (isCertain, true, Ledger.BeginNarrowing(Known));
+
         public Wish AddWish(string party, int minCopies, TimeSpan wantedUntil, TimeSpan expiry, WishState state = WishState.Standing)
         {
             var wish = new Wish(party, Acknowledge())
             {
                 State = state,
+                IsDirect = _isDirect,
+                MayBeDirect = _mayBeDirect,
                 MinCopies = minCopies,
                 MaxCopies = minCopies,
                 Payer = Owners.Contains(party) ? party : null,
