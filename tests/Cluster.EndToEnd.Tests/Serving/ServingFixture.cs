@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
+using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Serving;
 
@@ -66,7 +67,10 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
         var lines = (await response.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         response.EnsureSuccessStatusCode();
         Assert.Empty(response.TrailingHeaders.SelectMany(trailer => trailer.Value).Where(error => error.Length > 0).ToArray());
-        return JsonNode.Parse(lines[^1])!["cid"]!.GetValue<string>();
+
+        // A sharded add also lists its shards and its cluster DAG, which are DAG-CBOR.
+        return lines.Select(line => JsonNode.Parse(line)!["cid"]!.GetValue<string>())
+            .Last(cid => Cid.Parse(cid).Codec != Multicodec.DagCbor);
     }
 
     /// <summary>Sends a target as it is written, with headers in the form "Name: value". Returns when the head has arrived.</summary>

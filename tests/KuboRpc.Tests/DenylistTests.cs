@@ -1,0 +1,29 @@
+using Cluster.Testing.LocalIpfs;
+
+namespace KuboRpc.Tests;
+
+public sealed class DenylistTests
+{
+    [KuboFact]
+    public async Task A_listed_pin_is_found_and_verified_and_is_never_reported_as_removed_while_it_stays()
+    {
+        await using var daemon = await IpfsDaemon.StartAsync();
+        await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(daemon.ApiMultiaddress) });
+        var blocks = BlockStreamTests.Blocks(2, "listed");
+        var (pinned, absent) = (blocks[0].Cid, blocks[1].Cid);
+        await client.PutBlockAsync(blocks[0]);
+        await client.PinAsync(new KuboPinRequest { Cid = pinned });
+        Assert.False(await client.IsBlockedAsync(pinned));
+        var folder = Directory.CreateDirectory(Path.Combine(daemon.Repository, "denylists")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "own.deny"), $"version: 1\n---\n/ipfs/{pinned}\n/ipfs/{absent}\n");
+        await daemon.RestartAsync();
+        await Eventually.HoldsAsync(() => client.IsBlockedAsync(absent));
+
+        Assert.Null(await client.ReadLocalBlockAsync(pinned));
+        Assert.Equal(KuboPinStatus.Recursive, await client.CheckPinAsync(pinned, direct: false));
+        Assert.NotNull(await client.TryVerifyBlockedAsync(pinned, direct: false, _ => Task.CompletedTask));
+        Assert.Null(await client.TryVerifyBlockedAsync(absent, direct: true, _ => Task.CompletedTask));
+        Assert.False(await client.TryRemovePinAsync(absent));
+        Assert.Contains("denylist", (await Assert.ThrowsAnyAsync<KuboException>(() => client.UnpinAsync(pinned))).Message);
+    }
+}
