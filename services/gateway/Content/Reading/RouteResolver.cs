@@ -34,11 +34,11 @@ internal sealed class RouteResolver(
             var route = isPage ? SiteRouter.FindPage(request, known) : SiteRouter.FindEntry(request, known);
             if (route is not (NodeNeeded or RulesNeeded))
                 return route;
-
-            // The path is certain to be checked if it names a file in the style ipfs. Elsewhere that is still the likeliest case.
-            if (total == 0 && request.Root == download.Root)
-                denylist.Prefetch(download, request.Path.TrimEnd('/'));
             var (key, read) = Read(download, route, request.Style);
+
+            // The path of the file is checked in the end. In the style web, a path without an extension is rarely that path.
+            if (total == 0 && request.Root == download.Root && (request.Style == SiteStyle.Ipfs || Path.HasExtension(request.Path)))
+                denylist.Prefetch(download, request.Path.TrimEnd('/'));
             var (value, bytes) = await read;
             known.Add(key, value);
             total += bytes;
