@@ -615,8 +615,15 @@ export const text = {
       count > 0
         ? `This restores ${hasMore ? 'more than ' : ''}${pins(count)}. Content that the peers have already deleted must be fetched again.`
         : 'No pins were removed in this period.',
-    done: (count: number, skipped: number) =>
-      `Restored ${pins(count)}.${skipped > 0 ? ` Skipped ${number(skipped)}, for example because they have expired.` : ''}`,
+    repinned: (count: number) => `Created ${pins(count)} again.`,
+    done: (listed: number, unconfirmed: number, skipped = 0) =>
+      [
+        (listed > unconfirmed || listed === 0) && `Restored ${pins(listed - unconfirmed)}.`,
+        unconfirmed > 0 && `Listed ${pins(unconfirmed)} again, but no peer has shown a copy. The content may be gone.`,
+        skipped > 0 && `Skipped ${number(skipped)}, for example because they have expired.`,
+      ]
+        .filter(Boolean)
+        .join(' '),
   },
 
   users: {

@@ -101,7 +101,6 @@ export function RemovedPinsPage() {
                 isBlocked={chosen.size === 0}
                 attempt={text.attempts.restore}
                 action={() => restorePins([...chosen]).finally(() => setChosen(new Set()))}
-                done={text.restore.done(chosen.size, 0)}
               >
                 {text.restore.restoreSelected(chosen.size)}
               </ActionButton>

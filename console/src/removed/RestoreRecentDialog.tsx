@@ -17,16 +17,17 @@ export function RestoreRecentDialog() {
   const preview = useCall('RemovedPinService/ListRemovedPins', { maxAge, pageSize: 1000 });
 
   async function restore() {
-    let [all, skipped] = [0, 0];
+    let [all, unconfirmed, skipped] = [0, 0, 0];
     for await (const { removedPins } of stream<RestorePinsResponse>('removedPins:restore', {
       method: 'POST',
       body: JSON.stringify({ maxAge }),
     })) {
       all += removedPins.length;
+      unconfirmed += removedPins.filter((pin) => pin.contentUnconfirmed).length;
       skipped += removedPins.filter((pin) => pin.skipReason).length;
-      setProgress(text.restore.done(all - skipped, skipped));
+      setProgress(text.restore.done(all - skipped, unconfirmed, skipped));
     }
-    notify(text.restore.done(all - skipped, skipped));
+    notify(text.restore.done(all - skipped, unconfirmed, skipped));
   }
 
   return (

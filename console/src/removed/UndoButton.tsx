@@ -5,6 +5,7 @@ import type { Pin } from '../api/schema';
 import { mayManage } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
+import { notify } from '../ui/Toast';
 import { restorePins } from './restorePins';
 
 interface Props {
@@ -20,6 +21,7 @@ async function pinAgain(cids: string[], known: Props['known']) {
     return { cid, options: { name, metadata, minCopies, maxCopies, expireTime, origins, direct: maxDepth === 0 } };
   };
   throwIfFailed(await sendBatches(cids, (part) => call('PinService/BatchCreatePins', { requests: part.map(toRequest) })));
+  notify(text.restore.repinned(cids.length));
 }
 
 /** Takes back an unpin that was just made. */
@@ -27,7 +29,7 @@ export function UndoButton({ cids, known, onDone }: Props) {
   if (cids.length === 0 || !(mayManage.value || cids.every((cid) => known.has(cid)))) return null;
   const undo = () => (mayManage.value ? restorePins(cids) : pinAgain(cids, known)).finally(onDone);
   return (
-    <ActionButton icon={Undo2} attempt={text.attempts.restore} action={undo} done={text.restore.done(cids.length, 0)}>
+    <ActionButton icon={Undo2} attempt={text.attempts.restore} action={undo}>
       {text.restore.undo}
     </ActionButton>
   );
