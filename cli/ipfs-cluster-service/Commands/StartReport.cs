@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Cluster.CommandLine;
 using Cluster.Hosting;
+using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Service.Setup;
 using Libp2p;
@@ -43,7 +44,7 @@ internal static class StartReport
     /// <param name="reason">The error of the service that failed first; null if it is not known.</param>
     public static string DescribeFailure(ClusterConfiguration configuration, string? reason)
     {
-        var mayBePort = reason is null || reason.Contains("already in use", StringComparison.OrdinalIgnoreCase);
+        var mayBePort = reason is null || reason.Contains(ErrorText.AddressInUse, StringComparison.OrdinalIgnoreCase);
         if (mayBePort && PortProbe.Check(configuration).FirstOrDefault() is { } port)
             return $"The peer did not start: {port.Description}. Another peer may be running; {port.Cure} in service.json.\n";
         var cause = TerminalText.Escape((reason ?? "the first error above has the cause").ReplaceLineEndings(" ").TrimEnd('.', ' '));

@@ -3,6 +3,7 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting.Configuration;
 using Cluster.Service.Setup;
 using Grpc.Core;
+using KuboRpc;
 using Libp2p;
 
 namespace Cluster.Service.Doctor;
@@ -113,7 +114,7 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         return errors.Any(static error => error is null) ? null : Findings.Create(
             "swarm",
             $"the IPFS daemon cannot reach that of {name}, so it cannot fetch content there: {errors.FirstOrDefault("it has no address")}",
-            errors.Any(static error => error!.Contains("gater disallows", StringComparison.Ordinal))
+            errors.Any(static error => KuboErrorClassifier.Classify(error!) == KuboErrorCause.AddressFiltered)
                 ? "Kubo filters that address: remove its range from Swarm.AddrFilters and Addresses.NoAnnounce on both machines"
                 : "open its swarm port (4001 by default) in the firewalls between the machines; both need the same swarm.key, or none");
     }

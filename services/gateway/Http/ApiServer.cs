@@ -106,7 +106,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         }
         catch (IOException error) when (error.InnerException is AddressInUseException)
         {
-            throw new IOException($"listen {Describe(Refused(error))}: bind: address already in use", error);
+            throw new IOException($"listen {Describe(Refused(error))}: bind: {Model.ErrorText.AddressInUse}", error);
         }
         catch (SocketException error)
         {
@@ -391,6 +391,6 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
             return;
         }
 
-        throw new IOException($"listen unix {path}: bind: address already in use");
+        throw new IOException($"listen unix {path}: bind: {Model.ErrorText.AddressInUse}");
     }
 }

@@ -50,4 +50,7 @@ public enum KuboErrorCause
 
     /// <summary>A verification of the repository has run to its end, and has found corrupt blocks.</summary>
     CorruptBlocksFound,
+
+    /// <summary>A dial has failed because <c>Swarm.AddrFilters</c> excludes the address.</summary>
+    AddressFiltered,
 }

@@ -14,6 +14,7 @@ public static class KuboErrorClassifier
         (KuboErrorCause.NameNotFound, ["could not resolve name", "DNSLink lookup"]),
         (KuboErrorCause.InvalidPath, ["protobuf: (PBNode)", "invalid path"]),
         (KuboErrorCause.Blocked, ["is blocked and cannot be provided"]),
+        (KuboErrorCause.AddressFiltered, ["gater disallows"]),
         (KuboErrorCause.IsDirectory, ["this dag node is a directory"]),
         (KuboErrorCause.NotUnixFs, ["not unixfs node", "unknown node type"]),
         (KuboErrorCause.DiskFull, ["no space left on device", "disk quota exceeded", "not enough space", "ENOSPC"]),

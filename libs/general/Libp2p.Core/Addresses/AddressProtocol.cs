@@ -73,6 +73,9 @@ public sealed class AddressProtocol
 
     private static readonly FrozenDictionary<ulong, AddressProtocol> ByCode = All.ToFrozenDictionary(p => (ulong)p.Code);
 
+    /// <summary>Returns whether a protocol of this name is known.</summary>
+    public static bool IsKnown(string name) => ByName.ContainsKey(name);
+
     internal static bool TryFind(string name, out AddressProtocol? protocol) => ByName.TryGetValue(name, out protocol);
 
     internal static bool TryFind(ulong code, out AddressProtocol? protocol) => ByCode.TryGetValue(code, out protocol);

@@ -61,7 +61,7 @@ internal sealed class MetricsEndpoint(
         }
         catch (IOException error)
         {
-            var cause = error.InnerException is AddressInUseException ? "address already in use" : error.Message;
+            var cause = error.InnerException is AddressInUseException ? Model.ErrorText.AddressInUse : error.Message;
             throw new StartupException("setting up Metrics", $"Failed to run Prometheus /metrics endpoint: listen tcp {address}: bind: {cause}", error);
         }
 

@@ -5,6 +5,9 @@ namespace Cluster.Model;
 /// <summary>Describes exceptions in one line for people: the cause in the wording of Go's programs, then what to do about it.</summary>
 public static class ErrorText
 {
+    /// <summary>The cause of a failure to listen on an address that another socket has.</summary>
+    public const string AddressInUse = "address already in use";
+
     private const int NoSpaceLeft = 28;
     private const int ReadOnlyFileSystem = 30;
     private const int QuotaExceeded = 122;
@@ -22,7 +25,7 @@ public static class ErrorText
             IOException { HResult: NoSpaceLeft } => "no space left on device",
             IOException { HResult: ReadOnlyFileSystem } => "read-only file system",
             IOException { HResult: QuotaExceeded } => "disk quota exceeded",
-            SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => "address already in use",
+            SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => AddressInUse,
             _ => OneLine(error.Message),
         };
     }

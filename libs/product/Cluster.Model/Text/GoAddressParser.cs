@@ -22,7 +22,7 @@ public static class GoAddressParser
         }
 
         var reason = GetPeerIdError(text);
-        error = reason.StartsWith("can't convert", StringComparison.Ordinal) ? reason : "failed to parse peer ID: " + reason;
+        error = HasCidForm(text) && Cid.TryParse(text, out _, out _) ? reason : "failed to parse peer ID: " + reason;
         return false;
     }
 
@@ -63,9 +63,11 @@ public static class GoAddressParser
         return false;
     }
 
+    private static bool HasCidForm(string text) => !text.StartsWith("Qm", StringComparison.Ordinal) && !text.StartsWith('1');
+
     private static string GetPeerIdError(string text)
     {
-        if (!text.StartsWith("Qm", StringComparison.Ordinal) && !text.StartsWith('1'))
+        if (HasCidForm(text))
         {
             return Cid.TryParse(text, out var cid, out var reason)
                 ? $"can't convert CID of type \"{Multicodec.NameOf(cid.Codec)}\" to a peer ID"
@@ -89,10 +91,10 @@ public static class GoAddressParser
         for (var i = 1; i < parts.Length; i++)
         {
             var name = parts[i];
-            // The error for the name of the protocol alone shows whether it is known and whether it has a value.
-            if (!Multiaddr.TryParse("/" + name, out _, out var nameError))
+            // A known protocol that does not parse alone has a value.
+            if (!Multiaddr.TryParse("/" + name, out _, out _))
             {
-                if (name.Length == 0 || nameError.Contains("unknown protocol", StringComparison.Ordinal))
+                if (!AddressProtocol.IsKnown(name))
                     return "unknown protocol " + name;
                 if (++i >= parts.Length)
                     return "unexpected end of multiaddr";
