@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting.Workers;
@@ -35,6 +36,6 @@ internal sealed class RevocationWorker(IConsensus consensus, PendingRevocations 
 
     public Task WaitAsync(CancellationToken cancellationToken) => _added.WaitAsync(cancellationToken);
 
-    private IEnumerable<ApiKey> FindKeys(IReadOnlySet<string> ids) =>
+    private IEnumerable<ApiKey> FindKeys(ImmutableHashSet<string> ids) =>
         consensus.State.Access.Current.Keys.Where(key => ids.Contains(key.Id));
 }
