@@ -193,6 +193,24 @@ public sealed class NameTests : IAsyncLifetime
         Assert.Contains("has expired", Status);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public async Task A_followed_name_may_start_its_sequence_again_once_its_record_has_expired(ulong sequence)
+    {
+        await SetAsync(new() { Follow = $"/ipns/{Stranger.PeerId}" });
+        await FollowAsync(Sign(Stranger, content: 1, sequence: 6));
+        await StepAsync(TimeSpan.FromDays(2) - TimeSpan.FromMinutes(15));
+        await FollowAsync(Sign(Stranger, content: 2, sequence));
+        Assert.Equal(1, _peer.GetServed());
+
+        await StepAsync(TimeSpan.FromMinutes(10));
+        await _peer.PromoteAsync();
+
+        Assert.Equal(2, _peer.GetServed());
+        Assert.Equal((sequence, sequence), (_peer.Get<SiteNames>().FindRecord(Stranger.PeerId)!.Sequence, _routing.Handed[^1].Sequence));
+    }
+
     [Fact]
     public async Task A_DNSLink_name_is_looked_up_every_five_minutes()
     {

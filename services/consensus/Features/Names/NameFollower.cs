@@ -88,10 +88,11 @@ internal sealed class NameFollower(
         var response = await connector.GetNameRecordAsync(new() { Name = name.ToCidBase36() }, cancellationToken: cancellationToken);
         if (!IpnsRecord.TryRead(name, response.Record.Span, out var found, out var error))
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, error);
-        var known = Names.FindRecord(site.Id, NameUse.Followed);
-        if (NameRules.FindObjection(found, known, time.GetUtcNow()) is { } objection)
+        var now = time.GetUtcNow();
+        var known = NameRules.GetRecordInForce(Names.FindRecord(site.Id, NameUse.Followed), name, now);
+        if (NameRules.FindObjection(found, known, now) is { } objection)
             throw new ClusterException(ClusterErrorKind.FailedPrecondition, objection);
-        if (known is not null && known.Name == name && !found.Supersedes(known))
+        if (known is not null && !found.Supersedes(known))
             return known.Value;
         await writer.PutAsync([new SignedName(site.Id, NameUse.Followed, found)], cancellationToken);
         return found.Value;

@@ -56,12 +56,19 @@ public static class NameRules
             ? name
             : null;
 
-    /// <summary>Returns why a record that was found for a followed name must not be used; null if it may.</summary>
+    /// <summary>
+    /// Returns the stored record of a followed name if a found one has to supersede it, and otherwise null. An expired record does not
+    /// count, because an owner who has moved the key to a new repository starts at the sequence 0 again.
+    /// </summary>
+    public static IpnsRecord? GetRecordInForce(IpnsRecord? stored, PeerId name, DateTimeOffset now) =>
+        stored is not null && stored.Name == name && stored.Expiry > now ? stored : null;
+
+    /// <summary>Returns why a record that was found for a followed name must not be used beside the one in force; null if it may.</summary>
     public static string? FindObjection(IpnsRecord found, IpnsRecord? known, DateTimeOffset now)
     {
         if (found.Expiry <= now)
             return "its newest record has expired, so its owner must publish it again";
-        return known is not null && known.Name == found.Name && found.Sequence < known.Sequence
+        return known is not null && found.Sequence < known.Sequence
             ? $"the network returned the sequence {found.Sequence}, which is older than the known {known.Sequence}"
             : null;
     }
