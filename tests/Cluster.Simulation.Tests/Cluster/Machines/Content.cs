@@ -35,6 +35,9 @@ internal sealed class Content(string name, SimBlock root, SimBlock leaf)
 
     public SimBlock[] Blocks { get; } = root == leaf ? [root] : [root, leaf];
 
+    /// <summary>Whether a direct pin keeps less than a recursive one. Otherwise the simulated daemons treat both alike.</summary>
+    public bool HasMoreThanRoot => root != leaf;
+
     public long Bytes => Blocks.Sum(block => block.Size);
 
     /// <summary>The CID as gRPC messages carry it.</summary>

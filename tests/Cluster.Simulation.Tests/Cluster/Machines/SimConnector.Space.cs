@@ -123,7 +123,7 @@ internal sealed partial class SimConnector : IKuboRepository
             progress?.Report(new KuboPinProgress(fetched.Count, fetched.Sum(block => block.Size)));
         }
 
-        if (request.MaxDepth == 0)
+        if (request.MaxDepth == 0 && content.HasMoreThanRoot)
         {
             PinRoot(content, replacesRecursive: false);
             return KuboPinOutcome.Added;

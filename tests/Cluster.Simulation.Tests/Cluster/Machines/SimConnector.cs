@@ -98,7 +98,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     {
         var repo = OpenRepo();
         var wasKept = repo.Keeps(content);
-        if (repo.Pins.Contains(content) && !replacesRecursive)
+        if (repo.Pins.Contains(content) && !(replacesRecursive && content.HasMoreThanRoot))
             return;
         repo.DirectPins.Add(content);
         repo.Uploads.Remove(content);
@@ -134,7 +134,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         var repo = OpenRepo();
 
         // Only leaves rot, so a root that is there is whole.
-        if (isDirect)
+        if (isDirect && content.HasMoreThanRoot)
         {
             var damage = repo.Has(content.Root) ? string.Empty : $"block {content.Root.Cid} is missing";
             return new() { Damage = damage, Bytes = Content.BlockBytes, Unpinned = GetPin(content) == DaemonPin.Unpinned };

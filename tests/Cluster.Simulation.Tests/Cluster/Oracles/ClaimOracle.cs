@@ -59,7 +59,9 @@ internal sealed class ClaimOracle(SimCluster cluster)
             return "does not list it";
         if (Wish.ToCopies(pin.Options.Replication.Minimum) < wish.MinCopies)
             return $"shows it with the factor {pin.Options.Replication.Minimum}";
-        if (pin.MaxDepth == 0 && !wish.MayBeDirect)
+
+        // The root of a sharded file always has the depth 0, because its shards hold the blocks.
+        if (pin is { MaxDepth: 0, Type: not PinType.Meta } && !wish.MayBeDirect)
             return "shows it as a direct pin";
         var expiry = DateTimeOffset.FromUnixTimeSeconds(pin.Options.HasExpiry ? pin.Options.ExpireAt.UnixSeconds : 0) - SimClock.Start;
         return pin.Options.HasExpiry && expiry < wish.WantedUntil ? $"lets it expire at {expiry.TotalSeconds}" : null;
