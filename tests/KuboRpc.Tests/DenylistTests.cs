@@ -5,7 +5,7 @@ namespace KuboRpc.Tests;
 public sealed class DenylistTests
 {
     [KuboFact]
-    public async Task A_listed_pin_is_found_and_verified_and_is_never_reported_as_removed_while_it_stays()
+    public async Task A_listed_pin_is_found_and_verified_and_is_removed_only_by_the_steps_in_the_error()
     {
         await using var daemon = await IpfsDaemon.StartAsync();
         await using var client = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(daemon.ApiMultiaddress) });
@@ -14,8 +14,8 @@ public sealed class DenylistTests
         await client.PutBlockAsync(blocks[0]);
         await client.PinAsync(new KuboPinRequest { Cid = pinned });
         Assert.False(await client.IsBlockedAsync(pinned));
-        var folder = Directory.CreateDirectory(Path.Combine(daemon.Repository, "denylists")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(folder, "own.deny"), $"version: 1\n---\n/ipfs/{pinned}\n/ipfs/{absent}\n");
+        var list = Path.Combine(Directory.CreateDirectory(Path.Combine(daemon.Repository, "denylists")).FullName, "own.deny");
+        await File.WriteAllTextAsync(list, $"version: 1\n---\n/ipfs/{pinned}\n/ipfs/{absent}\n");
         await daemon.RestartAsync();
         await Eventually.HoldsAsync(() => client.IsBlockedAsync(absent));
 
@@ -24,6 +24,15 @@ public sealed class DenylistTests
         Assert.NotNull(await client.TryVerifyBlockedAsync(pinned, direct: false, _ => Task.CompletedTask));
         Assert.Null(await client.TryVerifyBlockedAsync(absent, direct: true, _ => Task.CompletedTask));
         Assert.False(await client.TryRemovePinAsync(absent));
-        Assert.Contains("denylist", (await Assert.ThrowsAnyAsync<KuboException>(() => client.UnpinAsync(pinned))).Message);
+        Assert.Contains($"!/ipfs/{pinned}", (await Assert.ThrowsAnyAsync<KuboException>(() => client.UnpinAsync(pinned))).Message);
+
+        // The steps that the error advises remove the pin and its bytes without a restart, and leave the CID on the list.
+        await File.AppendAllTextAsync(list, $"!/ipfs/{pinned}\n");
+        await Eventually.HoldsAsync(async () => !await client.IsBlockedAsync(pinned));
+        Assert.True(await client.TryRemovePinAsync(pinned));
+        await File.AppendAllTextAsync(list, $"/ipfs/{pinned}\n");
+        await Eventually.HoldsAsync(() => client.IsBlockedAsync(pinned));
+        Assert.Contains(await client.RepoGcAsync().ToListAsync(), item => item.Key?.Multihash == pinned.Multihash);
+        Assert.Null(await client.TryVerifyBlockedAsync(pinned, direct: true, _ => Task.CompletedTask));
     }
 }

@@ -56,14 +56,18 @@ public sealed partial class KuboClient
         }
     }
 
-    /// <summary>Kubo cannot remove a pin while it is listed. An unpin is therefore complete only if there is no pin.</summary>
+    /// <summary>
+    /// Kubo cannot remove a pin while it is listed. An unpin is therefore complete only if there is no pin. A path through a parent does
+    /// not help here, because <c>pin/rm</c> and <c>pin/update</c> resolve the path and then check the resulting CID against the list.
+    /// </summary>
     private async Task RequireNoBlockedPinAsync(Cid cid, CancellationToken cancellationToken)
     {
         if (await CheckPinAsync(cid, direct: false, cancellationToken) != KuboPinStatus.Unpinned
             || await CheckPinAsync(cid, direct: true, cancellationToken) != KuboPinStatus.Unpinned)
         {
             throw new InvalidKuboResponseException(
-                $"Kubo does not remove the pin of {cid} while that is on its denylist: take it off the list and restart Kubo");
+                $"Kubo does not remove the pin of {cid} while that is on its denylist: append the line !/ipfs/{cid} to the file that "
+                + "lists it, repeat the removal, and then append the same line without the exclamation mark");
         }
     }
 }
