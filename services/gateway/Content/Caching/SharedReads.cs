@@ -16,13 +16,20 @@ internal sealed class SharedReads<T>(TimeProvider timeProvider)
     public Task<T> RunAsync(CacheKey key, Download download, Func<CancellationToken, Task<T>> readAsync)
     {
         download.BeginReading();
+        Task<Task<T>>? start = null;
+        Task<T>? read;
         lock (_lock)
         {
-            // The read removes itself under the lock, and so only after it has been added.
-            if (!_running.TryGetValue((key, download.Root), out var read))
-                _running[(key, download.Root)] = read = Task.Run(() => ReadAsync((key, download.Root), readAsync), CancellationToken.None);
-            return read.WaitAsync(download.Context.Aborted);
+            if (!_running.TryGetValue((key, download.Root), out read))
+            {
+                start = new(() => ReadAsync((key, download.Root), readAsync));
+                _running[(key, download.Root)] = read = start.Unwrap();
+            }
         }
+
+        // The request to the holder is sent from this thread, because waking another one would delay it.
+        start?.RunSynchronously(TaskScheduler.Default);
+        return read.WaitAsync(download.Context.Aborted);
     }
 
     private async Task<T> ReadAsync((CacheKey Key, Cid Root) key, Func<CancellationToken, Task<T>> readAsync)

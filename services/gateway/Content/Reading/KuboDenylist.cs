@@ -97,17 +97,26 @@ internal sealed class KuboDenylist(HolderFinder holders, HolderClient client, Co
     {
         var answer = GetAnswer(key);
         var age = answer.IsKnown ? timeProvider.GetElapsedTime(answer.Time, now) : MaxAge;
-        if (age < RenewalAge)
-            return (answer, false);
+        if (age >= RenewalAge)
+            StartRenewal(download, key, answer, isOverdue: age >= MaxAge, now);
+        return (answer, age >= StaleAge);
+    }
+
+    /// <summary>Sends the request from this thread, unless one is running or too many have been sent in this second.</summary>
+    private void StartRenewal(Download download, CacheKey key, Answer answer, bool isOverdue, long now)
+    {
+        Task<Task> start;
         lock (_lock)
         {
             if (timeProvider.GetElapsedTime(_secondStart, now) >= TimeSpan.FromSeconds(1))
                 (_secondStart, _earlyChecks) = (now, 0);
-            if (answer.Renewal.IsCompleted && (age >= MaxAge || _earlyChecks++ < MaxEarlyChecksPerSecond))
-                (answer.RenewalStart, answer.Renewal) = (now, Task.Run(() => AskAsync(download, key, answer), CancellationToken.None));
+            if (!answer.Renewal.IsCompleted || (!isOverdue && _earlyChecks++ >= MaxEarlyChecksPerSecond))
+                return;
+            start = new(() => AskAsync(download, key, answer));
+            (answer.RenewalStart, answer.Renewal) = (now, start.Unwrap());
         }
 
-        return (answer, age >= StaleAge);
+        start.RunSynchronously(TaskScheduler.Default);
     }
 
     private async Task AskAsync(Download download, CacheKey key, Answer answer)

@@ -34,11 +34,11 @@ internal sealed class RouteResolver(
             var route = isPage ? SiteRouter.FindPage(request, known) : SiteRouter.FindEntry(request, known);
             if (route is not (NodeNeeded or RulesNeeded))
                 return route;
-            var (key, read) = Read(download, route, request.Style);
 
-            // The path of the file is checked in the end. In the style web, a path without an extension is rarely that path.
-            if (total == 0 && request.Root == download.Root && (request.Style == SiteStyle.Ipfs || Path.HasExtension(request.Path)))
-                denylist.Prefetch(download, request.Path.TrimEnd('/'));
+            // Kubo takes longer for a path than for a block, so it is asked for the path first.
+            if (total == 0 && request.Root == download.Root)
+                PrefetchPaths(download, request);
+            var (key, read) = Read(download, route, request.Style);
             var (value, bytes) = await read;
             known.Add(key, value);
             total += bytes;
@@ -48,6 +48,19 @@ internal sealed class RouteResolver(
     }
 
     private static CacheForm GetRedirectsForm(SiteStyle style) => style == SiteStyle.Web ? CacheForm.WebRedirects : CacheForm.IpfsRedirects;
+
+    /// <summary>Asks Kubo's denylist for the paths that will probably be checked in the end, while the blocks are being read.</summary>
+    private void PrefetchPaths(Download download, RouteRequest request)
+    {
+        download.BeginReading();
+        var isIndex = request.Style == SiteStyle.Web && request.Path.EndsWith('/');
+        if (isIndex)
+            denylist.Prefetch(download, request.Path + SiteRouter.IndexName);
+
+        // In the style web, any other path without an extension is rarely the path of the file.
+        if (isIndex || request.Style == SiteStyle.Ipfs || Path.HasExtension(request.Path))
+            denylist.Prefetch(download, request.Path.TrimEnd('/'));
+    }
 
     private (CacheKey Key, Task<(object? Value, long Bytes)> Read) Read(Download download, Route need, SiteStyle style)
     {
