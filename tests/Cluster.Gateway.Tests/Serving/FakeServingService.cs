@@ -48,6 +48,7 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
             HasDenials = Denied.Count > 0,
             DenialsRevision = IsOlder ? 0 : (ulong)Denied.Count + 1,
             WebStyle = HasWebStyle && request.Cid.IsEmpty,
+            Site = root.IsDefined ? request.Site : "",
             VersionHost = request.Site.Contains("--"),
         });
     }
