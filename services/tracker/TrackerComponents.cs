@@ -51,7 +51,7 @@ public sealed class TrackerComponents : IDisposable
             Tracker, statuses, pinset, new LocalStatusListing(Tracker, statuses, pinset, daemon), daemon, _verifier, time, logger, _stopping.Token);
         _releases = new ReleaseScheduler(Tracker, new ReleaseService.ReleaseServiceClient(consensus), time, logger);
         Copies = new CopyApiService(Tracker, _link, _verifier, time);
-        Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), time);
+        Removed = new RemovedContent(Tracker, new Connector.ConnectorClient(connector), _link, time);
     }
 
     public PinTracker Tracker { get; }

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Workers;
+using Cluster.Tracker.Clients;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
 using Ipld;
@@ -8,7 +9,8 @@ using Ipld;
 namespace Cluster.Tracker.Copies;
 
 /// <summary>The content that this peer keeps for <c>replicas.unpin_grace</c>, as a source of space. Thread-safe.</summary>
-public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient connector, TimeProvider timeProvider)
+public sealed class RemovedContent(
+    PinTracker tracker, Connector.ConnectorClient connector, ConnectorConnection connection, TimeProvider timeProvider)
 {
     // Other inputs of the tracker wait while a page is handled.
     private const int PageSize = 500;
@@ -19,8 +21,8 @@ public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient
     /// <summary>The time that one listing may spend on requests to the IPFS daemon. The next one measures further items.</summary>
     private static readonly TimeSpan MaxMeasuringTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>The sizes that the index lacks, for the items of the last listing. The time tells two removals of one CID apart.</summary>
-    private volatile Dictionary<(Cid, DateTimeOffset), long> _measured = [];
+    /// <summary>The sizes that were requested from the IPFS daemon, for the items of the last listing.</summary>
+    private volatile Dictionary<Measurement, long> _measured = [];
 
     /// <summary>Returns the sum of the sizes, or any sum that is enough.</summary>
     /// <param name="enough">The sum at which counting stops.</param>
@@ -62,13 +64,14 @@ public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient
     private async Task<List<Item>> ListOldestAsync(long enough, long repoSize, CancellationToken cancellationToken)
     {
         var (started, estimate) = (timeProvider.GetTimestamp(), tracker.EstimateSize(repoSize));
-        var (earlier, measured) = (_measured, new Dictionary<(Cid, DateTimeOffset), long>());
+        var (earlier, measured) = (_measured, new Dictionary<Measurement, long>());
+        var ipfsUpSince = connection.Health?.Since?.ToDateTimeOffset();
         var items = new List<Item>();
         long sum = 0;
         foreach (var pin in ReadOldest().Take(MaxListed).TakeWhile(_ => sum < enough))
         {
             // A stated size is chosen by the author of the content.
-            var bytes = Math.Min(repoSize, pin.Size > 0 ? pin.Size : await GetSizeAsync(pin));
+            var bytes = Math.Min(repoSize, await GetSizeAsync(pin));
             items.Add(new(pin.Cid, bytes));
             sum += bytes;
         }
@@ -78,11 +81,15 @@ public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient
 
         async ValueTask<long> GetSizeAsync(TrackedPin pin)
         {
-            if (earlier.TryGetValue((pin.Cid, pin.Since), out var known))
-                return measured[(pin.Cid, pin.Since)] = known;
+            // An IPFS daemon may have restarted with another disk, and no comparison with its pins looks at removed content.
+            if (pin is { Size: > 0, IsDamaged: false } && pin.CheckedAt >= ipfsUpSince)
+                return pin.Size;
+            var (key, assumed) = (new Measurement(pin.Cid, pin.Since, ipfsUpSince), pin.Size > 0 ? pin.Size : estimate);
+            if (earlier.TryGetValue(key, out var known))
+                return measured[key] = known;
             if (timeProvider.GetElapsedTime(started) >= MaxMeasuringTime)
-                return estimate;
-            return measured[(pin.Cid, pin.Since)] = await RequestSizeAsync(pin.Cid, cancellationToken) ?? estimate;
+                return assumed;
+            return measured[key] = await RequestSizeAsync(pin.Cid, cancellationToken) ?? assumed;
         }
     }
 
@@ -113,4 +120,7 @@ public sealed class RemovedContent(PinTracker tracker, Connector.ConnectorClient
     }
 
     private readonly record struct Item(Cid Cid, long Bytes);
+
+    /// <summary>A measured size holds for one removal of a CID and for one run of the IPFS daemon.</summary>
+    private readonly record struct Measurement(Cid Cid, DateTimeOffset RemovedAt, DateTimeOffset? IpfsUpSince);
 }

@@ -51,6 +51,29 @@ public sealed class EarlyGraceEndTests
         Assert.Equal([cids[1], cids[3]], fixture.Connector.Pins.Keys.Order());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Removed_content_that_was_lost_with_a_disk_is_no_source_of_space(bool hasFetchCountedIt)
+    {
+        await using var fixture = new TrackerFixture(new TrackerOptions { UnpinGrace = TimeSpan.FromDays(1) });
+        fixture.Connector.UpSince = new() { Seconds = 1_700_000_000 };
+        await fixture.StartAsync();
+        var cid = OperationTrackerFixture.CidOf(1);
+        if (hasFetchCountedIt)
+            fixture.Connector.Sizes[cid] = 100;
+        fixture.State.Put(FakeState.PinOf(cid));
+        await fixture.UntilAsync(cid, TrackerStatus.Pinned);
+        fixture.Connector.Sizes[cid] = 100;
+        fixture.State.Remove(cid);
+        await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 100);
+
+        fixture.Connector.Sizes[cid] = 0;
+        fixture.Connector.UpSince = new() { Seconds = DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1 };
+        fixture.Connector.SetUp(true);
+        await Eventually.HoldsAsync(async () => await fixture.Removed.MeasureAsync(long.MaxValue, repoSize: 500, default) == 0);
+    }
+
     [Fact]
     public async Task An_old_version_yields_its_space_only_once_its_unfinished_update_is_removed_too()
     {

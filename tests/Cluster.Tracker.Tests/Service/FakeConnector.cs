@@ -51,6 +51,9 @@ internal sealed class FakeConnector : Connector.ConnectorBase
 
     public bool Up { get; private set; } = true;
 
+    /// <summary>The reported time of the start of the IPFS daemon.</summary>
+    public Time? UpSince { get; set; }
+
     public void SetUp(bool up)
     {
         Up = up;
@@ -65,7 +68,7 @@ internal sealed class FakeConnector : Connector.ConnectorBase
         {
             var changed = _health.Task;
             await responseStream.WriteAsync(Up
-                ? new DaemonHealth { Up = true, Id = new IpfsId { Id = "12D3KooWDaemon" } }
+                ? new DaemonHealth { Up = true, Id = new IpfsId { Id = "12D3KooWDaemon" }, Since = UpSince }
                 : new DaemonHealth { Error = "Post \"id\": refused", RequestError = "Post \"{request}\": refused", Since = AwaySince });
             await changed.WaitAsync(context.CancellationToken);
         }
@@ -111,6 +114,8 @@ internal sealed class FakeConnector : Connector.ConnectorBase
             try
             {
                 var batch = new ConnectorCallResultBatch();
+                if (call.Pin is { } pin && result.Done is not null && Sizes.TryGetValue(Cid.FromBytes(pin.Cid.Span), out var bytes))
+                    batch.Results.Add(new ConnectorCallResult { Id = call.Id, Progress = new() { Bytes = bytes } });
                 batch.Results.Add(result);
                 await responseStream.WriteAsync(batch);
             }
