@@ -176,11 +176,25 @@ internal sealed class Oracle(SimCluster cluster)
             // The real connector removes the pin of an upload whose record never arrives.
             var holder = cluster.Machines.Find(machine => machine.Repo.DirectPins.Contains(content)
                 || (machine.Repo.Pins.Contains(content) && !machine.Repo.Uploads.Contains(content)));
-            if (ledger.IsUnwanted && holder is not null && ledger.Successors.TrueForAll(successor => CountCopies(successor) > 0))
+            if (ledger.IsUnwanted && holder is not null && !WaitsForUpdate(ledger))
                 return (content, $"{holder} still pins {content}, which no party wants");
         }
 
         return null;
+    }
+
+    /// <summary>An old version stays while its update has no copy. If that update was removed, it stays for the updates of that.</summary>
+    private bool WaitsForUpdate(Ledger ledger)
+    {
+        List<Content> later = [.. ledger.Successors];
+        for (var i = 0; i < later.Count; i++)
+        {
+            if (GetLedger(later[i]) is { IsWanted: false } removed)
+                later.AddRange([.. removed.Successors.Except(later)]);
+        }
+
+        return later.Exists(version => CountCopies(version) == 0
+            && (ledger.Successors.Contains(version) || !GetLedger(version).IsUnwanted));
     }
 
     private int CountRoots(Content content) => cluster.Machines.Count(machine => machine.Repo.KeepsRoot(content));
