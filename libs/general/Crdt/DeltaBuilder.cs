@@ -26,9 +26,6 @@ public sealed class DeltaBuilder
     /// <summary>Bytes of the delta so far, without its priority.</summary>
     public int Size => _size;
 
-    /// <summary>Items collected.</summary>
-    public int Count => _additions + _tombstones.Count;
-
     /// <summary>Gives a key a value.</summary>
     public void Put(string key, ReadOnlyMemory<byte> value)
     {

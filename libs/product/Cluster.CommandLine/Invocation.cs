@@ -103,10 +103,6 @@ public sealed class Invocation
     public int Integer(string name) =>
         GoParse.TryInteger(Text(name), out var value, out _) ? (int)Math.Clamp(value, int.MinValue, int.MaxValue) : 0;
 
-    public ulong Unsigned(string name) => GoParse.TryUnsigned(Text(name), out var value, out _) ? value : 0;
-
-    public double Float(string name) => double.TryParse(Text(name), CultureInfo.InvariantCulture, out var value) ? value : 0;
-
     public GoDuration Duration(string name) => GoDuration.TryParse(Text(name), out var value, out _) ? value : GoDuration.Zero;
 
     private ParsedOptions Find(string name)

@@ -21,13 +21,6 @@ internal sealed class ParsedOptions
     /// <summary>Index and name of the first unknown option; null if all are known. Behind an argument such an option is no error.</summary>
     public (int Index, string Name)? Unknown { get; private set; }
 
-    public static ParsedOptions Empty(IReadOnlyList<string> arguments)
-    {
-        var parsed = new ParsedOptions([]);
-        parsed.Arguments.AddRange(arguments);
-        return parsed;
-    }
-
     /// <param name="options">The known options.</param>
     /// <param name="arguments">The command line, without the command's name.</param>
     /// <param name="mixed">Whether known options may follow arguments. An unknown one there counts as an argument.</param>

@@ -103,8 +103,6 @@ public sealed class PinStore
 
     internal PinStoreOptions Options => _options;
 
-    internal ChangeBuffer Recent => _recent;
-
     internal Lock WriteLock { get; } = new();
 
     /// <summary>Opens the pinset of a database; an empty one when there is none.</summary>
@@ -156,16 +154,6 @@ public sealed class PinStore
     {
         using var value = Get(cid);
         return value.Found;
-    }
-
-    /// <summary>Appends the record of a CID to a writer; false when it is not in the pinset.</summary>
-    public bool TryGetRecord(Cid cid, IBufferWriter<byte> destination)
-    {
-        using var value = Get(cid);
-        if (!value.Found)
-            return false;
-        destination.Write(value.Span[8..]);
-        return true;
     }
 
     /// <summary>Begins a change; others wait until it is committed or disposed of. On one thread from begin to end.</summary>

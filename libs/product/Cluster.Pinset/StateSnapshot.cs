@@ -180,9 +180,6 @@ public sealed class IndexCursor : IDisposable
     /// <summary>The place of the present entry, to continue after it in a later snapshot; valid until the next move.</summary>
     public ReadOnlySpan<byte> Position => _cursor.Key[2..];
 
-    /// <summary>The time in the key, of an index of times.</summary>
-    public long Seconds => KeyBuilder.ReadTime(_cursor.Key[2..10]);
-
     /// <summary>Moves to the next entry; returns false at the end.</summary>
     public bool MoveNext() => _descending ? _cursor.MovePrevious() : _cursor.MoveNext();
 

@@ -138,16 +138,6 @@ public sealed partial class Database : IDisposable
         return value.Found ? value.Span.ToArray() : null;
     }
 
-    /// <summary>Appends the value of a key to a writer; returns false if the key does not exist.</summary>
-    public bool TryGet(ReadOnlySpan<byte> key, IBufferWriter<byte> destination, Snapshot? snapshot = null)
-    {
-        using var value = Get(key, snapshot);
-        if (!value.Found)
-            return false;
-        destination.Write(value.Span);
-        return true;
-    }
-
     /// <summary>Whether a key exists.</summary>
     public bool Contains(ReadOnlySpan<byte> key, Snapshot? snapshot = null)
     {

@@ -12,13 +12,6 @@ namespace Cluster.Gateway.Clients;
 /// </summary>
 internal static class PinLookup
 {
-    /// <summary>Returns the pin of a CID or, if there is none, that of its other version.</summary>
-    /// <exception cref="RpcException">The caller has no pin of either version.</exception>
-    public static async ValueTask<Pin> FindPinAsync(this ServiceClients peer, ByteString cid, CancellationToken cancellationToken) =>
-        await peer.FindExactPinAsync(cid, cancellationToken)
-        ?? await peer.FindOtherVersionAsync(cid, cancellationToken)
-        ?? throw CreateNotFound();
-
     /// <summary>Returns the pin of exactly this CID, or null.</summary>
     public static async ValueTask<Pin?> FindExactPinAsync(this ServiceClients peer, ByteString cid, CancellationToken cancellationToken)
     {

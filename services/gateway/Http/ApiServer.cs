@@ -82,9 +82,6 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         server = services.GetRequiredService<IServer>();
     }
 
-    /// <summary>The authentication; null if no credentials are needed.</summary>
-    public Authentication? Authentication => authentication;
-
     /// <summary>The addresses with their actual ports, after <see cref="StartAsync"/>.</summary>
     public IReadOnlyCollection<string> Addresses => server.Features.Get<IServerAddressesFeature>()?.Addresses.Where(address => !address.EndsWith($"//{streams.EndPoint}", StringComparison.Ordinal)).ToArray() ?? [];
 

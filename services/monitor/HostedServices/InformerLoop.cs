@@ -23,9 +23,6 @@ public sealed class InformerLoop(IInformer informer, PeerId peer, PeerMonitor hu
     private IReadOnlyList<InformerMetric> _last = [];
     private long _ranAt = time.GetTimestamp();
 
-    /// <summary>The informer's name.</summary>
-    public string Name => informer.Name;
-
     /// <summary>The loop with which this one keeps in step, so that their metrics reach the other peers in one frame.</summary>
     public InformerLoop? Leader { get; init; }
 

@@ -39,9 +39,6 @@ public sealed class ConnectorConnection(
     /// <summary>The daemon was down, unknown or another one, and answers now. Raised on the thread of <see cref="WatchHealthAsync"/>.</summary>
     public event Action? IpfsAvailable;
 
-    /// <summary>The daemon answers no more.</summary>
-    public event Action? IpfsUnavailable;
-
     /// <summary>Asks the daemon about one CID.</summary>
     /// <exception cref="RpcException">UNAVAILABLE: the connector is not there.</exception>
     public Task<PinCheckResult> CallAsync(Cid cid, int maxDepth, CancellationToken cancellation) =>
@@ -102,7 +99,6 @@ public sealed class ConnectorConnection(
                 {
                     TrackerLog.DaemonDown(logger, now.Error);
                     tracker.ReportDaemonLost();
-                    IpfsUnavailable?.Invoke();
                 }
             }
         }

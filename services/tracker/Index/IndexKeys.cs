@@ -17,11 +17,7 @@ internal static class IndexKeys
 
     public const int ScrubHead = 10;
 
-    public static ReadOnlySpan<byte> Rows => "p"u8;
-
     public static ReadOnlySpan<byte> Retries => "r"u8;
-
-    public static ReadOnlySpan<byte> Metadata => "m"u8;
 
     public static int Length(Cid cid) => ScrubHead + cid.Bytes.Length;
 

@@ -23,8 +23,6 @@ internal sealed class Dialer(
     private readonly DialBackoff _backoff = new(options.Time);
     private readonly AddressResolver _resolver = new(options.Dns ?? new SystemDnsResolver());
 
-    public bool CanDial(Multiaddr address) => AddressResolver.HasName(address) || transports.Any(t => t.CanDial(address));
-
     public Task<IReadOnlyList<Multiaddr>> ResolveAsync(Multiaddr address, CancellationToken cancellationToken) => _resolver.ResolveAsync(address, cancellationToken);
 
     /// <summary>Returns the peer that listens at an address without names. The connection is closed; a dial to the peer opens one.</summary>

@@ -63,14 +63,6 @@ internal sealed class YamuxSession : IAsyncDisposable
         }
     }
 
-    /// <summary>Bytes of payload sent and received.</summary>
-    public long BytesSent => Volatile.Read(ref _bytesSent);
-
-    public long BytesReceived => Volatile.Read(ref _bytesReceived);
-
-    private long _bytesSent;
-    private long _bytesReceived;
-
     /// <summary>Starts the read loop and the keep-alive.</summary>
     public void Start()
     {
@@ -140,8 +132,6 @@ internal sealed class YamuxSession : IAsyncDisposable
         _inFlight.Release();
     }
 
-    public void OnSent(int bytes) => Interlocked.Add(ref _bytesSent, bytes);
-
     private async Task ReadAsync()
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ReadBuffer);
@@ -174,7 +164,6 @@ internal sealed class YamuxSession : IAsyncDisposable
                     if (header.Type != YamuxType.Data) continue;
                     due = header.Length;
                     last = header.Has(YamuxFlags.Fin);
-                    Interlocked.Add(ref _bytesReceived, due);
                     if (due == 0 && last) target?.OnRemoteFin();
                 }
                 if (start == end) start = end = 0;

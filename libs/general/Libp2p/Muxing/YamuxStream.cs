@@ -111,7 +111,6 @@ internal sealed class YamuxStream : IDuplexPipe
                     throw;
                 }
             }
-            _session.OnSent(n);
             // Held bytes are a proposal that goes ahead of the writer's own.
             if (!hold) _writer.OnSent(n);
             data = data[n..];

@@ -6,8 +6,6 @@ internal sealed class SeenCache(TimeSpan ttl, int limit)
     private readonly HashSet<MessageId> _ids = [];
     private readonly Queue<(MessageId Id, DateTimeOffset Until)> _order = new();
 
-    public int Count => _ids.Count;
-
     public bool Contains(MessageId id) => _ids.Contains(id);
 
     /// <summary>Remembers an id; false when it is known already.</summary>

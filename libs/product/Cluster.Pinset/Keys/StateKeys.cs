@@ -127,9 +127,6 @@ internal sealed class KeyBuilder
 
     internal KeyBuilder AddPeer(ReadOnlySpan<byte> peer) => Add((byte)peer.Length).Add(peer);
 
-    /// <summary>The CID at the end of an index key that begins with a prefix of this length.</summary>
-    internal static ReadOnlySpan<byte> Rest(ReadOnlySpan<byte> key, int prefix) => key[prefix..];
-
     internal static long ReadTime(ReadOnlySpan<byte> bytes) =>
         unchecked((long)(BinaryPrimitives.ReadUInt64BigEndian(bytes) ^ (1UL << 63)));
 }

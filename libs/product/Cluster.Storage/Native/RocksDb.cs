@@ -26,9 +26,6 @@ internal static unsafe partial class RocksDb
     [LibraryImport(Lib)]
     internal static partial void rocksdb_verify_checksum(DatabaseHandle db, out nint error);
 
-    [LibraryImport(Lib)]
-    internal static partial void rocksdb_cancel_all_background_work(nint db, byte wait);
-
     [LibraryImport(Lib, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial void rocksdb_destroy_db(nint options, string name, out nint error);
 

@@ -23,9 +23,6 @@ public sealed record PeeringOptions
     /// <summary>Whether the peers of <see cref="Bootstrap"/> are trusted (not with <c>--no-trust</c>).</summary>
     public bool TrustBootstrap { get; init; } = true;
 
-    /// <summary>Number of connections to establish at the start before the reconnector pauses.</summary>
-    public int FirstConnections { get; init; } = 3;
-
     /// <summary>Resolver of DNS names; the system's if none is given.</summary>
     public IDnsResolver? Dns { get; init; }
 

@@ -19,7 +19,6 @@ public sealed class FakeIpfsDaemon : IAsyncDisposable
     private readonly ConcurrentQueue<ReceivedRequest> _received = new();
     private readonly ConcurrentDictionary<Task, byte> _connections = new();
     private readonly Task _accepting;
-    private int _connectionCount;
     private int _disposed;
 
     /// <summary>Starts the daemon; <paramref name="answer"/> determines the response to each request.</summary>
@@ -54,9 +53,6 @@ public sealed class FakeIpfsDaemon : IAsyncDisposable
     /// <summary>Requests so far, in order of arrival.</summary>
     public IReadOnlyCollection<ReceivedRequest> Received => _received;
 
-    /// <summary>Connections so far.</summary>
-    public int ConnectionCount => _connectionCount;
-
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -76,7 +72,6 @@ public sealed class FakeIpfsDaemon : IAsyncDisposable
             while (true)
             {
                 var socket = await _listener.AcceptAsync(_stop.Token);
-                Interlocked.Increment(ref _connectionCount);
                 var serving = ServeAsync(socket);
                 _connections.TryAdd(serving, 0);
             }

@@ -38,9 +38,6 @@ internal sealed class NoiseHandshake : IDisposable
     /// <summary>The remote static key, known after the first encrypted message.</summary>
     public byte[] RemoteStatic { get; } = new byte[KeySize];
 
-    /// <summary>Transcript hash so far.</summary>
-    public ReadOnlySpan<byte> Hash => _hash;
-
     /// <summary>Message 1: the ephemeral key, in clear.</summary>
     public int WriteFirst(Span<byte> destination)
     {

@@ -64,9 +64,6 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
     /// <summary>The committed heads as a broadcast; empty without heads. For any thread.</summary>
     internal ReadOnlyMemory<byte> Heads => _heads;
 
-    /// <summary>Whether blocks are known to be missing. Before the thread that commits starts.</summary>
-    internal bool NeedsRepair => _core.IsDirty || _core.Missing.Count > 0;
-
     /// <summary>From now on blocks are fetched and heads announced. For any thread, once.</summary>
     internal void Connect(CrdtNetworking links) => _links = links;
 
