@@ -71,10 +71,12 @@ public sealed class ConnectorClientTests
         Assert.Equal(3, await PutAsync(daemon, connector));
         Assert.Equal(blocks.Select(static block => block.Cid.ToCid()).ToHashSet(), daemon.Blocks.Keys.ToHashSet());
         // The sender has named no root: the last blocks are more likely than the others.
-        var end = connector.Reports[0].Claim.End;
+        var end = connector.Reports[^2].Claim.End;
         Assert.Equal(V1.UploadPinning.Candidates, end.Pinning);
         Assert.Equal([blocks[2].Cid, blocks[1].Cid, blocks[0].Cid], end.Roots);
-        Assert.Equal(3u, connector.Reports[1].Stored.Blocks);
+        Assert.Equal(3u, connector.Reports[^1].Stored.Blocks);
+        // Before its claim, the upload only asks whether it must pause.
+        Assert.All(connector.Reports[..^2], static report => Assert.NotNull(report.Check));
     }
 
     [Fact]

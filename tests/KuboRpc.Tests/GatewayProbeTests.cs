@@ -3,11 +3,17 @@ using System.Text;
 
 namespace KuboRpc.Tests;
 
-public sealed class GatewayProbeTests
+public sealed class GatewayProbeTests : IDisposable
 {
     private readonly RecordingTimeProvider _time = new();
     private readonly FakeConnection _probe = new();
     private readonly FakeConnection _control = new();
+
+    public void Dispose()
+    {
+        _probe.Dispose();
+        _control.Dispose();
+    }
 
     [Fact]
     public async Task A_gateway_that_answers_others_while_it_searches_fetches()
