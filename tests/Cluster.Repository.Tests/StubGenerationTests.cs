@@ -13,7 +13,11 @@ public sealed class StubGenerationTests
     public void Every_contract_names_its_packages_for_Go_and_Java() => Assert.All(Protos, path =>
     {
         // Java stubs of released contracts were generated without the option, into the package of the file.
-        var (go, java) = path.Contains("/api/") ? ("api/v1;apiv1", "io.ipfscluster.api.v1") : ("v1;clusterv1", "ipfscluster.v1");
+        var (go, java) = path.Split('/')[2] switch
+        {
+            "v1" => ("v1;clusterv1", "ipfscluster.v1"),
+            var name => ($"{name}/v1;{name}v1", $"io.ipfscluster.{name}.v1"),
+        };
         Assert.Contains($"option go_package = \"ipfscluster/{go}\";", RepositoryFiles.Read(path));
         Assert.Contains($"option java_package = \"{java}\";", RepositoryFiles.Read(path));
     });
