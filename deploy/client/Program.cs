@@ -1,0 +1,1 @@
+return await Cluster.Ctl.Program.Main(args);
