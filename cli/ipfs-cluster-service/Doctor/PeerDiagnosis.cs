@@ -72,8 +72,13 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         }
     }
 
-    private async Task<Finding?[]> CheckVersionAsync(CancellationToken cancellationToken) =>
-        [VersionDiagnosis.Check((await _connector.AgentAsync(new(), Limit(cancellationToken))).Agent)];
+    private async Task<Finding?[]> CheckVersionAsync(CancellationToken cancellationToken)
+    {
+        var agent = (await _connector.AgentAsync(new(), Limit(cancellationToken))).Agent;
+        var bootstrap = await _connector.ConfigKeyAsync(new() { Path = "Bootstrap" }, Limit(cancellationToken));
+        var isPublic = new KuboConfiguration(new JsonObject { ["Bootstrap"] = JsonNode.Parse(bootstrap.Json) }).HasPublicBootstrap;
+        return [VersionDiagnosis.Check(agent, isPublic)];
+    }
 
     private async Task<Finding?[]> CheckStorageAsync(KuboRepository? repository, CancellationToken cancellationToken)
     {
