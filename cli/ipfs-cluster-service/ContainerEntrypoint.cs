@@ -38,6 +38,12 @@ public static partial class ContainerEntrypoint
         if (args is ["share-secret", var path])
             return await SharedSecret.WriteAsync(path, folder, CancellationToken.None);
 
+        if (args.Length == 0)
+        {
+            var environment = StandardStreams.FromConsole().Environment;
+            args = ContainerCommand.Prepare(folder, environment, AppContext.BaseDirectory, ContainerCommand.IsKuboListening());
+        }
+
         await RunAsync("--version");
         if (File.Exists(folder.Configuration))
         {
@@ -50,11 +56,11 @@ public static partial class ContainerEntrypoint
             if (await RunAsync("init", "--consensus", string.IsNullOrEmpty(consensus) ? "crdt" : consensus) is not 0 and var code)
                 return code;
             // Only where all five services run here: those of other containers may not see this folder.
-            if ((args.Length == 0 || args.Contains("daemon")) && !File.Exists(folder.ServiceToken))
+            if (args.Contains("daemon") && !File.Exists(folder.ServiceToken))
                 ServiceToken.WriteRandom(folder);
         }
 
-        return await Program.Main(args.Length > 0 ? args : ["daemon"]);
+        return await Program.Main(args);
     }
 
     private static Task<int> RunAsync(params string[] arguments) =>

@@ -17,7 +17,7 @@ internal static class DaemonCommand
     {
         Description = """
             Runs a peer beside an IPFS daemon. With --init and --with-ipfs it needs
-            nothing but Kubo's program "ipfs" in the PATH:
+            nothing but Kubo's program "ipfs", from the PATH or else from the package:
 
               ipfs-cluster-service daemon --init --with-ipfs --ipfs-network private
             """,

@@ -16,14 +16,21 @@ internal sealed class KuboSetup(
 
     private readonly KuboRepository _repository = new(configuration);
 
-    /// <summary>Returns the path of Kubo's program.</summary>
+    /// <summary>
+    /// Returns the path of Kubo's program. The one that a release brings is the last choice, so that an operator can upgrade Kubo alone.
+    /// </summary>
+    /// <param name="configuration">The settings, which may name the program.</param>
+    /// <param name="environment">The variables, for <c>PATH</c>.</param>
+    /// <param name="packageFolder">The folder in which a release has its Kubo; by default that of this program.</param>
     /// <exception cref="StartupException">It is missing.</exception>
-    public static string FindBinary(ClusterConfiguration configuration, IReadOnlyDictionary<string, string> environment)
+    public static string FindBinary(
+        ClusterConfiguration configuration, IReadOnlyDictionary<string, string> environment, string? packageFolder = null)
     {
         var name = configuration.Kubo.Binary;
-        var folders = name.Contains('/', StringComparison.Ordinal)
+        var installed = environment.GetValueOrDefault("PATH", "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+        string[] folders = name.Contains('/', StringComparison.Ordinal)
             ? [configuration.Folder]
-            : environment.GetValueOrDefault("PATH", "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+            : [.. installed, packageFolder ?? AppContext.BaseDirectory];
         return folders.Select(folder => Path.GetFullPath(Path.Combine(folder, name))).FirstOrDefault(File.Exists)
             ?? throw new StartupException(
                 Operation,
