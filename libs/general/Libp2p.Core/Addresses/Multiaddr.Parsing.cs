@@ -75,9 +75,15 @@ public sealed partial class Multiaddr
         TryFromBytes(bytes, out Multiaddr? address, out string error) ? address : throw new MultiaddrFormatException(error);
 
     /// <summary>Reads the binary form.</summary>
-    public static bool TryFromBytes(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Multiaddr? address, out string error)
+    public static bool TryFromBytes(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Multiaddr? address, out string error) =>
+        TryFromBytes(bytes, out address, out error, out _);
+
+    /// <summary>Reads the binary form. If that fails on a protocol that is not known, its number is returned too.</summary>
+    public static bool TryFromBytes(
+        ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Multiaddr? address, out string error, out ulong? unknownProtocol)
     {
         address = null;
+        unknownProtocol = null;
         if (bytes.IsEmpty || bytes.Length > MaxByteLength)
         {
             error = bytes.IsEmpty ? "The multiaddress is empty." : $"A multiaddress has at most {MaxByteLength} bytes.";
@@ -91,7 +97,7 @@ public sealed partial class Multiaddr
                 error = "The multiaddress goes on behind a path, which must be its end.";
                 return false;
             }
-            if (!TryReadComponent(ref rest, out var component, out error)) return false;
+            if (!TryReadComponent(ref rest, out var component, out error, out unknownProtocol)) return false;
             components.Add(component);
         }
         error = "";
@@ -99,13 +105,16 @@ public sealed partial class Multiaddr
         return true;
     }
 
-    private static bool TryReadComponent(ref ReadOnlySpan<byte> rest, out MultiaddrComponent component, out string error)
+    private static bool TryReadComponent(
+        ref ReadOnlySpan<byte> rest, out MultiaddrComponent component, out string error, out ulong? unknownProtocol)
     {
         component = default;
+        unknownProtocol = null;
         if (!TryReadNumber(ref rest, out ulong code, out error)) return false;
         if (!AddressProtocol.TryFind(code, out AddressProtocol? protocol))
         {
             error = $"The multiaddress names the unknown protocol number {code}.";
+            unknownProtocol = code;
             return false;
         }
         ulong size = (ulong)(protocol!.SizeBits / 8);

@@ -72,12 +72,14 @@ public sealed class DialException : IOException
         Peer = peer;
         Failure = failure;
         Attempts = [];
+        Reason = reason;
     }
 
     internal DialException(PeerId peer, IReadOnlyList<DialAttempt> attempts, Exception? inner) : base(Describe(peer, attempts), inner)
     {
         Peer = peer;
         Attempts = attempts;
+        Reason = Message;
         Failure = Weight.FirstOrDefault(w => attempts.Any(a => a.Failure == w), attempts[0].Failure);
     }
 
@@ -86,6 +88,9 @@ public sealed class DialException : IOException
 
     /// <summary>The most specific failure.</summary>
     public DialFailure Failure { get; }
+
+    /// <summary>Why no address was tried. If some were, it is the message, which lists them.</summary>
+    public string Reason { get; }
 
     /// <summary>Each address that was tried.</summary>
     public IReadOnlyList<DialAttempt> Attempts { get; }

@@ -44,12 +44,10 @@ public static class GoAddressParser
     /// <summary>Reads a multiaddress in binary form. An unknown protocol is reported as <c>no protocol with code N</c>.</summary>
     public static bool TryReadMultiaddr(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Multiaddr? address, out string error)
     {
-        if (Multiaddr.TryFromBytes(bytes, out address, out error))
+        if (Multiaddr.TryFromBytes(bytes, out address, out error, out var unknownProtocol))
             return true;
-        const string unknown = "unknown protocol number ";
-        var at = error.IndexOf(unknown, StringComparison.Ordinal);
-        if (at >= 0)
-            error = "no protocol with code " + error[(at + unknown.Length)..].TrimEnd('.');
+        if (unknownProtocol is { } code)
+            error = $"no protocol with code {code}";
         return false;
     }
 

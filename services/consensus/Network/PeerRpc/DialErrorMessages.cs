@@ -16,7 +16,7 @@ public static class DialErrorMessages
             return "failed to find any peer in table"; // v1.1.6 asks the DHT for addresses and returns its error
         var text = new StringBuilder($"failed to dial: failed to dial {failure.Peer}: ");
         if (failure.Attempts.Count == 0)
-            return text.Append(Cause(failure)).ToString();
+            return text.Append(failure.Reason).ToString();
         text.Append("all dials failed");
         foreach (var attempt in failure.Attempts)
             text.Append($"\n  * [{attempt.Address}] {ReasonOf(attempt)}");
@@ -52,10 +52,4 @@ public static class DialErrorMessages
     private static string EndOf(Multiaddr address) => address.TryGetTcpEndPoint(out var end)
         ? $"{(end.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6 ? "tcp6" : "tcp4")} {end}"
         : $"{address}";
-
-    private static string Cause(DialException failure)
-    {
-        var start = $"Dialling {failure.Peer} failed: ";
-        return failure.Message.StartsWith(start, StringComparison.Ordinal) ? failure.Message[start.Length..] : failure.Message;
-    }
 }
