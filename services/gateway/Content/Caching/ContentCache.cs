@@ -23,6 +23,7 @@ internal sealed class ContentCache : IDisposable
     private readonly Queue<Entry> _proven = [];
     private readonly Lock _lock = new();
     private readonly long _capacity;
+    private readonly EvictedArrays _evicted;
     private readonly ITimer _sweeps;
     private long _usedBytes;
     private long _heldBytes;
@@ -31,6 +32,7 @@ internal sealed class ContentCache : IDisposable
     public ContentCache(long capacity, TimeProvider timeProvider)
     {
         _capacity = capacity;
+        _evicted = new(capacity, EvictedArrays.CollectInBackground);
 
         // The timer would otherwise keep the state of the request that has created the cache.
         using (ExecutionContext.SuppressFlow())
@@ -129,6 +131,7 @@ internal sealed class ContentCache : IDisposable
     {
         _entries.TryRemove(entry.Key, out _);
         _usedBytes -= entry.Bytes;
+        _evicted.Add(entry.Bytes);
     }
 
     private void Sweep()
