@@ -1,6 +1,5 @@
 using Cluster.Connector.Space;
 using Cluster.Connector.Uploads;
-using Cluster.Testing;
 using Grpc.Core;
 using Ipld;
 using KuboRpc;

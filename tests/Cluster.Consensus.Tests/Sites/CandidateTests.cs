@@ -1,4 +1,3 @@
-using Cluster.Consensus.Replication;
 using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.PeerRpc;

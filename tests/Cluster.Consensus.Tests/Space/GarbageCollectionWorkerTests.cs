@@ -1,6 +1,6 @@
 using Cluster.Consensus.PeerCalls;
-using Cluster.Consensus.Space;
 using Cluster.Consensus.Replication;
+using Cluster.Consensus.Space;
 using Cluster.Contracts;
 using Grpc.Core;
 using Ipld;

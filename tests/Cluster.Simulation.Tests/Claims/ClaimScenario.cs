@@ -1,6 +1,5 @@
 using Cluster.Consensus;
 using Cluster.Consensus.Jobs;
-using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Pinset.Claims;

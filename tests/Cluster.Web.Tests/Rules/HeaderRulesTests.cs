@@ -31,7 +31,8 @@ public sealed class HeaderRulesTests
     {
         var rules = Parse(Site);
         Assert.Empty(rules.Findings.Kept);
-        Assert.Equal(expected, string.Join('|', rules.Match("example.org", path, sentPath).Select(c => $"{c.Name}={c.Value ?? "removed"}")));
+        var changes = rules.Match("example.org", path, sentPath);
+        Assert.Equal(expected, string.Join('|', changes.Select(c => $"{c.Name}={c.Value ?? "removed"}")));
     }
 
     [Fact]

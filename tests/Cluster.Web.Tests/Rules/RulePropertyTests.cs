@@ -14,7 +14,8 @@ public sealed class RulePropertyTests
         "/i id=:id /j/:id 200! # note\nhttps://example.org/*.php https://example.net/:splat\n/ /de 302 Country=de\n"u8.ToArray(),
     ];
 
-    private static readonly byte[][] Headers = ["/*\n  A: b\n  A: c\n  Cache-Control: d\n/a/:b\n  ! A\nhttps://example.org/*\n"u8.ToArray()];
+    private static readonly byte[][] Headers =
+        ["/*\n  A: b\n  A: c\n  Cache-Control: d\n/a/:b\n  ! A\nhttps://example.org/*\n"u8.ToArray()];
 
     [Fact]
     public void Any_bytes_give_safe_rules_and_findings() => Fuzz(3_000, seed: 1);
@@ -29,7 +30,8 @@ public sealed class RulePropertyTests
         var random = new Random(1);
         for (var round = 0; round < 200; round++)
         {
-            var patterns = Enumerable.Range(0, 6).Select(_ => RandomPath(random, "a", "b", ":p") + (random.Next(3) == 0 ? "/*" : "")).ToArray();
+            var patterns = Enumerable.Range(0, 6)
+                .Select(_ => RandomPath(random, "a", "b", ":p") + (random.Next(3) == 0 ? "/*" : "")).ToArray();
             var text = string.Concat(patterns.Select(pattern => $"{pattern} /target 200\n"));
             var path = RandomPath(random, "a", "b", "c");
             foreach (var (style, star) in new[] { (SiteStyle.Web, "(/.*)?"), (SiteStyle.Ipfs, "/.+") })

@@ -80,8 +80,9 @@ internal sealed class ServiceListener(
 
         void Secure(ListenOptions listen)
         {
-            if (tcp.Tls)
-                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => tls!.GetServerOptionsAsync(hello.CancellationToken) });
+            if (!tcp.Tls)
+                return;
+            listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = call => tls!.GetServerOptionsAsync(call.CancellationToken) });
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Web.Rules;
 
-/// <summary>The paths to which a rule applies. A pattern may have placeholders, one asterisk and, in the style <c>web</c>, a host.</summary>
+/// <summary>The paths to which a rule applies. It may have placeholders, one asterisk and, in the style <c>web</c>, a host.</summary>
 internal sealed class PathPattern
 {
     /// <summary>The placeholder for the text that the asterisk matched.</summary>

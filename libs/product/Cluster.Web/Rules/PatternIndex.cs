@@ -1,6 +1,6 @@
 namespace Cluster.Web.Rules;
 
-/// <summary>Finds the rules whose patterns match a request. Plain paths are looked up, so thousands of them cost a request nothing.</summary>
+/// <summary>Finds the rules that match a request. Plain paths are looked up, so thousands of them cost a request nothing.</summary>
 internal sealed class PatternIndex<TRule>(SiteStyle style)
 {
     private readonly Dictionary<string, List<Entry>> _byPath = new(StringComparer.Ordinal);

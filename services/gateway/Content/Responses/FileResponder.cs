@@ -48,7 +48,7 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
             headers.ContentEncoding = coding;
         if (chosenName.Length > 0)
             headers.ContentDisposition = ResponseHead.FormatDisposition(IsDownload(context) ? "attachment" : "inline", chosenName);
-        if (!download.Request.IsSite && file.Node.Fields.Mtime is (> 0 and <= uint.MaxValue and var seconds, _))
+        if (!download.Request.IsSite && file.Node.Fields.Mtime is ( > 0 and <= uint.MaxValue and var seconds, _))
             headers.LastModified = DateTimeOffset.FromUnixTimeSeconds(seconds).ToString("R", CultureInfo.InvariantCulture);
         if (selection.Status != 416)
             ResponseHead.Apply(headers, route.Headers);

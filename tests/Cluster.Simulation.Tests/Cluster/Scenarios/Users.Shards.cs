@@ -1,4 +1,3 @@
-using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
 using ClusterClient = Cluster.Contracts.V1.Cluster.ClusterClient;

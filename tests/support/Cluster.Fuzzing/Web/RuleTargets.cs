@@ -40,7 +40,8 @@ public static class HeaderRulesTarget
         {
             var changes = rules.Match("example.org", path, "/index.html");
             Check.That(changes.All(static change => RuleChecks.IsPrintable(change.Name + change.Value)), "A header is not printable.");
-            Check.That(changes.DistinctBy(static c => c.Name, StringComparer.OrdinalIgnoreCase).Count() == changes.Count, "A name repeats.");
+            var names = changes.DistinctBy(static c => c.Name, StringComparer.OrdinalIgnoreCase).Count();
+            Check.That(names == changes.Count, "A name repeats.");
         }
     }
 }
