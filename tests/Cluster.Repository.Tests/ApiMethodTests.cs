@@ -7,6 +7,7 @@ public sealed class ApiMethodTests
     private static readonly string[] ImplementedInGateway =
     [
         // These carry content, manage a stream or need the HTTP request. Only such methods may be added here.
+        .. In("BackupService", "ExportPinset", "ReadBlocks", "RestoreContent"),
         .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink"),
         .. In("EventService", "WatchEvents"),
         .. In("UploadService", "CreateUploadUrl"),

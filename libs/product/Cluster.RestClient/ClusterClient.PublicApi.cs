@@ -43,12 +43,16 @@ public sealed partial class ClusterClient
         }
     }
 
-    private static HttpRequest CreateCall(IMessage request)
+    private static string GetCallPath(IMessage request)
     {
         var type = request.Descriptor;
-        var method = type.File.Services.SelectMany(service => service.Methods).Single(method => method.InputType == type);
+        return ApiJson.GetCallPath(type.File.Services.SelectMany(service => service.Methods).Single(method => method.InputType == type));
+    }
+
+    private static HttpRequest CreateCall(IMessage request)
+    {
         var body = Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(request));
-        return new HttpRequest("POST", ApiJson.GetCallPath(method))
+        return new HttpRequest("POST", GetCallPath(request))
         {
             Body = (stream, cancellationToken) => stream.WriteAsync(body, cancellationToken).AsTask(),
             ContentType = "application/json",
