@@ -9,7 +9,7 @@ using KuboRpc;
 
 namespace Cluster.Connector;
 
-/// <summary>Adds the verification and healing of copies, and the reading of shards. Both get blocks from other peers.</summary>
+/// <summary>Adds the verification and healing of copies, and the reading of shards and of blocks for backups.</summary>
 internal static class HealingRegistration
 {
     public static void AddHealing(this ServiceBuilder service, ILogger logger)
@@ -47,5 +47,7 @@ internal static class HealingRegistration
         });
         service.MapGrpc<ContentApiService>();
         service.MapGrpc<HealingApiService>();
+        service.Services.AddSingleton<StoredBlockReader>();
+        service.MapGrpc<StoredBlockApiService>();
     }
 }

@@ -16,6 +16,8 @@ internal static class OverviewOutput
         text.Append("\nPins   ").Append(FormatPins(overview));
         text.Append("\nPeers  ").Append(overview.Peers.Count(PeerTables.IsOnline))
             .Append(" of ").Append(overview.Peers.Count).Append(" online");
+        if (overview.Backup is { } backup)
+            text.Append("\nBackup ").Append(FormatBackup(backup, now));
         if (overview.ListIndex is { } index)
             text.Append("\nIndex  ").Append(index.Percent).Append(" % built; lists of the Pinning Service API wait for it");
         foreach (var job in overview.Jobs)
@@ -47,6 +49,10 @@ internal static class OverviewOutput
         var counts = string.Join(", ", states.Where(state => state.Count > 0).Select(state => $"{state.Count} {state.Name}"));
         return counts.Length > 0 ? counts : $"{overview.PinCount}";
     }
+
+    private static string FormatBackup(BackupStatus backup, GoTime now) => backup.CompleteTime is { } time
+        ? $"the last complete one began {HumanReadable.Age(GoTime.FromUnix(time.Seconds), now)}"
+        : "none has been complete yet";
 
     private static string FormatJob(Job job, Overview overview)
     {

@@ -90,6 +90,9 @@ public sealed class PinStore
     /// <summary>The orders of operators.</summary>
     public ClusterJobState Jobs { get; } = new();
 
+    /// <summary>The record of the last backup; null if there is none.</summary>
+    public BackupRecord? LastBackup { get; internal set; }
+
     /// <summary>Whether there are neither pins nor system records.</summary>
     public bool IsEmpty
     {

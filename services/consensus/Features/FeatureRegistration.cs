@@ -1,3 +1,4 @@
+using Cluster.Consensus.Backup;
 using Cluster.Consensus.Copies;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
@@ -60,5 +61,6 @@ public static class FeatureRegistration
         services.AddSites(options);
         services.AddNames(options);
         services.AddContentRouting();
+        services.AddBackup();
     }
 }

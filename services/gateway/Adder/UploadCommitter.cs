@@ -13,6 +13,9 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     // Concurrent pins share one commit.
     private const int MaxConcurrentPins = 256;
 
+    /// <summary>Writes a pin with its final allocations, for a caller that does not want it to become its own pin.</summary>
+    public Func<Pin, CancellationToken, Task>? Write { get; init; }
+
     /// <summary>Commits pins, with substitutes among their allocations if too many destinations have failed.</summary>
     /// <exception cref="AddException">There are too few copies.</exception>
     public async Task CommitAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
@@ -50,7 +53,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
         // Consensus applies the default replication factors, and ignores the allocations if the pin is on all peers.
         long size = sizes.GetValueOrDefault(pin.Cid.ToCid());
         var request = new PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin, Size = size };
-        await peer.CallAsync(new Call { Pin = request }, cancellationToken);
+        await (Write?.Invoke(pin, cancellationToken) ?? peer.CallAsync(new Call { Pin = request }, cancellationToken).AsTask());
 
         // Even if other roots fail: a peer that lacks this record yet would unpin all.
         upload.MarkCommitted();

@@ -41,7 +41,12 @@ internal static class JsonRoutes
         // Only one of them is set.
         var pattern = rule.Get + rule.Put + rule.Post + rule.Delete + rule.Patch;
         string[] pathFields = [.. pattern.Split('{').Skip(1).Select(part => part.Split('}')[0])];
-        return new Route(rule.PatternCase.ToString().ToUpperInvariant(), pattern, method.Permission, context => InvokeAsync(
-            context, method, new JsonRequestReader(context, method.Descriptor, rule.Body, pathFields), rule.ResponseBody, timeProvider));
+        return new Route(rule.PatternCase.ToString().ToUpperInvariant(), pattern, method.Permission, context =>
+        {
+            var requests = new JsonRequestReader(context, method.Descriptor, rule.Body, pathFields);
+            return Backup.FrameCall.Applies(context, method)
+                ? Backup.FrameCall.InvokeAsync(context, method, timeProvider)
+                : InvokeAsync(context, method, requests, rule.ResponseBody, timeProvider);
+        });
     }
 }

@@ -47,6 +47,7 @@ internal static class PublicApiRegistration
                 SupervisedNetwork = provider.GetRequiredService<ServiceContext>().Options?.Variable(ServiceOptions.IpfsNetworkVariable),
             }.Service,
             new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
+            new Backup.BackupApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
             new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,
             new Pins.PinApi(peer).Service,

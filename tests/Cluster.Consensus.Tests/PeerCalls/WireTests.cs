@@ -58,6 +58,14 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_trusted_peer_gets_the_blocks_of_a_backup()
+    {
+        var read = Parse($"0a 0a08{Cid}");
+        Assert.Equal(Parse("0a 0a08 0801 1204'data'"), await server.ExchangeAsync(server.Trusted, "blocks", read));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "blocks", read));
+    }
+
+    [Fact]
     public async Task Only_a_trusted_peer_gets_the_clock_as_big_endian_nanoseconds_before_the_position()
     {
         var response = await server.ExchangeAsync(server.Trusted, "clock", Parse("00"));
@@ -143,6 +151,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
                     .AddSingleton(new V1.HealingService.HealingServiceClient(local))
                     .AddSingleton(new V1.Connector.ConnectorClient(local))
                     .AddSingleton(new V1.FileService.FileServiceClient(local))
+                    .AddSingleton(new V1.StoredBlockService.StoredBlockServiceClient(local))
                     .AddSingleton(new V1.Tracker.TrackerClient(local))
                     .AddSingleton(new V1.GraceService.GraceServiceClient(local)));
             _peer.Get<Readiness>().SetReady();
@@ -181,6 +190,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.QueueSizeResponse { PinQueued = 5 },
             new V1.PinStatusResponse { Pin = V1.DaemonPin.Recursive },
             new V1.ReadFileResponse { Data = ByteString.CopyFromUtf8("data") },
+            new V1.StoredBlocks { Blocks = { new Contracts.Api.V1.BlockResult { Index = 1, Data = ByteString.CopyFromUtf8("data") } } },
             new V1.EndGraceResponse { Ended = 1 },
         ];
 

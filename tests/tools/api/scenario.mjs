@@ -14,6 +14,7 @@ export async function callAll(call) {
   await callRest(call, each, peer);
   await callCopies(call, each, cid, peer);
   await callSites(call, each);
+  await callBackups(call);
   await call('DeletePin', { cid, 'wait.timeout': '50s' });
   await call('StartMaintenance', { peer, duration: '60s' });
   await each('ListJobs ListPeers ListPeerNames');
@@ -92,6 +93,19 @@ async function callSites(call, each) {
   await call('DeleteSite', { name });
   await each('DeleteDenial DeletePin', { cid });
   await call('DeletePin', { cid: next });
+}
+
+async function callBackups(call) {
+  // An inline CID of the text "hi", as text and in binary form.
+  const [cid, binary] = ['bafkqaatine', btoa('\x01\x55\x00\x02hi')];
+  await call('CreatePin', { cid, options: { minCopies: 1, maxCopies: 1 }, wait: { copies: 1 } });
+  const line = await call('ExportPinset');
+  await call('ReadBlocks', { blocks: [{ pin: binary, cid: binary }] });
+  await call('RestoreRecords', { lines: btoa(line) });
+  await call('RestoreContent', { options: { validateOnly: true }, lines: btoa(line) });
+  await call('RecordBackup', { id: 'first', startTime: new Date().toISOString(), unsavedCount: '1' });
+  await call('GetOverview');
+  await call('DeletePin', { cid });
 }
 
 async function callEvents(call) {

@@ -10,7 +10,7 @@ public static class SystemRecordKinds
     internal static readonly ISystemRecordKind[] All =
     [
         new RequestKind(),
-        new CachedRecordKind((byte)'k', ClusterJob.CidPrefix, static (store, records) => store.Jobs.Load(records)),
+        new CachedRecordKind((byte)'k', ClusterJob.CidPrefix, LoadJobs),
         new CachedRecordKind((byte)'y', AccessRecordCodec.CidPrefix, static (store, records) => store.Access.Load(records)),
         new SiteKind(),
         new CachedRecordKind((byte)'N', NameEntryCodec.CidPrefix, static (store, records) => store.Names.Load(records)),
@@ -26,5 +26,11 @@ public static class SystemRecordKinds
         }
 
         return false;
+    }
+
+    private static void LoadJobs(PinStore store, IReadOnlyList<Model.Pin> records)
+    {
+        store.LastBackup = records.Select(BackupRecord.FromPin).OfType<BackupRecord>().FirstOrDefault();
+        store.Jobs.Load(records);
     }
 }

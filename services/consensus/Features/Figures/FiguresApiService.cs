@@ -31,6 +31,18 @@ public sealed class FiguresApiService(
         };
         if (listIndex.Percent is { } percent)
             figures.ListIndexPercent = percent;
+        if (consensus.State.LastBackup is { } backup)
+        {
+            figures.Backup = new()
+            {
+                Id = backup.Id,
+                Started = backup.Started.ToMessage(),
+                UnsavedPins = backup.UnsavedPins,
+                Completed = backup.Completed?.ToMessage(),
+                WarnAfterSeconds = (long)backup.WarnAfter.TotalSeconds,
+            };
+        }
+
         return figures;
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cluster.Consensus.Backup;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Hosting;
@@ -39,6 +40,7 @@ internal sealed class StateHostedService : IHostedService, IDisposable
         _meter.CreateObservableGauge(
             "ipfscluster_pins", () => (long)_consensus.State.Totals.Count, description: "Total number of cluster pins");
         PeersetMetrics.Register(_meter, _consensus.State, metrics);
+        BackupMetrics.Register(_meter, _consensus.State, TimeProvider.System);
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

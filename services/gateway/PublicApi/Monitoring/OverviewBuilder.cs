@@ -54,6 +54,12 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
         if (figures.ExpiryObstacle.Length > 0)
             overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
+        if (figures.Backup is not null)
+        {
+            overview.Backup = BackupJudge.ToStatus(figures.Backup);
+            overview.Problems.Add(BackupJudge.FindProblems(overview.Backup, clients.Time.GetUtcNow()));
+        }
+
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
         overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);

@@ -13,8 +13,8 @@ namespace Cluster.Gateway.PublicApi.Relay;
 internal sealed class ContentRefreshHook(ServiceClients peer) : IRelayHook
 {
     // A version goes live in the background, so even a call that only reads may be the first to report it.
-    public bool AppliesTo(MethodDescriptor method) =>
-        method.Service == SiteService.Descriptor || method.Service == DenialService.Descriptor;
+    public bool AppliesTo(MethodDescriptor method) => method.Service == SiteService.Descriptor
+        || method.Service == DenialService.Descriptor || method.InputType == RestoreRecordsRequest.Descriptor;
 
     public Task AfterAsync(IMessage request, IMessage response, ServerCallContext context)
     {

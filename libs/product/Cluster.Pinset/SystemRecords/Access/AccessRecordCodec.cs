@@ -65,7 +65,8 @@ public static class AccessRecordCodec
             }
             : null;
 
-    internal static bool IsClosing(Pin pin) => IsType(pin, 'c');
+    /// <summary>Returns whether a pin is the record that closes the APIs.</summary>
+    public static bool IsClosing(Pin pin) => IsType(pin, 'c');
 
     private static bool IsType(Pin pin, char type) => pin.Type == PinType.Meta && pin.Cid == GetCid(type, pin.Options.Name);
 

@@ -80,7 +80,10 @@ internal sealed class CensusWalk(
         var isSelected = visit is not null
             && (query.Filter is null || query.Filter(count))
             && (query.States is null || counter.HasCopy(query.States));
-        return isSelected ? new PinCensus(PinRecord.Read(record), count, counter.GetCopies()) { Standing = standing } : null;
+        if (!isSelected)
+            return null;
+        var neverHadCopy = count.Health == PinHealth.Pending || counter.HasFailedFromStart(pin);
+        return new PinCensus(PinRecord.Read(record), count, counter.GetCopies()) { Standing = standing, NeverHadCopy = neverHadCopy };
     }
 
     private PinCensus? CountAndSelectRoot(Pin root)

@@ -97,6 +97,10 @@ public sealed class CopyCounter
         return false;
     }
 
+    /// <summary>Returns whether all holders of the pin that was counted last know that they have never had a copy of it.</summary>
+    public bool HasFailedFromStart(in PinRecordView pin) => _involved.Count > 0 && ShowsNoEarlierCopy(pin)
+        && !_involved.Exists(static holder => holder.Report.Presence == PeerPresence.Legacy);
+
     /// <summary>Returns the copies of the pin that was counted last.</summary>
     public IReadOnlyList<PeerCopy> GetCopies() =>
     [
@@ -201,9 +205,11 @@ public sealed class CopyCounter
     }
 
     /// <summary>Returns whether a pin without a copy is being fetched, and nothing suggests that it ever had one.</summary>
-    private bool IsFirstFetch(in PinRecordView pin) => pin.Created > UnknownUntil
-        && _involved.TrueForAll(static holder => holder.State is CopyState.Waiting or CopyState.Failed && !holder.MayBeLost)
-        && _involved.Exists(static holder => holder.State == CopyState.Waiting && !holder.IsRetryingInVain);
+    private bool IsFirstFetch(in PinRecordView pin) =>
+        ShowsNoEarlierCopy(pin) && _involved.Exists(static holder => holder.State == CopyState.Waiting && !holder.IsRetryingInVain);
+
+    private bool ShowsNoEarlierCopy(in PinRecordView pin) => pin.Created > UnknownUntil
+        && _involved.TrueForAll(static holder => holder.State is CopyState.Waiting or CopyState.Failed && !holder.MayBeLost);
 
     /// <summary>Returns whether several copies are in one region although another one has room, and no user chose so.</summary>
     private bool IsNeedlesslyInOneRegion(in PinRecordView pin)

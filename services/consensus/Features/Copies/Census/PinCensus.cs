@@ -9,6 +9,9 @@ public sealed record PinCensus(Pin Pin, CopyCount Count, IReadOnlyList<PeerCopy>
 {
     /// <summary>The share of the known members that answered this census.</summary>
     public Standing Standing { get; init; } = Standing.Majority;
+
+    /// <summary>Whether it is certain that no peer has ever had a copy. Unlike a pending pin, its fetches may all have failed.</summary>
+    public bool NeverHadCopy { get; init; }
 }
 
 /// <summary>The copy of a pin on one peer.</summary>

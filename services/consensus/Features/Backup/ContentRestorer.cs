@@ -1,0 +1,169 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Clients;
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Pinset.Claims;
+using Google.Protobuf;
+using Libp2p;
+using Api = Cluster.Contracts.Api.V1;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Backup;
+
+/// <summary>
+/// Restores saved pins in two steps. The plan chooses the peers to which the gateway sends the blocks, and the commit then writes the
+/// claims. Each step decides from the pinset as it is, so both can be repeated. Thread-safe.
+/// </summary>
+internal sealed class ContentRestorer(
+    IConsensus consensus,
+    PinOperations pins,
+    PinPlanner planner,
+    IPinAllocator allocator,
+    PlacementReader placement,
+    PeersetService peerset,
+    ICopyCensus census,
+    IClusterDagReader dags,
+    TimeProvider timeProvider)
+{
+    public async Task<V1.PlanRestoreResponse> PlanAsync(V1.PlanRestoreRequest request, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        var options = RestoreInput.Check(request.Options);
+        await consensus.SynchronizeAsync(cancellationToken);
+        var missing = request.Items.Select(item => DecideOrFail(item.Lines, options)).ToList();
+        var unchanged = missing.Where(static each => each is { IsWanted: true, IsEmpty: true }).Select(static each => each.Pin.Cid);
+        var counted = await census.CountAsync(unchanged, cancellationToken);
+        var response = new V1.PlanRestoreResponse();
+        foreach (var (claims, item) in missing.Zip(request.Items))
+        {
+            var isStored = claims.Pin.Type == PinType.Meta || counted.GetValueOrDefault(claims.Pin.Cid) is { Count.Good: > 0 };
+            response.Items.Add(!claims.IsWanted ? new() { Result = claims.Result }
+                : claims.IsEmpty && isStored ? new() { Result = RestoreResults.Present }
+                : Plan(claims, item.Size, options.ValidateOnly));
+        }
+
+        return response;
+    }
+
+    /// <summary>Writes the missing claims of a pin.</summary>
+    /// <param name="scope">The caller.</param>
+    /// <param name="lines">The saved lines of the pin.</param>
+    /// <param name="options">The options of the restore.</param>
+    /// <param name="holders">The peers that have received its blocks; empty if none were sent.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ClusterException">The pin cannot be restored.</exception>
+    public async Task<Api.RestoreResult> CommitAsync(
+        PinScope scope, ByteString lines, Api.RestoreOptions options, IReadOnlyList<PeerId> holders, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        var claims = Decide(lines, options);
+        if (!claims.IsWanted)
+            return claims.Result;
+        if (claims.IsEmpty && holders.Count == 0)
+            return RestoreResults.Present;
+        if (claims is { Pin.Type: PinType.Meta, Existing: null })
+            await ThrowIfPartsMissingAsync(claims.Pin, cancellationToken);
+
+        var combined = claims.Combine();
+        var renewal = claims is { IsClaim: false, Existing: { } existing } && holders.Count > 0
+            ? await PlanRenewalAsync(existing, cancellationToken)
+            : null;
+        if (claims.ToOperations(Place, renewal) is [_, ..] operations)
+            await pins.WriteAsync(scope, combined.Cid, operations, cancellationToken);
+        return claims.Result;
+
+        Pin Place(Pin pin)
+        {
+            if (pin.Type == PinType.Meta || pin.IsOnAllPeers)
+                return pin with { Allocations = [], LeavingPeers = [] };
+
+            // Requests may put the content on all peers, while the administrator's claim needs holders of its own.
+            if (combined.IsOnAllPeers)
+                return planner.Place(pin, claims.Existing);
+            return holders.Count > 0
+                ? claims.Allocate(pin, holders)
+                : ClaimRule.WithPlacement(pin, planner.Place(combined, claims.Existing));
+        }
+    }
+
+    private MissingClaims Decide(ByteString lines, Api.RestoreOptions options)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        var rule = new SavedPinRule(snapshot, consensus.State.Sites.Current, options, planner.DefaultReplication, GoTime.Now(timeProvider));
+        return rule.Decide(RestoreInput.Parse(lines));
+    }
+
+    private MissingClaims DecideOrFail(ByteString lines, Api.RestoreOptions options)
+    {
+        try
+        {
+            return Decide(lines, options);
+        }
+        catch (ClusterException error)
+        {
+            return new(RestoreResults.Failed(error.Message, error.Cause));
+        }
+    }
+
+    private V1.PlannedRestore Plan(MissingClaims claims, long size, bool validateOnly)
+    {
+        var pin = claims.Combine();
+        var bare = pin with { Options = new PinOptions { Replication = pin.Options.Replication, Mode = pin.Options.Mode } };
+        var plan = new V1.PlannedRestore { Result = claims.Result, Pin = bare.ToMessage() };
+        try
+        {
+            if (pin.Type == PinType.Meta)
+                return plan;
+            if (validateOnly)
+                ThrowIfTooFewPeers(pin, claims.Existing);
+            else
+                plan.Peers.Add(ChoosePeers(pin, claims.Existing, size).Select(static peer => peer.ToByteString()));
+            return plan;
+        }
+        catch (ClusterException error)
+        {
+            return new() { Result = RestoreResults.Failed(error.Message, error.Cause) };
+        }
+    }
+
+    private IReadOnlyList<PeerId> ChoosePeers(Pin pin, Pin? existing, long size) =>
+        pin.IsOnAllPeers ? peerset.ReachablePeers() : allocator.Allocate(pin, existing, [], size);
+
+    /// <summary>Checks the number of peers without allocating, which would reserve their space.</summary>
+    private void ThrowIfTooFewPeers(Pin pin, Pin? existing)
+    {
+        var view = placement.CreateView();
+        var available = allocator.GetMetrics().Peers.Where(view.CanReceive).Union(existing?.Allocations ?? []).Count();
+        if (available < pin.Options.Replication.Minimum)
+        {
+            var text = $"it needs {pin.Options.Replication.Minimum} peers, and only {available} can take a copy";
+            throw new ClusterException(ClusterErrorKind.ResourceExhausted, ErrorCause.NotEnoughPeers, text);
+        }
+    }
+
+    /// <summary>
+    /// Returns the existing claim with a new timestamp if the upload brings back lost content, and otherwise null. The trackers then queue
+    /// the pin again, as after a repeated add.
+    /// </summary>
+    private async Task<Pin?> PlanRenewalAsync(Pin existing, CancellationToken cancellationToken)
+    {
+        if ((await census.CountAsync([existing.Cid], cancellationToken)).GetValueOrDefault(existing.Cid) is { Count.Good: > 0 })
+            return null;
+        var claim = ClaimRule.GetOwn(existing) ?? ClaimRule.MarkAsRequested(existing);
+        return claim with { Timestamp = GoTime.Now(timeProvider), Basis = null };
+    }
+
+    private async Task ThrowIfPartsMissingAsync(Pin root, CancellationToken cancellationToken)
+    {
+        var state = consensus.State;
+        var missing = state.Contains(root.Reference)
+            ? (await dags.ReadListAsync(state, root.Reference, cancellationToken)).Parts.FirstOrDefault(part => !state.Contains(part))
+            : root.Reference;
+        if (missing.IsDefined)
+            throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"its part {missing} has not been restored");
+    }
+}

@@ -1,0 +1,135 @@
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Consensus.Backup;
+
+/// <summary>
+/// Decides which of the saved records that belong to no pin a restore writes. An instance serves one batch, and remembers its users and
+/// sites, because later records refer to them. Not thread-safe.
+/// </summary>
+internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Api.RestoreOptions options, GoTime now)
+{
+    private readonly AccessList _access = state.Access.Current;
+    private readonly SiteCatalog _catalog = state.Sites.Current;
+    private readonly Dictionary<string, User> _users = new(state.Access.Current.Users);
+    private readonly List<Site> _sites = [.. state.Sites.Current.Sites];
+
+    /// <summary>The records to write.</summary>
+    public List<Pin> Writes { get; } = [];
+
+    /// <summary>Returns whether a record shows that the saved cluster required credentials.</summary>
+    public static bool ClosesApis(Pin record) => AccessRecordCodec.IsClosing(record) || AccessRecordCodec.ReadKey(record) is not null;
+
+    /// <summary>Decides about the next record.</summary>
+    public Api.RestoreResult Decide(Pin record)
+    {
+        var (kind, name, result) = Classify(record);
+        (result.Kind, result.Name) = (kind, name);
+        return result;
+    }
+
+    private (string Kind, string Name, Api.RestoreResult Result) Classify(Pin record)
+    {
+        if (AccessRecordCodec.IsClosing(record))
+            return ("other", "the need for credentials", DecideClosing(record));
+        if (AccessRecordCodec.ReadUser(record) is { } user)
+            return ("user", user.Name, DecideUser(user, record));
+        if (AccessRecordCodec.ReadKey(record) is { } key)
+            return ("key", $"{key.Id} of {key.User}{(key.Label.Length > 0 ? $" ({key.Label})" : "")}", DecideKey(key, record));
+        if (SiteRecordCodec.ReadSite(record) is { } site)
+            return ("site", site.Name, DecideSite(site, record));
+        if (SiteRecordCodec.ReadDenial(record) is { } denial)
+            return ("denial", denial.Cid.ToString(), Select("", _catalog.FindDenial(denial.Cid) is not null) ?? Write(record));
+        if (SiteRecordCodec.ReadVersion(record) is { } version)
+        {
+            var exists = _catalog.GetVersions(version.SiteId).Any(each => each.Id == version.Id);
+            return ("version", version.Cid.ToString(), DecideOfSite(each => each.Id == version.SiteId, exists, record));
+        }
+
+        if (NameEntryCodec.Read(record) is { } entry)
+        {
+            var exists = state.Names.All.Any(each => each.RecordCid == entry.RecordCid);
+            return ("name", entry.SiteId.ToString("N"), DecideOfSite(each => each.Id == entry.SiteId, exists, record));
+        }
+
+        return PinningRequest.TryFromPin(record, out var request)
+            ? ("request", request!.Cid.ToString(), DecideRequest(request))
+            : ("other", record.Cid.ToString(), RestoreResults.Skipped("this peer does not know this kind of record"));
+    }
+
+    /// <summary>Returns the result for a record that is another user's or exists already, and otherwise null.</summary>
+    private Api.RestoreResult? Select(string owner, bool exists) =>
+        options.User.Length > 0 && owner != options.User ? RestoreResults.NotSelected : exists ? RestoreResults.Present : null;
+
+    private Api.RestoreResult Write(Pin record)
+    {
+        Writes.Add(record);
+        return RestoreResults.Restored();
+    }
+
+    /// <summary>This record closes the APIs for good, so it returns only together with all keys.</summary>
+    private Api.RestoreResult DecideClosing(Pin record) =>
+        _access.IsClosed ? RestoreResults.Present : options.Keys && options.User.Length == 0 ? Write(record) : RestoreResults.NotSelected;
+
+    private Api.RestoreResult DecideUser(User user, Pin record)
+    {
+        if (Select(user.Name, _users.ContainsKey(user.Name)) is { } result)
+            return result;
+        _users.Add(user.Name, user);
+        return Write(record);
+    }
+
+    private Api.RestoreResult DecideKey(ApiKey key, Pin record)
+    {
+        if (Select(key.User, _access.Keys.Any(each => each.Hash == key.Hash)) is { } result)
+            return result;
+        if (!options.Keys)
+            return RestoreResults.Skipped("keys are restored only with --keys");
+        if (key.Expires <= now.ToDateTimeOffset())
+            return RestoreResults.Skipped("it has expired");
+        if (!_users.TryGetValue(key.User, out var user))
+            return options.ValidateOnly ? Write(record) : RestoreResults.Skipped("its user does not exist");
+
+        // A user of the same name may be another person, with another role.
+        return user.Created == key.UserCreated ? Write(record) : RestoreResults.Skipped($"the cluster has another user named {key.User}");
+    }
+
+    private Api.RestoreResult DecideSite(Site site, Pin record)
+    {
+        if (Select(site.Owner, _catalog.FindById(site.Id) is not null) is { } result)
+            return result;
+
+        // The older of two sites gets the name and the hosts, and a saved one is usually older.
+        if (_catalog.FindByName(site.Name) is not null)
+            return RestoreResults.Skipped("the cluster has another site with this name");
+        if (site.Hosts.FirstOrDefault(host => _catalog.FindByHost(host) is not null) is { } taken)
+            return RestoreResults.Skipped($"another site has the host {taken}");
+        _sites.Add(site);
+        var factors = site.Replication == default ? default : RestoreInput.Override(site.Replication, options);
+        return Write(factors == site.Replication ? record : (site with { Replication = factors }).ToPin());
+    }
+
+    private Api.RestoreResult DecideOfSite(Predicate<Site> isItsSite, bool exists, Pin record)
+    {
+        var site = _sites.Find(isItsSite);
+        return Select(site?.Owner ?? "", exists)
+            ?? (site is not null || options.ValidateOnly ? Write(record) : RestoreResults.Skipped("its site does not exist"));
+    }
+
+    /// <summary>Decides about a request that has failed, or whose content an administrator had unpinned.</summary>
+    private Api.RestoreResult DecideRequest(PinningRequest request)
+    {
+        var exists = !RestoreInput.Lacks(snapshot, request);
+        if (request.IsHidden && SiteRecordCodec.IsSite(request.Parent))
+            return DecideOfSite(site => site.RecordCid == request.Parent, exists, WithFactors(request));
+        var hasExpired = !request.ExpireAt.IsZero && request.ExpireAt <= now;
+        return Select(request.Owner, exists) ?? (hasExpired ? RestoreResults.Skipped("it has expired") : Write(WithFactors(request)));
+    }
+
+    private Pin WithFactors(PinningRequest request) => request.Replication == default
+        ? request.ToPin()
+        : (request with { Replication = RestoreInput.Override(request.Replication, options) }).ToPin();
+}
