@@ -161,6 +161,8 @@ export const text = {
       `with ${count < 0 ? 'a copy on every peer' : copies(Math.min(count, peers))}; ${bytes(free)} unused`,
     oldestScrub: 'Oldest integrity check',
     scrubMeaning: 'among all copies',
+    backup: 'Last complete backup',
+    unsaved: (count: Count) => `the latest one could not save ${counted(count, 'pin')}`,
   },
 
   health: {

@@ -59,6 +59,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left for pins"
           description: Free space in the repository of the IPFS daemon, up to its StorageMax. With metric_type reposize this is its size instead.
+      - alert: ClusterBackupOverdue
+        expr: min(ipfscluster_backup_age_seconds) > 129600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the last complete backup is {{ $value | humanizeDuration }} old"
+          description: Check the job that runs "ipfs-cluster-ctl backup create".
+      - alert: ClusterBackupIncomplete
+        expr: max(ipfscluster_backup_unsaved_pins) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the last backup could not save {{ $value }} pins"
+          description: Run "ipfs-cluster-ctl health" for the backup's ID and the command that lists them.
       - alert: ClusterWorkerFailing
         expr: ipfscluster_worker_state{state="failing"} > 0
         for: 15m

@@ -19,6 +19,8 @@ public sealed partial class PrometheusTests
         await peer.StartDaemonAsync("--stats");
         using (var answer = await peer.Http.PostAsync(new Uri($"pins/{InlineCids.Create(90, 0)}", UriKind.Relative), null))
             Assert.True(answer.IsSuccessStatusCode);
+        using (var answer = await peer.Http.PostAsync(new Uri(peer.Rest, "api/v1/backup:record?id=a&startTime=2026-01-01T00:00:00Z"), null))
+            Assert.True(answer.IsSuccessStatusCode);
 
         using var ports = PortReservation.Take();
         var folder = Directory.CreateTempSubdirectory("prometheus-").FullName;

@@ -11,7 +11,7 @@ const Figure = ({ title, value = '–', note }: { title: string; value?: string;
 );
 
 export function Figures({ cluster }: { cluster: Overview }) {
-  const { counts, waitingTimeLeft, peers } = cluster;
+  const { counts, waitingTimeLeft, peers, backup } = cluster;
   const words = text.overview;
   const reporting = words.reporting(peers.filter((peer) => peer.counts).length, peers.length);
   return (
@@ -33,6 +33,13 @@ export function Figures({ cluster }: { cluster: Overview }) {
         value={counts?.oldestScrubTime && text.ago(secondsSince(counts.oldestScrubTime))}
         note={counts?.oldestScrubTime && words.scrubMeaning}
       />
+      {backup && (
+        <Figure
+          title={words.backup}
+          value={backup.completeTime && text.ago(secondsSince(backup.completeTime))}
+          note={Number(backup.unsavedCount) > 0 ? words.unsaved(backup.unsavedCount) : undefined}
+        />
+      )}
     </dl>
   );
 }

@@ -40,6 +40,7 @@ function linkTo({ type, peer }: Problem) {
       </a>
     );
   }
+  if (type === 'PROBLEM_TYPE_BACKUP_OVERDUE' || type === 'PROBLEM_TYPE_BACKUP_INCOMPLETE') return null;
   const href = peer ? links.peer(peer.id) : links.peers;
   return (
     location.pathname !== href && (
