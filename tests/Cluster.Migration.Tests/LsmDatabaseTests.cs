@@ -55,7 +55,7 @@ public sealed class LsmDatabaseTests
     public void Compressed_tables_of_several_levels_and_two_logs_are_read()
     {
         // Written by LevelDB 1.23 with Snappy: 12,000 changes of 4,000 keys, a fifth of them deletions.
-        using var folder = new SampleFolder("leveldb-tables", Path.Combine(SampleFolder.Samples, "../../../Cluster.Migration.Tests/Samples"));
+        using var folder = new SampleFolder("leveldb-tables", Path.Combine(SampleFolder.Samples, "../../../../Cluster.Migration.Tests/Samples"));
         using var database = LsmDatabase.OpenLevelDb(Path.Combine(folder.Path, "leveldb"));
         using var cursor = database.Scan("/"u8);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
