@@ -11,8 +11,8 @@ public static class Denials
     /// <summary>Start of the text if a call would pass a limit of the caller.</summary>
     public const string QuotaExceeded = "quota exceeded: ";
 
-    /// <summary>End of the text if the limit is one of bytes, against which the versions of a user's sites count too.</summary>
-    public const string BytesAdvice = "remove pins, drop old versions if you own a site ('sites drop'), or ask an administrator for more";
+    /// <summary>End of the text if the limit is one of pins, or one of bytes and the user has no site.</summary>
+    public const string BytesAdvice = "remove pins, or ask an administrator for more";
 
     /// <summary>Returns whether the text of a status is a denial. Prefer <see cref="ErrorCauses.GetCause(Exception)"/>.</summary>
     public static bool IsDenial(Status status) => Recognize(status).IsDenial();

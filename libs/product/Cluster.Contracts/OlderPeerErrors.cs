@@ -26,6 +26,8 @@ public static partial class OlderPeerErrors
         ("this is a directory", ErrorCause.IsDirectory),
         ("expected CAR file", ErrorCause.NotACarFile),
         ("unexpected EOF", ErrorCause.UploadTruncated),
+        ("multipart: NextPart: EOF", ErrorCause.UploadTruncated),
+        ("empty car, no roots", ErrorCause.CarWithoutRoot),
         ("unrecognized chunker", ErrorCause.InvalidAddOption),
         ("incorrect chunker", ErrorCause.InvalidAddOption),
         ("chunker ", ErrorCause.InvalidAddOption),

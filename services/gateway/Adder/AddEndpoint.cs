@@ -96,7 +96,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     {
         ImportException { Kind: ImportErrorKind.InvalidOption } => ErrorCause.InvalidAddOption,
         ImportException { Kind: ImportErrorKind.NotACarFile } => ErrorCause.NotACarFile,
-        CarException { IsTruncated: true } => ErrorCause.UploadTruncated,
+        CarException { IsTruncated: true } or MultipartException { IsTruncated: true } => ErrorCause.UploadTruncated,
         _ => error.GetCause(),
     };
 

@@ -24,6 +24,12 @@ public sealed class MultipartException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>Whether the body ends before its closing boundary.</summary>
+    public bool IsTruncated { get; init; }
+
+    /// <summary>The text for the public API, which need not keep the wording of v1.1.6.</summary>
+    public string PlainMessage => IsTruncated ? "the upload ended before the last boundary of its form: send it again, whole" : Message;
 }
 
 /// <summary>Reads the parts of a multipart body while it is received, in bounded memory.</summary>
@@ -135,7 +141,7 @@ public sealed class MultipartReader : IDisposable
                 if (!await FillAsync(cancellationToken).ConfigureAwait(false))
                 {
                     if (IsBoundaryLine(Pending, out bool closing) && closing) return !(_closed = true);
-                    throw new MultipartException(Truncated);
+                    throw new MultipartException(Truncated) { IsTruncated = true };
                 }
 
                 continue;
@@ -170,7 +176,8 @@ public sealed class MultipartReader : IDisposable
             if (length < 0)
             {
                 if (size + _end - _start > MaxHeaderBytes) throw new MultipartException("multipart: message too large");
-                if (!await FillAsync(cancellationToken).ConfigureAwait(false)) throw new MultipartException(Truncated);
+                if (!await FillAsync(cancellationToken).ConfigureAwait(false))
+                    throw new MultipartException(Truncated) { IsTruncated = true };
                 continue;
             }
 
@@ -286,7 +293,7 @@ public sealed class MultipartReader : IDisposable
                 {
                     // At the end of the body only the closing boundary is valid, with or without a line end.
                     if (TryEndAtEof()) return 0;
-                    throw new MultipartException(Truncated);
+                    throw new MultipartException(Truncated) { IsTruncated = true };
                 }
             }
 

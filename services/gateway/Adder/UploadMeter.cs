@@ -23,7 +23,8 @@ internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDi
         _sizes[root] = GetSize(root) + bytes;
         if (Reserve(bytes) > remainingBytes)
         {
-            var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: {Denials.BytesAdvice}";
+            var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: "
+                + "upload less, free some of the quota, or ask an administrator for more";
             throw new Status(StatusCode.PermissionDenied, text).ToException(ErrorCause.QuotaExceeded);
         }
     }

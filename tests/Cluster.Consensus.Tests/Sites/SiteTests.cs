@@ -111,7 +111,7 @@ public sealed class SiteTests : IAsyncLifetime
         await UploadAndPublishAsync(1, 400);
         await UploadAndPublishAsync(2, 600);
         Assert.Equal(new OwnerUsage(0, 1000), _peer.State.Owners.GetUsage("alice"));
-        const string Advice = "1000 of 1000 bytes: remove pins, drop old versions if you own a site ('sites drop')";
+        const string Advice = "1.0 kB of 1.0 kB: drop old versions with 'sites drop', or ask an administrator";
         await AssertFailsAsync(ClusterErrorKind.Denied, Advice, _peer.PublishAsync(3, Alice.GetScope()));
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "a version of the site docs", Alice.UnpinAsync(_peer, 2));
         var (served, publisher) = (_peer.GetVersions()[0].Id.ToString(), _peer.Get<SitePublisher>());

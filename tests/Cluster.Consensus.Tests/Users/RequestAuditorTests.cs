@@ -57,7 +57,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     {
         Assert.Empty(await ReportAsync(Waiting with { State = CopyState.Good, Size = 5000 }));
         Assert.Empty(await ReportAsync(Waiting, hours: 2));
-        await AssertFailsAsync(ClusterErrorKind.Denied, "5000 of 1000 bytes", Alice.PinAsync(_peer, 2));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "5.0 kB of 1.0 kB: remove pins", Alice.PinAsync(_peer, 2));
         await Alice.PinAsync(_peer, 1, new PinOptions { Name = "renamed" });
         Assert.Equal((1, 5000), Usage);
         await Alice.UnpinAsync(_peer, 1);

@@ -100,8 +100,8 @@ public sealed class OwnedPinPlanner
         return mayBeRepeated ? (Confine(user, requested), usage.Bytes) : throw error;
     }
 
-    private static ClusterException? FindFull(User user, OwnerUsage usage) =>
-        QuotaGuard.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true);
+    private ClusterException? FindFull(User user, OwnerUsage usage) =>
+        _quotas.FindError(user, usage, new OwnerUsage(1, 0), isNewContent: true);
 
     private static ClusterException Forbidden(string text) => new(ClusterErrorKind.Denied, Denials.Forbidden + text);
 

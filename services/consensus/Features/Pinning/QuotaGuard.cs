@@ -16,7 +16,7 @@ internal sealed class QuotaGuard(PinStore state)
     private readonly Dictionary<string, Pending> _pending = [];
 
     /// <summary>Returns the error for a growth that a user has no room for, or null.</summary>
-    public static ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent, bool countsPending = false)
+    public ClusterException? FindError(User user, OwnerUsage usage, OwnerUsage growth, bool isNewContent, bool countsPending = false)
     {
         var pending = countsPending ? ", counting what is just being pinned" : "";
         if (growth.Pins > 0 && user.MaxPins > 0 && usage.Pins + growth.Pins > user.MaxPins)
@@ -26,9 +26,11 @@ internal sealed class QuotaGuard(PinStore state)
 
         // Content of an unknown size needs at least a byte.
         var needed = growth.Bytes + (growth.Bytes > 0 ? 0 : 1);
-        return (isNewContent || growth.Bytes > 0) && user.MaxBytes > 0 && usage.Bytes + needed > user.MaxBytes
-            ? CreateError($"{user.Name} uses {usage.Bytes} of {user.MaxBytes} bytes{pending}", Denials.BytesAdvice)
-            : null;
+        if ((!isNewContent && growth.Bytes <= 0) || user.MaxBytes <= 0 || usage.Bytes + needed <= user.MaxBytes)
+            return null;
+        var more = growth.Bytes > 0 ? $", and this needs {SizeText.Format(growth.Bytes)}" : "";
+        var text = $"{user.Name} uses {SizeText.Format(usage.Bytes)} of {SizeText.Format(user.MaxBytes)}{pending}{more}";
+        return CreateError(text, AdviseOnBytes(user, usage));
     }
 
     /// <summary>
@@ -87,8 +89,13 @@ internal sealed class QuotaGuard(PinStore state)
         }
     }
 
-    private static ClusterException CreateError(string text, string advice = "remove pins, or ask an administrator for more") =>
+    private static ClusterException CreateError(string text, string advice = Denials.BytesAdvice) =>
         new(ClusterErrorKind.Denied, ErrorCause.QuotaExceeded, $"{Denials.QuotaExceeded}{text}: {advice}");
+
+    /// <summary>The versions of a site are no pins that its owner could remove.</summary>
+    private string AdviseOnBytes(User user, OwnerUsage usage) => state.Sites.Current.Sites.Any(site => site.Owner == user.Name)
+        ? $"drop old versions with 'sites drop', {(usage.Pins > 0 ? "remove pins, " : "")}or ask an administrator for more"
+        : Denials.BytesAdvice;
 
     private bool Exists(PinningRequestId id)
     {

@@ -44,7 +44,7 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
         if (HasCopy || (request.Size > 0 && Bytes <= request.Size))
             return null;
         if (IsOverQuota(user, usedBytes) && (IsCertain || Bytes > 0))
-            return $"{Denials.QuotaExceeded}the content does not fit into the {user.MaxBytes} bytes of {user.Name}";
+            return $"{Denials.QuotaExceeded}the content does not fit into the {SizeText.Format(user.MaxBytes)} of {user.Name}";
         return IsLate(request, user, now) && IsCertain && size == 0
             ? $"no part of the content was found within {GoDuration.FromTimeSpan(user.FetchTimeout)}"
             : null;
