@@ -21,6 +21,9 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
 
     public TimeProvider Clock => clock;
 
+    /// <summary>Whether the requests carry a key, so that the caller may be a user with pins of its own.</summary>
+    public bool HasKey { get; init; }
+
     public ValueTask DisposeAsync() => transport?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     public static CtlContext Get(Invocation invocation) => (CtlContext)invocation.State!;

@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Ctl.Platform;
 
 namespace Cluster.Ctl;
 
@@ -13,6 +14,10 @@ public static class Program
             signal.Cancel = true;
             interrupted.Cancel();
         };
-        return await CommandLineRunner.RunAsync(CtlProgram.Create(), args, StandardStreams.FromConsole(), interrupted.Token);
+        var streams = StandardStreams.FromConsole();
+        using var console = OperatingSystem.IsWindows() ? new WindowsConsole() : null;
+        if (console is not null && WindowsConsole.OpenPipe() is { } pipe)
+            streams = streams with { OutputBytes = pipe };
+        return await CommandLineRunner.RunAsync(CtlProgram.Create(), args, streams, interrupted.Token);
     }
 }

@@ -71,6 +71,34 @@ public sealed class AddSourcesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_site_with_a_name_that_is_not_UTF8_is_not_called_empty()
+    {
+        await ShellAsync($"echo a >\"$(printf '{_folder}/x\\377')\"");
+        await using var peer = new StubPeer(StubPeer.Json("""{"id":"1","name":"docs"}"""));
+
+        var run = await CtlResult.OfAsync("--host", peer.Host, "sites", "publish", "docs", _folder);
+
+        Assert.Equal(1, run.Exit);
+        Assert.Contains("the name is not UTF-8", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("*.txt", "B.TXT a.txt")]
+    [InlineData("?/*", "d/c.txt")]
+    [InlineData(".*", ".e.txt")]
+    [InlineData("*/", "d")]
+    [InlineData("*.png", "*.png")]
+    [InlineData("missing/*", "missing/*")]
+    public void Wildcards_are_expanded_as_a_shell_does(string pattern, string expected)
+    {
+        Directory.CreateDirectory(_folder + "/d");
+        foreach (var name in new[] { "a.txt", "B.TXT", "d/c.txt", ".e.txt" })
+            File.WriteAllText($"{_folder}/{name}", name);
+
+        Assert.Equal(expected.Split(' ').Select(name => $"{_folder}/{name}"), Platform.Wildcards.Expand($"{_folder}/{pattern}"));
+    }
+
+    [Fact]
     public async Task An_empty_path_is_not_the_root_folder()
     {
         var run = await CtlResult.OfAsync("add", "-r", "");

@@ -13,8 +13,9 @@ public sealed class FormerCommandTests
     [InlineData("peers add /ip4/127.0.0.1/tcp/9096", "ipfs-cluster-service daemon --bootstrap")]
     [InlineData("pin ls --enc=json", "ipfs-cluster-ctl --enc=json pin ls")]
     [InlineData("status " + Cid + " --enc json", "ipfs-cluster-ctl --enc json status " + Cid)]
-    [InlineData("--host 127.0.0.1:9094 id", "Use --host /ip4/127.0.0.1/tcp/9094")]
-    [InlineData("--host https://example.org:9094 id", "Use --host /dns/example.org/tcp/9094 --https")]
+    [InlineData("--host 127.0.0.1:9094 id", "Use --host http://127.0.0.1:9094")]
+    [InlineData("--host cluster.example.org id", "Use --host https://cluster.example.org")]
+    [InlineData("sites deploy docs public", "sites publish <name> <directory>")]
     public async Task A_former_command_is_answered_with_the_one_of_today(string arguments, string advice)
     {
         var run = await CtlResult.OfAsync(arguments.Split(' '));

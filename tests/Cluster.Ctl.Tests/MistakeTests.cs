@@ -29,7 +29,8 @@ public sealed class MistakeTests
     [InlineData($"add {Cid}", 1, "use \"pin add\"")]
     [InlineData("pin rm site", 1, "\"site\" is not a CID. To find the CID of a pin by its name, use \"pin ls --search site\".")]
     [InlineData("status QmV4STRyo1", 1, "cut off")]
-    [InlineData($"status https://ipfs.io/ipfs/{Cid}", 1, $"The CID in it is {Cid}.")]
+    [InlineData("ls", 1, "\"pin ls\" lists the pins")]
+    [InlineData("sites publish /tmp docs", 1, "the name of the site comes first, as in: sites publish docs /tmp")]
     [InlineData("status --filter failed", 1, "\"failed\" is not a status")]
     [InlineData($"pin add --metadata team {Cid}", 1, "Write KEY=VALUE")]
     [InlineData("get /ipns/example.org", 1, "ipfs resolve")]
@@ -46,6 +47,8 @@ public sealed class MistakeTests
 
     [Theory]
     [InlineData(401, "unauthorized: no auth provided", "--key")]
+    [InlineData(500, "empty car, no roots", "Have the tool write a file")]
+    [InlineData(500, "multipart: NextPart: EOF", "The data ended too early")]
     [InlineData(404, "pin is not part of the pinset", "pin ls")]
     [InlineData(500, "not enough peers to allocate CID", "--rmin")]
     public async Task An_error_of_the_peer_stays_on_the_output_of_a_script_and_gets_advice(int code, string message, string advice)

@@ -134,12 +134,12 @@ public sealed class SiteCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Denying_a_path_does_not_suggest_the_CID_of_its_directory()
+    public async Task Denying_a_path_denies_its_entry_and_not_its_directory()
     {
-        await using var peer = new StubPeer(Json(Site));
+        await using var peer = new StubPeer(Json("""{"cid":"bafkqaaa"}"""), Json("{}"));
         var result = await CtlResult.OfAsync("-l", peer.Host, "deny", "add", $"{Cid}/secret.txt");
-        Assert.Equal((1, 0), (result.Exit, peer.Requests.Count));
-        Assert.Contains("a path cannot be denied", result.Error);
+        Assert.Equal((0, "Denied bafkqaaa.\n"), (result.Exit, result.Output));
+        Assert.DoesNotContain(Cid, peer.Requests.Last());
     }
 
     [Fact]

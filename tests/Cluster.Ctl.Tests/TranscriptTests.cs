@@ -17,6 +17,7 @@ public sealed class TranscriptTests : IDisposable
     private static readonly Dictionary<string, string> Exceptions = new()
     {
         ["bad duration"] = "the help says that --wait-timeout is in seconds: a number without a unit is accepted",
+        ["status with a path"] = "every command that takes a CID also takes a path",
         ["global flag after the command"] = "the error shows where the option belongs, instead of the help of the command",
     };
 
@@ -56,8 +57,8 @@ public sealed class TranscriptTests : IDisposable
             var arguments = (step["args"]?.AsArray() ?? []).Select(a => Expand(a!.GetValue<string>())).ToArray();
             var environment = (step["env"]?.AsObject() ?? []).ToDictionary(e => e.Key, e => e.Value!.GetValue<string>());
 
-            // A name instead of a peer ID is looked up, which must not reach a peer that runs on this machine.
-            if (arguments is ["peers", "rm", ..] or ["pin", "add", "--allocations", ..])
+            // These make a request, unlike in v1.1.6, which must not reach a peer that runs on this machine.
+            if (arguments is ["peers", "rm", ..] or ["pin", "add", "--allocations", ..] or ["status", ['/', ..]])
                 arguments = ["--host", Expand("<dead>"), .. arguments];
             var run = await CtlResult.OfAsync(arguments, environment);
             RecordedHelp.Reduce(step);

@@ -53,7 +53,8 @@ internal static class AddCommand
     {
         if (invocation.Arguments.Count == 0)
             throw new CommandException(string.Empty, "name a file to upload, a directory with -r, or - for standard input");
-        var wrap = invocation.Boolean("wrap-with-directory") || invocation.Arguments.Count > 1;
+        var paths = OperatingSystem.IsWindows() ? [.. invocation.Arguments.SelectMany(Platform.Wildcards.Expand)] : invocation.Arguments;
+        var wrap = invocation.Boolean("wrap-with-directory") || paths.Count > 1;
         if (invocation.Text("format") == "car" && wrap)
             throw new CommandException(string.Empty, "--format car takes one file, and no --wrap-with-directory. Add each CAR by itself.");
         var isSharded = invocation.Boolean("shard");
@@ -62,7 +63,7 @@ internal static class AddCommand
         var options = await ParseOptionsAsync(invocation, session, cancel);
         var (recursive, hidden) = (invocation.Boolean("recursive"), invocation.Boolean("hidden"));
         var input = invocation.Arguments.Contains("-") ? await invocation.OpenInputAsync() : Stream.Null;
-        var sources = UploadSources.Open(invocation.Arguments, recursive, hidden, session.Endpoints, input);
+        var sources = UploadSources.Open(paths, recursive, hidden, session.Endpoints, input);
         if (invocation.Channels.IsTerminal && !invocation.IsGiven("name"))
             options = options with { Name = sources.SingleName };
         var parameters = Parameters(invocation, options, wrap);

@@ -1,23 +1,52 @@
 using Cluster.CommandLine;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.PinLists;
 using Cluster.RestClient;
 using Ipld;
 
 namespace Cluster.Ctl.Commands;
 
-/// <summary>Parses the arguments that name content, and explains what people give instead: a name, a file, a link or half a CID.</summary>
+/// <summary>
+/// Parses the arguments that name content: <c>CID</c>, <c>CID/path</c>, <c>/ipfs/CID/path</c>, <c>ipfs://CID/path</c> or a gateway URL.
+/// The last three come from browsers, so their percent signs are decoded. It also explains what people give instead, such as a name.
+/// </summary>
 internal static class CidArgument
 {
-    /// <exception cref="CommandException">The text is no CID.</exception>
-    public static Cid Parse(string text) => Cid.TryParse(text, out var cid, out _) ? cid : throw CreateError(text);
+    /// <summary>Returns the CID that an argument names. A path is resolved by the peer, and so must lie within a pin.</summary>
+    /// <exception cref="CommandException">The text names no content.</exception>
+    public static async Task<Cid> ResolveAsync(Invocation invocation, string text, CancellationToken cancellationToken)
+    {
+        var (root, path) = ParseContent(text);
+        if (path.Length == 0)
+            return root;
+        try
+        {
+            var request = new GetContentInfoRequest { Cid = root.ToString(), Path = path };
+            var cid = Cid.Parse((await CtlContext.Get(invocation).Client.CallAsync<ContentInfo>(request, cancellationToken)).Cid);
+            await invocation.NoteAsync($"{path} has the CID {cid}, and is a part of the pin {root}.");
+            return cid;
+        }
+        catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned)
+        {
+            var advice = "Give the entry's own CID, which \"ipfs resolve\" prints.";
+            throw new CommandException(string.Empty, $"the peer cannot look up {path}, because {root} is not pinned. {advice}");
+        }
+    }
 
-    /// <summary>Returns the path for a CID or a path.</summary>
-    /// <exception cref="CommandException">The text is neither.</exception>
+    /// <summary>Returns the CID of an argument that has no path. Prefer <see cref="ResolveAsync"/>, which accepts a path too.</summary>
+    /// <exception cref="CommandException">The text is no CID.</exception>
+    public static Cid Parse(string text) => ParseContent(text) is (var cid, "") ? cid : throw CreateError(text);
+
+    /// <summary>Returns the path as the REST API takes it in a URL, where the peer decodes it. It may begin with an IPNS name.</summary>
+    /// <exception cref="CommandException">The text is no CID or path.</exception>
     public static string ParsePath(string text)
     {
         try
         {
-            return ContentPath.Normalize(text);
+            return text.Contains("://", StringComparison.Ordinal) && ParseTarget(text) is { } target
+                ? string.Join('/', ContentPath.Normalize(target).Split('/').Select(Uri.EscapeDataString))
+                : ContentPath.Normalize(text);
         }
         catch (InvalidRequestException)
         {
@@ -25,15 +54,21 @@ internal static class CidArgument
         }
     }
 
-    /// <summary>Returns the CID and the path below it for <c>CID/path</c>, <c>/ipfs/CID/path</c> or a gateway URL.</summary>
-    /// <exception cref="CommandException">The text is none of these.</exception>
-    public static (Cid Cid, string Path) ParseContent(string text) => (PinListItem.ParseTarget(text) ?? "").Split('/', 4) switch
+    /// <summary>Returns the CID and the path below it.</summary>
+    /// <exception cref="CommandException">The text names no content.</exception>
+    public static (Cid Cid, string Path) ParseContent(string text) => (ParseTarget(text) ?? "").Split('/', 4) switch
     {
-        ["", "ipfs", var cid, var path] => (Parse(cid), path),
+        ["", "ipfs", var cid, var path] => (Cid.Parse(cid), path),
         ["", "ipns", ..] => throw new CommandException("", "the cluster keeps CIDs and no IPNS names. Get the CID with \"ipfs resolve\"."),
-        [not "" and var cid] => (Parse(cid), ""),
+        [not "" and var cid] => (Cid.Parse(cid), ""),
         _ => throw CreateError(text),
     };
+
+    /// <summary>Returns whether a text names content in one of the forms.</summary>
+    public static bool IsContent(string text) => ParseTarget(text) is not null;
+
+    private static string? ParseTarget(string text) =>
+        PinListItem.ParseTarget(text.StartsWith("/ipfs/", StringComparison.Ordinal) ? Uri.UnescapeDataString(text) : text);
 
     private static CommandException CreateError(string text) =>
         new(string.Empty, text.Length == 0 ? "a CID is missing. \"pin ls\" lists the pins." : $"\"{text}\" is not a CID. {Advise(text)}");

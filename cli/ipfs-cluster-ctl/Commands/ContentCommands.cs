@@ -15,7 +15,8 @@ internal static class ContentCommands
         Description = """
             Works through any peer, also one that holds no copy. The result is named after
             the last part of the path, or else after the CID. It appears only when it is
-            complete, and never replaces anything that exists.
+            complete, and never replaces anything that exists. Stored modes and times are
+            restored. A name that this system forbids is changed, and a note says how.
 
             Examples:
               ipfs-cluster-ctl get -o photos bafy...
@@ -59,9 +60,8 @@ internal static class ContentCommands
             var buffer = new byte[64 << 10];
             while (await content.ReadAsync(buffer, token) is > 0 and var read)
             {
-                if (OutputPipe.IsClosed())
+                if (!await OutputPipe.TryWriteAsync(output, buffer.AsMemory(0, read), token))
                     throw new CommandException("printing the file", "broken pipe", ExitCodes.BrokenPipe);
-                await output.WriteAsync(buffer.AsMemory(0, read), token);
             }
         }
     }
@@ -71,7 +71,8 @@ internal static class ContentCommands
         if (invocation.Arguments.Count > 1)
             throw new CommandException(string.Empty, "get takes one CID. Name the place to save it with -o PATH.");
         var (cid, path) = CidArgument.ParseContent(invocation.Argument(0));
-        var target = ChooseTarget(invocation.Text("output"), path.Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}");
+        var name = path.Split('/')[^1] is not ("" or "." or "..") and var last ? last : $"{cid}";
+        var target = ChooseTarget(invocation.Text("output"), LocalNames.Escape(name, OperatingSystem.IsWindows()));
         var progress = context.Json || !invocation.Channels.IsTerminal ? TextWriter.Null : invocation.Error;
         using var line = new ProgressBar(progress, context.Clock);
         var extractor = new ArchiveExtractor(target) { Progress = (files, bytes) => line.ReportText(Summarize(files, bytes)) };
@@ -85,6 +86,8 @@ internal static class ContentCommands
         }
 
         line.Clear();
+        foreach (var note in extractor.Notes)
+            await invocation.NoteAsync(note);
         var result = new Google.Protobuf.WellKnownTypes.Struct
         {
             Fields =
@@ -103,7 +106,8 @@ internal static class ContentCommands
     {
         if (output == "-")
             throw new CommandException(string.Empty, "get saves to a file. To print to standard output, use \"cat\".");
-        var target = output.Length == 0 ? name : Directory.Exists(output) ? Path.Join(output, name) : output.TrimEnd('/');
+        var target = output.Length == 0 ? name : Directory.Exists(output) ? Path.Join(output, name)
+            : output.TrimEnd('/', Path.DirectorySeparatorChar);
         if (FileStatus.Read(target).Error is null)
             throw new CommandException(string.Empty, $"{target} exists already. Remove it, or choose another name with -o PATH.");
         return Path.GetDirectoryName(Path.GetFullPath(target)) is { } parent && !Directory.Exists(parent)
@@ -113,10 +117,10 @@ internal static class ContentCommands
 
     private static string Summarize(long files, long bytes) => $"{HumanReadable.Count(files, "file")}, {HumanReadable.Bytes((ulong)bytes)}";
 
-    // .NET gives errors of the file system the positive number of the system's error, or a type of their own.
+    // .NET gives errors of the file system a type of their own, the positive number of a Unix error, or a code of Win32.
     private static bool IsLocal(Exception error) =>
         error is UnauthorizedAccessException or PathTooLongException or DirectoryNotFoundException or FileNotFoundException
-            or IOException { HResult: > 0 };
+            or IOException { HResult: > 0 } || (error is IOException && error.HResult >>> 16 == 0x8007);
 
     private static int GetExitCode(Exception error) => IsLocal(error) ? ExitCodes.Failure : ExitCodes.PeerError;
 

@@ -69,7 +69,7 @@ internal static class CopyCommands
         var advice = string.Empty;
         if (invocation.Arguments is [var text])
         {
-            var cid = CidArgument.Parse(text);
+            var cid = await CidArgument.ResolveAsync(invocation, text, cancellationToken);
             var pin = await context.Client.CallAsync<CountedPin>(new GetCopiesRequest { Cid = cid.ToString() }, cancellationToken);
             RequireCounts(pin.Health != PinHealth.Unspecified);
             await PrintAsync(invocation, context, pin, CopyOutput.FormatPin);

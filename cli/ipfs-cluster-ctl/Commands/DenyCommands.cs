@@ -41,7 +41,8 @@ internal static class DenyCommands
 
     private static async Task AddAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var request = new CreateDenialRequest { Cid = GetCid(invocation), Reason = invocation.Text("reason") };
+        var denied = await GetCidAsync(invocation, cancellationToken);
+        var request = new CreateDenialRequest { Cid = denied, Reason = invocation.Text("reason") };
         var response = await context.Client.CallAsync<CreateDenialResponse>(request, cancellationToken);
         string[] lines =
         [
@@ -60,18 +61,11 @@ internal static class DenyCommands
 
     private static async Task RemoveAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var request = new DeleteDenialRequest { Cid = GetCid(invocation) };
+        var request = new DeleteDenialRequest { Cid = await GetCidAsync(invocation, cancellationToken) };
         var denial = await context.Client.CallAsync<Denial>(request, cancellationToken);
         await ApiCommand.PrintAsync(invocation, context, denial, $"Allowed {request.Cid} again.\n");
     }
 
-    private static string GetCid(Invocation invocation)
-    {
-        var text = ApiCommand.GetArgument(invocation, "one CID");
-
-        // The usual advice names the CID at the start of a path, and following it would deny the whole directory.
-        if (PinLists.PinListItem.ParseTarget(text)?.Split('/', StringSplitOptions.RemoveEmptyEntries) is ["ipfs", _, _, ..])
-            throw new CommandException(string.Empty, "a path cannot be denied. Give the file's own CID, which \"ipfs resolve\" prints.");
-        return CidArgument.Parse(text).ToString();
-    }
+    private static async Task<string> GetCidAsync(Invocation invocation, CancellationToken cancellationToken) =>
+        (await CidArgument.ResolveAsync(invocation, ApiCommand.GetArgument(invocation, "one CID"), cancellationToken)).ToString();
 }

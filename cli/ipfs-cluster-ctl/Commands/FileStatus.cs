@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Cluster.Model;
 
 namespace Cluster.Ctl.Commands;
 
@@ -15,19 +16,17 @@ internal enum FileKind
 }
 
 /// <summary>Type and size of a file. .NET does not distinguish a pipe or a device from a file, and reading from one may never end.</summary>
-internal readonly partial record struct FileStatus(FileKind Kind, long Size)
+internal readonly record struct FileStatus(FileKind Kind, long Size)
 {
-    private const int CurrentFolder = -100;
-    private const int NoFollow = 0x100;
-    private const uint TypeAndSize = 0x1 | 0x200;
-
-    /// <summary>Reads the status of a file; of a link itself unless <paramref name="followLinks"/> is set.</summary>
+    /// <summary>Reads the status of a file. A link is followed only on request, or if the path ends in a slash.</summary>
     /// <returns>The status, or the system's error.</returns>
     public static (FileStatus Status, string? Error) Read(string path, bool followLinks = false)
     {
-        if (GetStatus(CurrentFolder, path, followLinks ? 0 : NoFollow, TypeAndSize, out var status) != 0)
+        if (OperatingSystem.IsWindows())
+            return ReadOnWindows(path, followLinks || Path.EndsInDirectorySeparator(path));
+        if (Platform.CLibrary.ReadStatus(path, followLinks) is not var (mode, size))
             return (default, GetErrorText());
-        var kind = (status.Mode & 0xf000) switch
+        var kind = (mode & 0xf000) switch
         {
             0x8000 => FileKind.Regular,
             0x4000 => FileKind.Folder,
@@ -36,15 +35,46 @@ internal readonly partial record struct FileStatus(FileKind Kind, long Size)
             0xc000 => FileKind.Socket,
             _ => FileKind.Device,
         };
-        return (new FileStatus(kind, (long)status.Size), null);
+        return (new FileStatus(kind, size), null);
     }
 
     /// <summary>Returns the target of a link byte by byte: it need not be UTF-8.</summary>
     public static (byte[] Target, string? Error) ReadLink(string path)
     {
+        // Windows stores a target with backslashes, which would give the link another CID than on other systems.
+        if (OperatingSystem.IsWindows())
+        {
+            var text = new FileInfo(path).LinkTarget?.Replace('\\', '/');
+            return text is null ? ([], "it is no link") : (Encoding.UTF8.GetBytes(text), null);
+        }
+
         var target = new byte[4096];
-        var length = GetTarget(path, target, target.Length);
+        var length = Platform.CLibrary.ReadLink(path, target, target.Length);
         return length < 0 ? ([], GetErrorText()) : (target[..(int)length], null);
+    }
+
+    /// <summary>Windows keeps its pipes and devices in a namespace of their own, so a directory never contains one.</summary>
+    private static (FileStatus Status, string? Error) ReadOnWindows(string path, bool followLinks)
+    {
+        try
+        {
+            var file = new FileInfo(Path.TrimEndingDirectorySeparator(path));
+            if (file.FullName.StartsWith(@"\\.\", StringComparison.Ordinal))
+                return (new(FileKind.Device, 0), null);
+            var attributes = File.GetAttributes(file.FullName);
+
+            // Not every reparse point is a link: OneDrive marks ordinary files so.
+            var isLink = attributes.HasFlag(FileAttributes.ReparsePoint) && file.LinkTarget is not null;
+            if (isLink && !followLinks)
+                return (new(FileKind.Symlink, 0), null);
+            if (attributes.HasFlag(FileAttributes.Directory))
+                return (new(FileKind.Folder, 0), null);
+            return (new(FileKind.Regular, (isLink ? (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)! : file).Length), null);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return (default, ErrorText.Cause(error));
+        }
     }
 
     /// <summary>In the wording of Go's programs, which begins with a small letter.</summary>
@@ -53,24 +83,5 @@ internal readonly partial record struct FileStatus(FileKind Kind, long Size)
         var text = new StringBuilder(Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError()));
         text[0] = char.ToLowerInvariant(text[0]);
         return text.ToString();
-    }
-
-    // Unlike stat, statx has the same structure on all architectures.
-    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int GetStatus(int folder, string path, int flags, uint mask, out StatusFields status);
-
-    [LibraryImport("libc", EntryPoint = "readlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial nint GetTarget(string path, [Out] byte[] target, nint size);
-
-    [StructLayout(LayoutKind.Explicit, Size = 256)]
-    private struct StatusFields
-    {
-        [FieldOffset(28)]
-        public ushort Mode;
-
-        [FieldOffset(40)]
-        public ulong Size;
     }
 }

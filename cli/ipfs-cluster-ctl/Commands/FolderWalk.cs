@@ -1,3 +1,4 @@
+using System.Text;
 using Cluster.Model;
 
 namespace Cluster.Ctl.Commands;
@@ -44,6 +45,8 @@ internal static class FolderWalk
     public static FileStatus GetStatus(string path)
     {
         var (status, error) = FileStatus.Read(path);
+        if (error is null && OperatingSystem.IsWindows() && !IsUnicode(path))
+            throw new CommandException(string.Empty, $"{path}: the name is not valid Unicode, which IPFS needs: rename it");
         if (error is not null)
         {
             // .NET replaces the bytes that are not UTF-8, and then nothing has that name.
@@ -64,6 +67,8 @@ internal static class FolderWalk
     /// <summary>Creates the error for a file that has no end or no content.</summary>
     public static CommandException Unrecognized(string path, string kind) =>
         new(string.Empty, $"unrecognized file type for {path}: it is {kind}; files, directories and symbolic links can be added");
+
+    private static bool IsUnicode(string path) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(path)) == path;
 
     private static IEnumerator<string> GetNames(string folder, Func<string, bool> isSkipped, Action<string>? onSkipped)
     {

@@ -23,7 +23,9 @@ internal static class FormerCommands
         ["add", "replication" or "copies"] => "use --rmin and --rmax; either one works alone",
         ["pin", "rm", "all"] => "to unpin many, list them: ipfs-cluster-ctl --enc json pin ls | ipfs-cluster-ctl pin rm --from -",
         ["pin", "add", "copies"] => "use --replication",
-        ["ls" or "list" or "pins", ..] => "use \"ipfs-cluster-ctl pin ls\"",
+        ["sites", "deploy" or "upload" or "push", ..] or ["deploy" or "publish", ..] =>
+            "use \"ipfs-cluster-ctl sites publish <name> <directory>\"",
+        ["list" or "pins", ..] => "use \"ipfs-cluster-ctl pin ls\"",
         ["rm" or "unpin", ..] => "use \"ipfs-cluster-ctl pin rm <CID>\"",
         ["gc" or "repo", ..] => "use \"ipfs-cluster-ctl ipfs gc\"",
         ["add", "progress" or "p"] => "the progress is shown by itself on a terminal: leave the option out",

@@ -102,7 +102,9 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
     private async Task<MoveReport> FollowAsync(IMessage query, string? heading, bool staysInForce, CancellationToken cancellationToken)
     {
         (_totalPins, _totalBytes) = (0, 0);
-        var notices = !context.Json && Console.IsErrorRedirected ? new WaitNotices(context.Clock) : null;
+
+        // The bar of a single pin stands still until the end, so a terminal gets the notices of a move too.
+        var notices = !context.Json && (Console.IsErrorRedirected || query is GetMoveRequest) ? new WaitNotices(context.Clock) : null;
         PeerNames? names = null;
         MoveReport report;
         using (var bar = ProgressBar.Create(invocation, context))
@@ -116,6 +118,7 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
                 {
                     names ??= await PeerNames.ReadAsync(context, cancellationToken);
                     var prefix = heading is null ? string.Empty : $"{names.GetName(heading)}: ";
+                    bar.Clear();
                     await invocation.Error.WriteAsync(prefix + MoveOutput.FormatWait(report, names.GetName));
                     await invocation.Error.FlushAsync(cancellationToken);
                 }

@@ -104,7 +104,7 @@ internal static class PinCommands
                 throw new CommandException(string.Empty, "give two CIDs: that of the pinned version, and then that of the new one.");
             var options = new PinOptions
             {
-                PinUpdate = CidArgument.Parse(invocation.Argument(0)),
+                PinUpdate = await CidArgument.ResolveAsync(invocation, invocation.Argument(0), cancel),
                 Name = invocation.Text("name"),
                 ExpireAt = PinOptionArguments.ParseExpiry(invocation, session),
             };
@@ -130,7 +130,9 @@ internal static class PinCommands
 
             if (invocation.Argument(0) is { Length: > 0 } text)
             {
-                await PrintPinAsync(invocation, session, await session.Client.AllocationAsync(CidArgument.Parse(text), cancel), cancel);
+                var found = await session.Client.AllocationAsync(await CidArgument.ResolveAsync(invocation, text, cancel), cancel);
+                await PrintPinAsync(invocation, session, found, cancel);
+                await (await FailedPinNotes.CreateAsync(invocation, session, cancel)).WriteAsync([found], cancel);
                 return;
             }
 
@@ -148,8 +150,18 @@ internal static class PinCommands
                 return;
             }
 
+            var (notes, page) = (await FailedPinNotes.CreateAsync(invocation, session, cancel), new List<Pin>());
             await foreach (var pin in pins)
+            {
                 await PrintPinAsync(invocation, session, pin, cancel);
+                page.Add(pin);
+                if (page.Count < PinTables.PageSize)
+                    continue;
+                await notes.WriteAsync(page, cancel);
+                page.Clear();
+            }
+
+            await notes.WriteAsync(page, cancel);
         }),
     };
 

@@ -125,7 +125,7 @@ internal static class PlacementCommands
         Options = [Option.Text("Comma-separated IDs or names of all peers that are to hold the pin", "to"), Wait],
         Action = Run(1, async (invocation, jobs, cancellationToken) =>
         {
-            var cid = CidArgument.Parse(invocation.Argument(0));
+            var cid = await CidArgument.ResolveAsync(invocation, invocation.Argument(0), cancellationToken);
             if (!invocation.IsGiven("to"))
                 throw new CommandException(ReadingArguments, "name the holders with --to");
             var names = invocation.Text("to").Split(',', StringSplitOptions.TrimEntries);

@@ -39,7 +39,7 @@ internal static class ScrubCommand
             throw new CommandException("parsing arguments", "give one CID, or none for all pins");
         var query = new GetScrubRequest();
         if (invocation.Arguments is [var cid])
-            query.Cid = CidArgument.Parse(cid).ToString();
+            query.Cid = (await CidArgument.ResolveAsync(invocation, cid, cancellationToken)).ToString();
         if (invocation.Text("peer") is { Length: > 0 } name)
             query.Peer = (await PeerNames.ResolveAsync(context, name, cancellationToken)).ToString();
         var peers = await WaitAsync(invocation, context, query, cancellationToken);

@@ -74,8 +74,22 @@ internal static class SitePublishCommands
             _ => throw new CommandException("parsing arguments", "give the name of a site, and either a directory, a CID or --car FILE"),
         };
         var isUpload = isCar || Directory.Exists(source);
-        var cid = isUpload ? default : ParseRoot(source);
-        var site = await context.Client.CallAsync<Site>(new GetSiteRequest { Name = name }, cancellationToken);
+        var swapped = !isCar && (Directory.Exists(name) || CidArgument.IsContent(name))
+            ? $"the name of the site comes first, as in: sites publish {UsageAdvice.Quote(source)} {UsageAdvice.Quote(name)}"
+            : null;
+        if (swapped is not null && !isUpload && !CidArgument.IsContent(source) && !source.AsSpan().ContainsAny('/', '\\'))
+            throw new CommandException(string.Empty, $"\"{source}\" is neither a directory nor a CID, and {swapped}");
+        var cid = isUpload ? default : await ResolveRootAsync(invocation, source, cancellationToken);
+        Site site;
+        try
+        {
+            site = await context.Client.CallAsync<Site>(new GetSiteRequest { Name = name }, cancellationToken);
+        }
+        catch (RestClient.ClusterApiException error) when (swapped is not null && error.Error.Code is 400 or 404)
+        {
+            await invocation.NoteAsync(swapped);
+            throw;
+        }
 
         // A service that does not know previews would ignore the field, and make the version live.
         if (invocation.Boolean("preview") && site.Style == SiteStyle.Unspecified)
@@ -109,7 +123,7 @@ internal static class SitePublishCommands
         await FinishAsync(invocation, context, site, version, cancellationToken);
     }
 
-    private static Cid ParseRoot(string text)
+    private static Task<Cid> ResolveRootAsync(Invocation invocation, string text, CancellationToken cancellationToken)
     {
         if (File.Exists(text))
         {
@@ -117,8 +131,9 @@ internal static class SitePublishCommands
             throw new CommandException(string.Empty, $"{text} is a file. {advice}.");
         }
 
-        var isCid = Cid.TryParse(text.StartsWith("/ipfs/", StringComparison.Ordinal) ? text[6..] : text, out var cid, out _);
-        return isCid ? cid : throw new CommandException(string.Empty, $"\"{text}\" is neither a directory nor a CID. Check the path.");
+        return CidArgument.IsContent(text)
+            ? CidArgument.ResolveAsync(invocation, text, cancellationToken)
+            : throw new CommandException(string.Empty, $"\"{text}\" is neither a directory nor a CID. Check the path.");
     }
 
     private static async Task FinishAsync(

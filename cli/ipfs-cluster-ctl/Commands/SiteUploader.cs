@@ -22,7 +22,7 @@ internal static class SiteUploader
         sources.IncludedDotName = ".well-known";
 
         // A build that has failed often leaves an empty directory, which would replace the whole site.
-        if (!isCar && sources.TotalBytes() == 0)
+        if (!isCar && sources.MeasureFiles() == 0)
             throw new CommandException(string.Empty, $"{path} has no files to publish. Check that the site was built into it.");
         var options = new Model.PinOptions
         {

@@ -19,16 +19,18 @@ internal static class StatusCommands
         Action = CtlContext.Command(async (invocation, session, cancel) =>
         {
             var local = invocation.Boolean("local");
-            var cids = invocation.Arguments.Select(CidArgument.Parse).ToArray();
-            if (cids.Length == 1)
+            var cids = new List<Ipld.Cid>();
+            foreach (var text in invocation.Arguments)
+                cids.Add(await CidArgument.ResolveAsync(invocation, text, cancel));
+            if (cids.Count == 1)
             {
                 await PrintAsync(invocation, session, await session.Client.StatusAsync(cids[0], local, cancel), cancel);
                 return;
             }
 
-            if (!TrackerStatuses.TryParseFilter(invocation.Text("filter"), out var filter) && cids.Length == 0)
+            if (!TrackerStatuses.TryParseFilter(invocation.Text("filter"), out var filter) && cids.Count == 0)
                 throw new CommandException("parsing --filter", $"\"{invocation.Text("filter")}\" is not a status. {FilterAdvice}");
-            var statuses = cids.Length > 0 ? session.Client.StatusAsync(cids, local, cancel) : session.Client.StatusAllAsync(filter, local, cancel);
+            var statuses = cids.Count > 0 ? session.Client.StatusAsync(cids, local, cancel) : session.Client.StatusAllAsync(filter, local, cancel);
             await PrintAllAsync(invocation, session, statuses, "No pins to show.", cancel);
         }),
     };
@@ -44,7 +46,8 @@ internal static class StatusCommands
             var local = invocation.Boolean("local");
             if (invocation.Argument(0) is { Length: > 0 } text)
             {
-                await PrintAsync(invocation, session, await session.Client.RecoverAsync(CidArgument.Parse(text), local, cancel), cancel);
+                var cid = await CidArgument.ResolveAsync(invocation, text, cancel);
+                await PrintAsync(invocation, session, await session.Client.RecoverAsync(cid, local, cancel), cancel);
                 return;
             }
 

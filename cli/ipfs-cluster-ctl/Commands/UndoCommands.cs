@@ -52,7 +52,7 @@ internal static class UndoCommands
     public static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var types = PinTypes.TryParseFilter(invocation.Text("filter"), out var filter) ? filter : Model.PinType.All;
-        var (cid, maxAge) = ParseSelection(invocation);
+        var (cid, maxAge) = await ParseSelectionAsync(invocation, cancellationToken);
         if (cid is not null)
         {
             await ShowAsync(await context.Client.CallAsync<RemovedPin>(new GetRemovedPinRequest { Cid = cid }, cancellationToken));
@@ -79,7 +79,7 @@ internal static class UndoCommands
 
     private static async Task RestoreAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        var results = ParseSelection(invocation) switch
+        var results = await ParseSelectionAsync(invocation, cancellationToken) switch
         {
             ({ } cid, _) => AsyncEnumerable.Repeat(
                 await context.Client.CallAsync<RemovedPin>(new RestorePinRequest { Cid = cid }, cancellationToken), 1),
@@ -113,7 +113,7 @@ internal static class UndoCommands
     {
         if (invocation.Arguments is not [var cid])
             throw new CommandException("parsing arguments", "give one CID");
-        var request = new PurgePinRequest { Cid = CidArgument.Parse(cid).ToString() };
+        var request = new PurgePinRequest { Cid = (await CidArgument.ResolveAsync(invocation, cid, cancellationToken)).ToString() };
         var names = await PeerNames.ReadAsync(context, cancellationToken);
         var peers = (await context.Client.CallAsync<PurgePinResponse>(request, cancellationToken)).Peers;
         foreach (var peer in peers)
@@ -126,11 +126,12 @@ internal static class UndoCommands
             throw new CommandException("purging", $"peers that may keep the content until their grace ends: {failed}");
     }
 
-    private static (string? Cid, Duration? MaxAge) ParseSelection(Invocation invocation) =>
+    private static async Task<(string? Cid, Duration? MaxAge)> ParseSelectionAsync(
+        Invocation invocation, CancellationToken cancellationToken) =>
         (invocation.Arguments, invocation.Text("since")) switch
         {
             ([], "") => (null, null),
-            ([var cid], "") => (CidArgument.Parse(cid).ToString(), null),
+            ([var cid], "") => ((await CidArgument.ResolveAsync(invocation, cid, cancellationToken)).ToString(), null),
             ([], var since) => GoDuration.TryParse(since, out var age, out _) && age > GoDuration.Zero
                 ? (null, Duration.FromTimeSpan(age.ToTimeSpan()))
                 : throw new CommandException("parsing since", $"'{since}' is not a positive time such as 10m or 2h"),

@@ -68,9 +68,7 @@ internal sealed class UploadSources
     {
         try
         {
-            return _sources.Where(source => source.Open is null)
-                .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden, onSkipped: null, IncludedDotName))
-                .Sum(static file => file.Status.Kind == FileKind.Regular ? file.Status.Size : 0);
+            return MeasureFiles();
         }
         catch (CommandException)
         {
@@ -78,6 +76,12 @@ internal sealed class UploadSources
             return 0;
         }
     }
+
+    /// <summary>Returns the size of the local files.</summary>
+    /// <exception cref="CommandException">One of them cannot be added.</exception>
+    public long MeasureFiles() => _sources.Where(source => source.Open is null)
+        .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden, onSkipped: null, IncludedDotName))
+        .Sum(static file => file.Status.Kind == FileKind.Regular ? file.Status.Size : 0);
 
     public async IAsyncEnumerable<UploadPart> PartsAsync([EnumeratorCancellation] CancellationToken cancel = default)
     {
@@ -120,7 +124,7 @@ internal sealed class UploadSources
 
         // With the slash, the system follows the link. Links further down are stored as links.
         if (target == FileKind.Folder && recursive)
-            return new(name, full + "/");
+            return new(name, full + Path.DirectorySeparatorChar);
 
         // A shell's <(command) and /dev/stdin are links to pipes. The content is added, not the link.
         if (target == FileKind.NamedPipe)
@@ -192,7 +196,11 @@ internal sealed class UploadSources
     {
         if (path.Length == 0)
             return path;
-        var trimmed = path.TrimEnd('/');
+
+        // A root keeps its separator, because C: without one means the current directory of that drive.
+        var trimmed = path;
+        while (Path.TrimEndingDirectorySeparator(trimmed) is var shorter && shorter.Length < trimmed.Length)
+            trimmed = shorter;
         while (trimmed.StartsWith("./", StringComparison.Ordinal) && trimmed.Length > 2)
             trimmed = trimmed[2..];
         return trimmed.Length == 0 ? "/" : trimmed;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Cluster.Model;
 
 namespace Cluster.Ctl.Output;
@@ -6,17 +5,8 @@ namespace Cluster.Ctl.Output;
 /// <summary>Formats sizes and time spans for people.</summary>
 internal static class HumanReadable
 {
-    private static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
-
     /// <summary>Decimal units: <c>8.2 GB</c>, <c>52 GB</c>, <c>7 B</c>.</summary>
-    public static string Bytes(ulong bytes)
-    {
-        if (bytes < 10)
-            return bytes.ToString(CultureInfo.InvariantCulture) + " B";
-        var power = (int)Math.Floor(Math.Log(bytes) / Math.Log(1000));
-        var value = Math.Floor((bytes / Math.Pow(1000, power) * 10) + 0.5) / 10;
-        return value.ToString(value < 10 ? "F1" : "F0", CultureInfo.InvariantCulture) + " " + Units[power];
-    }
+    public static string Bytes(ulong bytes) => Contracts.SizeText.Format(bytes);
 
     /// <summary>Returns a short age or time left for a table: <c>3m ago</c>, <c>in 2d</c>; empty for the zero time.</summary>
     public static string Age(GoTime time, GoTime now)

@@ -6,6 +6,8 @@ namespace Cluster.Ctl.Output;
 /// <summary>Explains failed requests to people. The errors keep the wording of v1.1.6, because scripts and clients compare it.</summary>
 internal static class PeerErrors
 {
+    public const string UnknownHostAdvice = "Check the spelling of the host name, and that this machine can reach its DNS server.";
+
     /// <summary>Returns the message on one line, without the request that it quotes.</summary>
     public static string Describe(ClusterApiException error) => Describe(error.Cause, error.Error.Message);
 
@@ -24,7 +26,8 @@ internal static class PeerErrors
     {
         RequestFailure.NotConnected =>
             "No peer is running at that address. Start it with \"ipfs-cluster-service daemon\", or name another one with --host.",
-        RequestFailure.NoTls => "The peer does not use TLS. Leave --https out; with credentials, add --force-http.",
+        RequestFailure.UnknownHost => UnknownHostAdvice,
+        RequestFailure.NoTls => "The peer does not use TLS. Leave --https out, or write http://; with credentials, add --force-http.",
         RequestFailure.BadCertificate => "Use the name in the peer's certificate for --host, or add --no-check-certificate.",
         RequestFailure.NotNegotiated => "Check the peer ID in --host and --secret, and that the API has a libp2p_listen_multiaddress.",
         RequestFailure.TimedOut => "The request took longer than --timeout allows. It may still have had its effect.",
@@ -44,8 +47,11 @@ internal static class PeerErrors
         ErrorCause.PinnedRecursively => "To keep only the root block, remove the pin first with \"pin rm\".",
         ErrorCause.PathNotFound => "The directory has no entry with that name. Check the path; upper and lower case differ.",
         ErrorCause.InvalidAddOption => "Check the value of the option; \"add --help\" lists the valid ones.",
-        ErrorCause.UploadTruncated => "The data ended too early. With --format car, check that the file is a CAR and is complete.",
-        ErrorCause.IsDirectory => "\"get\" saves a directory, and \"cat CID/NAME\" prints a file in it.",
+        ErrorCause.UploadTruncated =>
+            "The data ended too early. Check that a CAR file is complete, and that no proxy cuts long uploads off. Then try again.",
+        ErrorCause.CarWithoutRoot =>
+            "The CAR names no root, as happens when a tool writes it into a pipe. Have the tool write a file, and give that.",
+        ErrorCause.IsDirectory => "\"ls\" lists a directory, \"get\" saves it, and \"cat CID/NAME\" prints a file in it.",
         ErrorCause.NotACarFile => "--format car takes one CAR file. To upload a directory, leave the option out.",
         ErrorCause.UnknownField => "The peer is older than this program. Upgrade it, or use --host with an upgraded peer.",
         ErrorCause.IpfsUnreachable => "The peer cannot reach its IPFS daemon. Run \"ipfs-cluster-service doctor\" on its machine.",

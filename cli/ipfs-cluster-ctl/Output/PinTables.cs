@@ -10,7 +10,7 @@ namespace Cluster.Ctl.Output;
 internal sealed class PinTables(CtlContext context, TextWriter output, int width)
 {
     // The most CIDs that one request for statuses may have.
-    private const int PageSize = 200;
+    public const int PageSize = 200;
     private const int MaxSizeRequests = 4;
 
     private static readonly TimeSpan MaxSizeTime = TimeSpan.FromSeconds(5);
@@ -138,7 +138,10 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
     {
         await foreach (var page in items.Chunk(PageSize).WithCancellation(cancellationToken))
         {
-            await output.WriteAsync(table.Format(page.Zip(await CountAsync([.. page.Select(getCid)], cancellationToken), toRow)));
+            var counts = await CountAsync([.. page.Select(getCid)], cancellationToken);
+            await output.WriteAsync(table.Format(page.Zip(counts, toRow)));
+            foreach (var failed in counts.OfType<Api.PinStatus>().Where(count => count.Error.Length > 0))
+                await output.WriteAsync(TerminalText.Escape($"{failed.Cid} is not kept: {failed.Error}") + "\n");
             await output.FlushAsync(cancellationToken);
         }
 

@@ -31,7 +31,7 @@ internal sealed record PinListItem(int Line, string Target, string Name, bool? I
         text = text.Trim().Trim('\uFEFF', '\u200B');
         text = GatewayUrl.ToPath(text) ?? text;
         if (text.Split("://", 2) is [("ipfs" or "ipns") and var scheme, var rest])
-            text = $"/{scheme}/{rest}";
+            text = $"/{scheme}/{Uri.UnescapeDataString(rest.Split('?', '#')[0])}";
         if (text.StartsWith("/ipns/", StringComparison.Ordinal))
             return text.TrimEnd('/') is { Length: > 6 } name ? name : null;
         var parts = text[(text.StartsWith("/ipfs/", StringComparison.Ordinal) ? "/ipfs/".Length : 0)..].TrimEnd('/').Split('/', 2);

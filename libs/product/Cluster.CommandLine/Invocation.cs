@@ -24,7 +24,8 @@ public sealed record StandardStreams(TextWriter Output, TextWriter Error, TextRe
     /// <summary>The process's own.</summary>
     public static StandardStreams FromConsole()
     {
-        var environment = new Dictionary<string, string>(StringComparer.Ordinal);
+        var environment = new Dictionary<string, string>(
+            OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
         foreach (System.Collections.DictionaryEntry variable in System.Environment.GetEnvironmentVariables())
             environment[(string)variable.Key] = (string?)variable.Value ?? string.Empty;
         var utf8 = new System.Text.UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
@@ -86,8 +87,9 @@ public sealed class Invocation
     /// <summary>Returns standard input for a command that reads it to its end. A user who has piped nothing is told why it waits.</summary>
     public async Task<Stream> OpenInputAsync()
     {
+        var end = OperatingSystem.IsWindows() ? "Ctrl-Z on a new line" : "Ctrl-D";
         if (Channels.IsInputTerminal)
-            await NoteAsync("reading from the keyboard, because nothing is piped in. Ctrl-D ends the input, and Ctrl-C cancels.");
+            await NoteAsync($"reading from the keyboard, because nothing is piped in. {end} ends the input, and Ctrl-C cancels.");
         return Channels.InputBytes;
     }
 

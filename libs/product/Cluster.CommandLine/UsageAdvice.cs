@@ -15,6 +15,7 @@ public static class UsageAdvice
     public static string Quote(string word) =>
         word.Length > 0 && word.All(static c => char.IsLetterOrDigit(c) || "-_=/.:,+@%".Contains(c, StringComparison.Ordinal))
             ? word
+            : OperatingSystem.IsWindows() ? $"\"{word.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
             : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     /// <summary>Names the nearest command, which may also be in one of the groups, or else the help that lists them.</summary>

@@ -117,8 +117,8 @@ public static class EndpointResolver
         catch (SocketException e)
         {
             socket.Dispose();
-            throw e.SocketErrorCode == SocketError.HostNotFound
-                ? new ConnectException($"dial tcp: lookup {host}: no such host", e)
+            throw e.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain
+                ? new ConnectException($"dial tcp: lookup {host}: no such host", e) { Failure = RequestFailure.UnknownHost }
                 : ConnectException.FromSocketException("tcp", shown, e);
         }
         catch

@@ -1,7 +1,7 @@
 namespace Cluster.RestClient;
 
 /// <summary>Wraps a stream and observes its reads.</summary>
-internal abstract class ObservingStream(Stream inner) : Stream
+public abstract class ObservingStream(Stream inner) : Stream
 {
     public override bool CanRead => true;
 

@@ -26,4 +26,7 @@ public enum RequestFailure
 
     /// <summary>The response is not one of the REST API, so another server listens at the address.</summary>
     OtherServer,
+
+    /// <summary>The host name could not be resolved.</summary>
+    UnknownHost,
 }

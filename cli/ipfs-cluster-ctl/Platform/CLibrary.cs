@@ -1,0 +1,111 @@
+using System.Runtime.InteropServices;
+
+[assembly: DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+
+namespace Cluster.Ctl.Platform;
+
+/// <summary>The functions of the C library that .NET does not offer, for Linux and macOS. None of them may be called on Windows.</summary>
+internal static partial class CLibrary
+{
+    private const string Library = "libc";
+    private const int CurrentFolder = -100;
+    private const int NoFollow = 0x100;
+    private const uint TypeAndSize = 0x1 | 0x200;
+    private const short PollWritable = 0x4;
+
+    // A pipe without a reader is an error on Linux, and a hang-up on macOS.
+    private const short PollErrorOrHangUp = 0x8 | 0x10;
+
+    /// <summary>Returns the mode and the size of a file; null if the call has failed.</summary>
+    public static (int Mode, long Size)? ReadStatus(string path, bool followLinks)
+    {
+        // Unlike stat, statx has the same structure on all architectures of Linux.
+        if (!OperatingSystem.IsMacOS())
+            return Statx(CurrentFolder, path, followLinks ? 0 : NoFollow, TypeAndSize, out var file) == 0 ? (file.Mode, file.Size) : null;
+
+        // On Intel Macs the plain names belong to an older structure with inodes of 32 bits.
+        MacStatus status;
+        var result = RuntimeInformation.ProcessArchitecture == Architecture.X64
+            ? followLinks ? StatOnIntel(path, out status) : LinkStatOnIntel(path, out status)
+            : followLinks ? Stat(path, out status) : LinkStat(path, out status);
+        return result == 0 ? (status.Mode, status.Size) : null;
+    }
+
+    /// <summary>Returns whether the reader of a file descriptor has gone.</summary>
+    public static bool IsClosed(int descriptor)
+    {
+        var request = new PollRequest { Descriptor = descriptor, Events = PollWritable };
+        return Poll(ref request, 1, 0) == 1 && (request.ReturnedEvents & PollErrorOrHangUp) != 0;
+    }
+
+    /// <summary>Renames a file to a path that need not be UTF-8.</summary>
+    public static bool TryRename(string path, byte[] newPath) => Rename(path, [.. newPath, 0]) == 0;
+
+    /// <summary>Creates a symbolic link whose target need not be UTF-8.</summary>
+    /// <exception cref="IOException">The system has refused.</exception>
+    public static void CreateLink(string path, byte[] target)
+    {
+        if (Symlink([.. target, 0], path) != 0)
+            throw new IOException(Marshal.GetLastPInvokeErrorMessage(), Marshal.GetLastPInvokeError());
+    }
+
+    [LibraryImport(Library, EntryPoint = "readlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint ReadLink(string path, [Out] byte[] target, nint size);
+
+    [LibraryImport(Library, EntryPoint = "rename", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Rename(string path, [In] byte[] newPath);
+
+    [LibraryImport(Library, EntryPoint = "symlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Symlink([In] byte[] target, string path);
+
+    [LibraryImport(Library, EntryPoint = "poll")]
+    private static partial int Poll(ref PollRequest request, nuint count, int timeout);
+
+    [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Statx(int folder, string path, int flags, uint mask, out LinuxStatus status);
+
+    [LibraryImport(Library, EntryPoint = "stat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Stat(string path, out MacStatus status);
+
+    [LibraryImport(Library, EntryPoint = "lstat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int LinkStat(string path, out MacStatus status);
+
+    [LibraryImport(Library, EntryPoint = "stat$INODE64", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int StatOnIntel(string path, out MacStatus status);
+
+    [LibraryImport(Library, EntryPoint = "lstat$INODE64", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int LinkStatOnIntel(string path, out MacStatus status);
+
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct LinuxStatus
+    {
+        [FieldOffset(28)]
+        public ushort Mode;
+
+        [FieldOffset(40)]
+        public long Size;
+    }
+
+    [StructLayout(LayoutKind.Explicit, Size = 144)]
+    private struct MacStatus
+    {
+        [FieldOffset(4)]
+        public ushort Mode;
+
+        [FieldOffset(96)]
+        public long Size;
+    }
+
+    [StructLayout(LayoutKind.Explicit, Size = 8)]
+    private struct PollRequest
+    {
+        [FieldOffset(0)]
+        public int Descriptor;
+
+        [FieldOffset(4)]
+        public short Events;
+
+        [FieldOffset(6)]
+        public short ReturnedEvents;
+    }
+}

@@ -1,0 +1,129 @@
+using System.Diagnostics;
+using System.Formats.Tar;
+using System.Text;
+using Cluster.Ctl.Downloads;
+
+namespace Cluster.Ctl.Tests;
+
+/// <summary>Tests of the names, modes and times that <c>get</c> saves.</summary>
+public sealed class SavedFileTests : IDisposable
+{
+    private static readonly DateTime Time = new(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("saved-").FullName;
+
+    private string Target => $"{_folder}/saved";
+
+    // .NET cannot delete a file whose name is not UTF-8.
+    public void Dispose() => Run($"chmod -R u+rwx . && rm -rf '{_folder}'");
+
+    [Fact]
+    public async Task Names_that_are_not_UTF8_keep_their_bytes()
+    {
+        var archive = Pack(Folder("a/"), Folder("a/dä/"), Entry("a/dä/bä"), Entry("a/dä/bö"), Link("a/link", "dä/bö"));
+
+        // Each of the two letters has two bytes, so that the lengths in the headers stay right.
+        var latin1 = Encoding.Latin1.GetString(archive).Replace("Ã¤", "äx").Replace("Ã¶", "öx");
+        var extractor = new ArchiveExtractor(Target);
+        await extractor.ExtractAsync(new MemoryStream(FixChecksums(Encoding.Latin1.GetBytes(latin1))), default);
+
+        Assert.Equal(@"b\344x b\366x", Run("LC_ALL=C ls -b saved/d$'\\344'x | xargs -d '\\n'"));
+        Assert.Equal("data", Run("cat saved/link"));
+        Assert.Empty(extractor.Notes);
+    }
+
+    [Fact]
+    public async Task Stored_modes_and_times_are_restored_but_never_a_setuid_bit()
+    {
+        var archive = Pack(Folder("a/", "500"), Folder("a/closed/", "500"), Entry("a/closed/run", "4775"));
+
+        await new ArchiveExtractor(Target).ExtractAsync(new MemoryStream(archive), default);
+
+        Assert.Equal("500 500 775", Run("stat -c %a saved saved/closed saved/closed/run | xargs"));
+        Assert.All(new[] { "", "/closed", "/closed/run" }, path => Assert.Equal(Time, File.GetLastWriteTimeUtc(Target + path)));
+    }
+
+    [Fact]
+    public async Task What_Windows_forbids_is_saved_under_another_name_with_a_note()
+    {
+        var archive = Pack(Folder("a/"), Folder("a/x:y/"), Entry(@"a/x:y/..\..\z"), Entry("a/x%3Ay"), Link("a/link", "x:y"));
+        var extractor = new ArchiveExtractor(Target) { ForWindows = true };
+
+        await extractor.ExtractAsync(new MemoryStream(archive), default);
+
+        Assert.Equal("data", File.ReadAllText(Target + "/x%3Ay/..%5C..%5Cz"));
+        Assert.Equal("data", File.ReadAllText(Target + "/x%3Ay (2)"));
+        Assert.Equal("x:y", File.ReadAllText(Target + "/link"));
+        Assert.Equal(4, extractor.Notes.Count());
+    }
+
+    [Theory]
+    [InlineData("a?b*.txt", "a%3Fb%2A.txt")]
+    [InlineData("aux.tar.gz", "%61ux.tar.gz")]
+    [InlineData("COM1", "%43OM1")]
+    [InlineData("end. ", "end.%20")]
+    [InlineData("console é😀.txt", "console é😀.txt")]
+    public void A_name_is_escaped_only_where_Windows_needs_it(string name, string escaped)
+    {
+        Assert.Equal(escaped, LocalNames.Escape(name, forWindows: true));
+        Assert.Equal(name, LocalNames.Escape(name, forWindows: false));
+    }
+
+    [Fact]
+    public void Any_escaped_name_is_allowed_and_short_enough()
+    {
+        var random = new Random(54);
+        string[] letters = ["a", ".", " ", ":", "\\", "\n", "nul", "é", "😀", "\uDCE4"];
+        for (var i = 0; i < 2000; i++)
+        {
+            var name = string.Concat(random.GetItems(letters, random.Next(1, i % 2 == 0 ? 4 : 150)));
+            var escaped = LocalNames.Escape(name, forWindows: true);
+
+            Assert.Equal(escaped, LocalNames.Escape(escaped, forWindows: true));
+            Assert.InRange(Encoding.UTF8.GetByteCount(escaped), 1, 255);
+        }
+    }
+
+    private static PaxTarEntry Folder(string name, string mode = "755") => Create(TarEntryType.Directory, name, mode);
+
+    private static PaxTarEntry Entry(string name, string mode = "644")
+    {
+        var entry = Create(TarEntryType.RegularFile, name, mode);
+        entry.DataStream = new MemoryStream("data"u8.ToArray());
+        return entry;
+    }
+
+    private static PaxTarEntry Link(string name, string target) => new(TarEntryType.SymbolicLink, name) { LinkName = target };
+
+    private static PaxTarEntry Create(TarEntryType type, string name, string mode) =>
+        new(type, name) { Mode = (UnixFileMode)Convert.ToInt32(mode, 8), ModificationTime = Time };
+
+    private static byte[] Pack(params TarEntry[] entries)
+    {
+        var archive = new MemoryStream();
+        using (var writer = new TarWriter(archive))
+            Array.ForEach(entries, writer.WriteEntry);
+        return archive.ToArray();
+    }
+
+    private static byte[] FixChecksums(byte[] archive)
+    {
+        foreach (var start in Enumerable.Range(0, archive.Length / 512).Select(block => block * 512))
+        {
+            if (!archive.AsSpan(start + 257).StartsWith("ustar"u8))
+                continue;
+            archive.AsSpan(start + 148, 8).Fill((byte)' ');
+            var sum = archive[start..(start + 512)].Sum(octet => octet);
+            Encoding.ASCII.GetBytes(Convert.ToString(sum, 8).PadLeft(6, '0') + "\0").CopyTo(archive, start + 148);
+        }
+
+        return archive;
+    }
+
+    private string Run(string command)
+    {
+        var start = new ProcessStartInfo("bash", ["-c", command]) { WorkingDirectory = _folder, RedirectStandardOutput = true };
+        using var shell = Process.Start(start)!;
+        return shell.StandardOutput.ReadToEnd().TrimEnd();
+    }
+}

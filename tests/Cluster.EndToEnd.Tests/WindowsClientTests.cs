@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.EndToEnd.Tests.Serving;
+
+namespace Cluster.EndToEnd.Tests;
+
+/// <summary>
+/// The client for Windows under Wine, against a real peer. <c>CLUSTER_WINDOWS_CLIENT</c> names the file to test, such as that of a release.
+/// Without it, the test publishes the client as a release does.
+/// </summary>
+[Trait("Category", "Long")]
+public sealed class WindowsClientTests : IAsyncLifetime
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("wine-").FullName;
+    private string _client = "";
+    private string _url = "";
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    // The server of this test's Wine prefix would stay for some seconds, and write into the folder.
+    public Task DisposeAsync() => RunAsync($"wineserver -k; wineserver -w; rm -rf '{_folder}'");
+
+    [ProgramFact("wine", "wineserver", "ipfs")]
+    public async Task The_Windows_client_adds_gets_publishes_and_shows_statuses()
+    {
+        _client = RepositoryPaths.FromVariable("CLUSTER_WINDOWS_CLIENT") ?? await PublishAsync();
+        await using var cluster = await LocalCluster.StartAsync(1, ServingFixture.AddGateway);
+        var peer = cluster.Members[0].Peer;
+        _url = $"http://127.0.0.1:{peer.RestPort}";
+        await RunAsync("mkdir -p site/css site/empty && echo '<h1>Grüße</h1>' >site/index.html && echo a >site/css/é.css");
+        await RunAsync("echo b >site/.env");
+        await File.WriteAllBytesAsync($"{_folder}/site/data.bin", [.. "\n\r\n\u001a"u8, .. RandomNumberGenerator.GetBytes(1 << 20)]);
+        await RunAsync("linux users add --role admin root && linux keys create root >key");
+
+        Assert.Contains($"Logged in to {_url} as root", await RunAsync($"windows login {_url} <key"));
+        var cid = await RunAsync(@"windows add -Q -r --wait '.\site\'");
+        Assert.Equal(await RunAsync("linux add -Q -r site"), cid);
+        Assert.Equal(await RunAsync("linux add -Q -r site/*"), await RunAsync(@"windows add -Q -r 'site\*'"));
+        Assert.Contains("PINNED", await RunAsync($"windows status ipfs://{cid}"));
+        Assert.EndsWith(" 2 é.css", await RunAsync($"windows ls {cid}/css"));
+
+        await RunAsync($@"mkdir out && windows get -o 'out\copy' {cid} && diff -r -x .env site out/copy");
+        await RunAsync($"windows cat {cid}/data.bin | cmp - site/data.bin");
+        await RunAsync($"echo first >log && windows cat {cid}/css/é.css >>log && printf 'first\\na\\n' | cmp - log");
+        Assert.Equal("141", await RunAsync($"windows cat {cid}/data.bin | head -c 0; echo ${{PIPESTATUS[0]}}"));
+        await SaveForbiddenNamesAsync();
+
+        await RunAsync("linux sites add --host docs.example.org docs");
+        Assert.Contains(" is live: ", await RunAsync(@"windows sites publish docs '.\site'"));
+        await RunAsync("linux sites publish docs site 2>&1 | grep 'no version was added'");
+    }
+
+    private async Task SaveForbiddenNamesAsync()
+    {
+        await RunAsync(@"mkdir odd && cd odd && for name in 'a:b' aux.txt README readme '..\up' end.; do echo ""$name"" >""$name""; done");
+        var cid = await RunAsync("ln -s README odd/link && linux add -Q -r --hidden odd");
+
+        var notes = await RunAsync($"windows get -o saved {cid} 2>&1");
+
+        string[] expected = ["%61ux.txt", "..%5Cup", "README", "a%3Ab", "end%2E", "link", "readme (2)"];
+        Assert.Equal(expected, Directory.GetFiles($"{_folder}/saved").Select(Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.Equal("readme\n", await File.ReadAllTextAsync($"{_folder}/saved/readme (2)"));
+        Assert.Equal(6, notes.Split("note: ").Length - 1);
+    }
+
+    private async Task<string> PublishAsync()
+    {
+        string[] options = ["-c", "Release", "-v", "quiet", "-p:TargetSystem=win-x64", $"-p:PublishDir={_folder}/client/"];
+        var (code, output) = await PublishedPrograms.RunAsync("dotnet", ["publish", "deploy/client", .. options]);
+        Assert.True(code == 0, output);
+        return $"{_folder}/client/ipfs-cluster-ctl.exe";
+    }
+
+    /// <summary>Runs a shell command that must succeed, in which "windows" and "linux" are the two clients. Returns its output.</summary>
+    private async Task<string> RunAsync(string command)
+    {
+        var script = $$"""
+            windows() { wine '{{_client}}' "$@"; }
+            linux() { '{{PublishedPrograms.Ctl}}' --host {{_url}} --key "$(cat key 2>/dev/null)" "$@"; }
+            { {{command}}; } >output 2>errors
+            """;
+        var start = new ProcessStartInfo("bash", ["-c", script]) { WorkingDirectory = _folder };
+        start.Environment["LC_ALL"] = "C.UTF-8";
+        start.Environment["WINEPREFIX"] = $"{_folder}/prefix";
+        start.Environment["WINEDEBUG"] = "-all";
+
+        // Without this, a new prefix offers to download Mono and Gecko.
+        start.Environment["WINEDLLOVERRIDES"] = "mscoree,mshtml=";
+        start.Environment.Remove("IPFS_CLUSTER_LOGIN");
+        using var shell = Process.Start(start)!;
+        await shell.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(5));
+        string Read(string name) => File.Exists($"{_folder}/{name}") ? File.ReadAllText($"{_folder}/{name}").Trim() : "";
+        Assert.True(shell.ExitCode == 0, $"{command}: exit code {shell.ExitCode}\n{Read("output")}\n{Read("errors")}");
+        return Read("output");
+    }
+}
