@@ -174,6 +174,20 @@ public sealed class MistakeTests
         Assert.Contains(query, peer.Requests.Last());
     }
 
+    [Fact]
+    public async Task A_move_tells_a_terminal_what_it_waits_for()
+    {
+        // Nine polls take at least four seconds, and the first notice is due after two.
+        var confirming = Json("""{"ordered":true,"confirming":1}""");
+        var responses = Enumerable.Repeat(confirming, 12).Concat(Enumerable.Repeat(Json("""{"settled":true}"""), 3));
+        await using var peer = new StubPeer([.. responses]);
+
+        var (exit, screen) = await TerminalRun.OnPseudoTerminalAsync(120, "-l", peer.Host, "pin", "move", Cid, "--to", Id, "--wait");
+
+        Assert.Equal(0, exit);
+        Assert.Contains("1 pin is waiting for the other peers to verify and confirm the copies\n", screen);
+    }
+
     [Theory]
     [InlineData($"pin add --wait {Cid}", $$"""{"cid":"{{Cid}}","peer_map":{"{{Id}}":{"status":"pinning"} } }""")]
     [InlineData("repair --wait", """{"ordered":true,"queued":1}""")]
