@@ -1,0 +1,159 @@
+using System.Buffers;
+using Ipld;
+
+namespace Cluster.Backup;
+
+/// <summary>A block that matches its CID.</summary>
+/// <param name="Cid">Its CID.</param>
+/// <param name="Data">Its bytes.</param>
+/// <param name="Links">What it links to; null if it is not valid in its codec.</param>
+internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadOnlyList<Cid>? Links)
+{
+    /// <summary>An invalid block counts too, so that a walk reads it and fails.</summary>
+    public bool HasLinks => Links is not { Count: 0 };
+
+    /// <summary>Whether we can find the links in blocks of this CID's codec. For the others, the cluster lists them.</summary>
+    public static bool IsDecodable(Cid cid) => cid.Codec is Multicodec.Raw or Multicodec.DagPb or Multicodec.DagCbor;
+
+    /// <summary>Returns the block that is contained in a CID, which needs no place in a pack.</summary>
+    public static Block? GetInline(Cid cid) =>
+        cid.Multihash.Code == MultihashCode.Identity && IsDecodable(cid) ? Decode(cid, cid.Multihash.Digest.ToArray()) : null;
+
+    public static bool Matches(Cid cid, ReadOnlySpan<byte> data)
+    {
+        try
+        {
+            return CidPrefix.Of(cid).Sum(cid.Codec, data) == cid;
+        }
+        catch (CidFormatException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Finds the links of a block whose codec <see cref="IsDecodable"/>.</summary>
+    public static Block Decode(Cid cid, ReadOnlyMemory<byte> data)
+    {
+        try
+        {
+            return new(cid, data, cid.Codec switch
+            {
+                Multicodec.DagPb when !HasOnlyData(data.Span) => [.. DagPbNode.Decode(data.Span).Links.Select(static link => link.Cid)],
+                Multicodec.DagCbor => DagCbor.Links(data.Span),
+                _ => [],
+            });
+        }
+        catch (Exception error) when (error is IpldDecodeException or CidFormatException)
+        {
+            return new(cid, data, null);
+        }
+    }
+
+    // Most dag-pb blocks are leaves, and decoding would copy them.
+    private static bool HasOnlyData(ReadOnlySpan<byte> node) =>
+        node is [0x0a, .. var rest] && Varint.TryRead(rest, out var length, out var used, out _) && length == (ulong)(rest.Length - used);
+}
+
+/// <summary>
+/// Reads and writes the sections of a pack, which is a CARv1. Unlike <see cref="CarReader"/>, it reads at any offset and goes on after a
+/// damaged block.
+/// </summary>
+internal static class PackFormat
+{
+    public const int MaxSize = 32 << 20;
+    public const int MaxBlocks = 1 << 16;
+
+    /// <summary>The limit for a block together with its CID and its list of links.</summary>
+    public const int MaxEntrySize = 16 << 20;
+
+    /// <summary>The header with the root <c>bafkqaaa</c>. That is the empty inline block, so an import can always pin it.</summary>
+    public static ReadOnlySpan<byte> Header =>
+        [0x19, 0xa2, 0x65, 0x72, 0x6f, 0x6f, 0x74, 0x73, 0x81, 0xd8, 0x2a, 0x45, 0, 1, 0x55, 0, 0, 0x67, 0x76, 0x65, 0x72, 0x73, 0x69, 0x6f,
+            0x6e, 1];
+
+    /// <summary>Returns the number of bytes that <see cref="Write"/> needs.</summary>
+    public static int Measure(Block block) =>
+        MeasureSection(block) + (Block.IsDecodable(block.Cid) ? 0 : MeasureSection(ListLinks(block)));
+
+    public static void Write(Block block, Span<byte> destination)
+    {
+        WriteSection(block, destination);
+        if (!Block.IsDecodable(block.Cid))
+            WriteSection(ListLinks(block), destination[MeasureSection(block)..]);
+    }
+
+    /// <summary>Reads the block at the start of some bytes; null if it is damaged.</summary>
+    /// <param name="bytes">The bytes, which the block refers to.</param>
+    /// <param name="length">The bytes to skip for the next block, also after a damaged one; 0 if that is unknown.</param>
+    public static Block? Read(ReadOnlyMemory<byte> bytes, out int length)
+    {
+        if (ReadSection(bytes, out length) is not var (cid, data))
+            return null;
+        if (Block.IsDecodable(cid))
+            return Block.Decode(cid, data);
+        if (ReadSection(bytes[length..], out var listLength) is not var (listCid, list)
+            || Block.Decode(listCid, list).Links is not [_, ..] listed)
+        {
+            return null;
+        }
+
+        var block = new Block(cid, data, [.. listed.Skip(1)]);
+        if (ListLinks(block).Cid != listCid)
+            return null;
+        length += listLength;
+        return block;
+    }
+
+    /// <summary>Reads the block of a row from the bytes at the row's offset; null if they are damaged or cut off.</summary>
+    public static Block? Read(ReadOnlyMemory<byte> bytes, IndexRow row) =>
+        Read(bytes, out var length) is { } block && length == row.Length && IndexRow.GetKey(block.Cid) == row.Key ? block : null;
+
+    /// <summary>Returns the undamaged blocks of a whole pack, with their rows.</summary>
+    public static IEnumerable<(IndexRow Row, Block Block)> Scan(ReadOnlyMemory<byte> pack, int number)
+    {
+        for (int offset = Header.Length, length = 1; offset < pack.Length && length > 0; offset += length)
+        {
+            if (Read(pack[offset..], out length) is { } block)
+                yield return (new(IndexRow.GetKey(block.Cid), number, offset, length, block.HasLinks), block);
+        }
+    }
+
+    private static (Cid Cid, ReadOnlyMemory<byte> Data)? ReadSection(ReadOnlyMemory<byte> bytes, out int length)
+    {
+        length = 0;
+        if (!Varint.TryRead(bytes.Span, out var size, out var used, out _) || size == 0 || size > (ulong)(bytes.Length - used))
+            return null;
+        length = used + (int)size;
+        var section = bytes[used..length];
+        return Cid.TryRead(section.Span, out var cid, out var start, out _) && Block.Matches(cid, section.Span[start..])
+            ? (cid, section[start..])
+            : null;
+    }
+
+    private static int MeasureSection(Block block)
+    {
+        var size = block.Cid.Bytes.Length + block.Data.Length;
+        return Varint.Size((ulong)size) + size;
+    }
+
+    private static void WriteSection(Block block, Span<byte> destination)
+    {
+        destination = destination[Varint.Write(destination, (ulong)(block.Cid.Bytes.Length + block.Data.Length))..];
+        block.Cid.Bytes.CopyTo(destination);
+        block.Data.Span.CopyTo(destination[block.Cid.Bytes.Length..]);
+    }
+
+    /// <summary>Returns the dag-cbor block <c>{"of": CID, "links": [CID, ...]}</c>.</summary>
+    private static Block ListLinks(Block block)
+    {
+        var list = new ArrayBufferWriter<byte>();
+        DagCbor.WriteMapHead(list, 2);
+        DagCbor.WriteText(list, "of");
+        DagCbor.WriteLink(list, block.Cid);
+        DagCbor.WriteText(list, "links");
+        DagCbor.WriteListHead(list, block.Links!.Count);
+        foreach (var link in block.Links)
+            DagCbor.WriteLink(list, link);
+        return new(CidPrefix.V1.Sum(Multicodec.DagCbor, list.WrittenSpan), list.WrittenMemory, null);
+    }
+}

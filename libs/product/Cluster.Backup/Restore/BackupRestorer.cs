@@ -1,0 +1,213 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using Ipld;
+
+namespace Cluster.Backup;
+
+/// <summary>The counts of a finished restore. All but the last two count pins.</summary>
+public sealed record RestoreSummary(long Restored, long Present, long Skipped, long Pending, long Failed, long FailedRecords, long Bytes);
+
+/// <summary>
+/// Restores a backup in two passes. The first only asks the cluster what it lacks, so that nothing is written to a cluster that is too
+/// small, and a repeated restore sends only the rest.
+/// </summary>
+public sealed class BackupRestorer
+{
+    /// <summary>Forgetting sent blocks only sends some of them twice, and keeps the memory bounded.</summary>
+    private const int MaxSent = 100_000;
+
+    private readonly BackupContext _context;
+    private readonly IRestoreTarget _target;
+    private readonly BlockReader _blocks;
+    private readonly Action<ItemResult> _reportRecord;
+    private readonly BitArray _needed = new(0);
+    private RestoreSummary _summary = new(0, 0, 0, 0, 0, 0, 0);
+    private long _total;
+    private long _done;
+    private long _bytes;
+
+    private BackupRestorer(BackupContext context, IRestoreTarget target, BlockReader blocks, Action<ItemResult> reportRecord) =>
+        (_context, _target, _blocks, _reportRecord) = (context, target, blocks, reportRecord);
+
+    /// <param name="context">The location.</param>
+    /// <param name="backup">The backup.</param>
+    /// <param name="named">The pins to restore, without users, sites and denials; empty for everything.</param>
+    /// <param name="target">The cluster.</param>
+    /// <param name="reportRecord">Receives the result for each record that belongs to no pin.</param>
+    /// <param name="cancellationToken">Cancels the restore, which can be repeated.</param>
+    /// <exception cref="BackupException">The backup is unreadable, or the cluster has too few peers. Nothing was written.</exception>
+    public static async Task<RestoreSummary> RunAsync(
+        BackupContext context,
+        StoredBackup backup,
+        IReadOnlyList<Cid> named,
+        IRestoreTarget target,
+        Action<ItemResult> reportRecord,
+        CancellationToken cancellationToken)
+    {
+        using var blocks = new BlockReader(context);
+        var selected = named.Count == 0 ? null : await PinSelection.ResolveAsync(context.Store, backup, named, blocks, cancellationToken);
+        var restorer = new BackupRestorer(context, target, blocks, reportRecord);
+        await foreach (var batch in RestoreBatches.SplitAsync(ReadItems(), cancellationToken))
+            await restorer.ValidateAsync(batch, cancellationToken);
+
+        var needed = ReadItems().Where(item => item.Entry.IsRecord || restorer._needed[item.Number]);
+        await foreach (var batch in RestoreBatches.SplitAsync(needed, cancellationToken))
+        {
+            if (batch[0].Entry.IsRecord)
+                await restorer.RestoreRecordsAsync(batch, cancellationToken);
+            else
+                await restorer.RestorePinsAsync(batch, cancellationToken);
+        }
+
+        return restorer._summary with { Bytes = restorer._bytes };
+
+        IAsyncEnumerable<RestoreItem> ReadItems() => RestoreBatches.ReadAsync(context.Store, backup.Manifest, selected, cancellationToken);
+    }
+
+    private static byte[] Join(List<RestoreItem> records) => [.. records.SelectMany(static record => record.Lines)];
+
+    private static IEnumerable<(T Item, ItemResult Result)> Pair<T>(List<T> items, IReadOnlyList<ItemResult> results) =>
+        items.Count == results.Count
+            ? items.Zip(results)
+            : throw new BackupException($"the peer has sent {results.Count} results for {items.Count} entries. Try another with --host");
+
+    private async Task ValidateAsync(List<RestoreItem> batch, CancellationToken cancellationToken)
+    {
+        if (_needed.Length <= batch[^1].Number)
+            _needed.Length = 2 * (batch[^1].Number + 1);
+        var starts = batch.Select(static PinPart (item) => new PinPart.Start(item.Lines));
+        var results = batch[0].Entry.IsRecord
+            ? await _target.RestoreRecordsAsync(Join(batch), validateOnly: true, cancellationToken)
+            : await _target.RestorePinsAsync(starts.ToAsyncEnumerable(), validateOnly: true, cancellationToken);
+        foreach (var (item, result) in Pair(batch, results))
+        {
+            if (result.Outcome == ItemOutcome.TooFewPeers)
+            {
+                var what = item.Entry.IsRecord ? $"the {result.Kind} {result.Name}" : item.Entry.Cid.ToString();
+                throw new BackupException(
+                    $"the cluster has too few peers for {what}: {result.Reason.TrimEnd('.')}. Nothing was restored. "
+                    + "Add peers, or ask for fewer copies with --rmin and --rmax");
+            }
+
+            if (item.Entry.IsRecord)
+                continue;
+            if (result.Outcome == ItemOutcome.Restored)
+            {
+                _needed[item.Number] = true;
+                _total++;
+            }
+            else
+            {
+                Count(item, result);
+            }
+        }
+
+        _context.ReportProgress(new(BackupStage.ReadingPinset, _total));
+    }
+
+    private async Task RestoreRecordsAsync(List<RestoreItem> batch, CancellationToken cancellationToken)
+    {
+        foreach (var (_, result) in Pair(batch, await _target.RestoreRecordsAsync(Join(batch), validateOnly: false, cancellationToken)))
+        {
+            if (result.Outcome is ItemOutcome.Failed or ItemOutcome.TooFewPeers)
+                _summary = _summary with { FailedRecords = _summary.FailedRecords + 1 };
+            _reportRecord(result);
+        }
+    }
+
+    private async Task RestorePinsAsync(List<RestoreItem> batch, CancellationToken cancellationToken)
+    {
+        var pins = new List<(RestoreItem Item, string? Fault)>();
+        foreach (var item in batch)
+        {
+            var fault = await _blocks.FindFaultAsync(item.Entry.Content, cancellationToken);
+            if (fault is not null && item.Unsaved?.Kind == ProblemKind.Removed)
+            {
+                Count(item, new(ItemOutcome.Skipped, "it was removed while the backup ran"));
+                _done++;
+            }
+            else
+            {
+                pins.Add((item, fault));
+            }
+        }
+
+        if (pins.Count == 0)
+            return;
+        var results = await _target.RestorePinsAsync(ReadPartsAsync(pins, cancellationToken), validateOnly: false, cancellationToken);
+        foreach (var ((item, fault), result) in Pair(pins, results))
+        {
+            // The claims of a pin without content come back too, because the IPFS network or another backup may have its blocks.
+            if (fault is null || result.Outcome != ItemOutcome.Restored)
+                Count(item, result);
+            else if (item.Unsaved is { Kind: ProblemKind.Pending } pending)
+                Report(pending);
+            else
+                Report(new(item.Entry.Cid, ProblemKind.Failed, $"{fault}, so it is pinned without its content"));
+        }
+    }
+
+    private async IAsyncEnumerable<PinPart> ReadPartsAsync(
+        List<(RestoreItem Item, string? Fault)> pins, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var (item, fault) in pins)
+        {
+            var (open, sent) = (new Stack<Cid>(), new HashSet<Cid>());
+            yield return new PinPart.Start(item.Lines);
+            if (fault is null && !item.Entry.IsSharded)
+                open.Push(item.Entry.Cid);
+            while (open.TryPop(out var cid))
+            {
+                if (sent.Count == MaxSent)
+                    sent.Clear();
+                if (!sent.Add(cid))
+                    continue;
+                var inline = Block.GetInline(cid);
+                if ((inline ?? await _blocks.ReadAsync(cid, cancellationToken)) is not { } block)
+                {
+                    yield return new PinPart.Abandon(DagWalker.DescribeDamaged(cid));
+                    break;
+                }
+
+                foreach (var link in item.Entry.Content.IsRecursive ? block.Links!.Reverse() : [])
+                    open.Push(link);
+                if (inline is null)
+                    yield return new PinPart.Content(cid, block.Data);
+                _bytes += block.Data.Length;
+                _context.ReportProgress(new(BackupStage.WalkingPins, _done, _total, _bytes));
+            }
+
+            _context.ReportProgress(new(BackupStage.WalkingPins, ++_done, _total, _bytes));
+        }
+    }
+
+    private void Count(RestoreItem item, ItemResult result)
+    {
+        var weight = item.Entry.IsRepeated ? 0 : 1;
+        switch (result.Outcome)
+        {
+            case ItemOutcome.Restored:
+                _summary = _summary with { Restored = _summary.Restored + weight };
+                if (result.Reason.Length > 0)
+                    _context.Warn($"{item.Entry.Cid}: {result.Reason}");
+                break;
+            case ItemOutcome.Present:
+                _summary = _summary with { Present = _summary.Present + weight };
+                break;
+            case not ItemOutcome.NotSelected:
+                Report(new(item.Entry.Cid, result.Outcome == ItemOutcome.Skipped ? ProblemKind.Skipped : ProblemKind.Failed, result.Reason));
+                break;
+        }
+    }
+
+    private void Report(PinProblem problem)
+    {
+        _summary = problem.Kind switch
+        {
+            ProblemKind.Skipped => _summary with { Skipped = _summary.Skipped + 1 },
+            ProblemKind.Pending => _summary with { Pending = _summary.Pending + 1 },
+            _ => _summary with { Failed = _summary.Failed + 1 },
+        };
+        _context.ReportProblem(problem);
+    }
+}

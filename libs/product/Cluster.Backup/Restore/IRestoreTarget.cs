@@ -1,0 +1,50 @@
+using Ipld;
+
+namespace Cluster.Backup;
+
+/// <summary>The cluster that a backup is restored into. With <c>validateOnly</c>, a method only reports what it would do.</summary>
+public interface IRestoreTarget
+{
+    /// <summary>Restores up to 1,000 lines of records that belong to no pin, and returns one result for each.</summary>
+    Task<IReadOnlyList<ItemResult>> RestoreRecordsAsync(ReadOnlyMemory<byte> lines, bool validateOnly, CancellationToken cancellationToken);
+
+    /// <summary>Restores up to 1,000 pins, and returns one result for each.</summary>
+    Task<IReadOnlyList<ItemResult>> RestorePinsAsync(IAsyncEnumerable<PinPart> parts, bool validateOnly, CancellationToken cancellationToken);
+}
+
+/// <summary>A part of the stream that restores pins.</summary>
+public abstract record PinPart
+{
+    /// <summary>Begins a pin with its line and the lines of its records.</summary>
+    public sealed record Start(ReadOnlyMemory<byte> Lines) : PinPart;
+
+    /// <summary>A block of the current pin. Its bytes are valid until the next part.</summary>
+    public sealed record Content(Cid Cid, ReadOnlyMemory<byte> Data) : PinPart;
+
+    /// <summary>Gives up the current pin.</summary>
+    public sealed record Abandon(string Reason) : PinPart;
+}
+
+/// <summary>What has become of a pin or a record.</summary>
+public sealed record ItemResult(ItemOutcome Outcome, string Reason = "")
+{
+    /// <summary>Of a record, its kind, such as <c>user</c> or <c>key</c>.</summary>
+    public string Kind { get; init; } = string.Empty;
+
+    /// <summary>Of a record, words that identify it.</summary>
+    public string Name { get; init; } = string.Empty;
+}
+
+public enum ItemOutcome
+{
+    Failed,
+
+    /// <summary>It has failed, because the cluster has fewer peers than it needs copies.</summary>
+    TooFewPeers,
+    Restored,
+    Present,
+    Skipped,
+
+    /// <summary>It belongs to another user than the selected one.</summary>
+    NotSelected,
+}

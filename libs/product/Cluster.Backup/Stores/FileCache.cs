@@ -1,0 +1,69 @@
+using System.Text;
+
+namespace Cluster.Backup;
+
+/// <summary>
+/// Reads files that are named after their hash. It can keep local copies of those that every run needs, which are the index files and the
+/// packs of blocks with links. Not thread-safe.
+/// </summary>
+internal sealed class FileCache(IBackupStore store, string? cacheDirectory)
+{
+    private readonly string? _folder = cacheDirectory is not null && store.IsRemote
+        ? Path.Combine(cacheDirectory, FileNames.Hash(Encoding.UTF8.GetBytes(store.Location))[..16])
+        : null;
+
+    private byte[] _buffer = [];
+
+    /// <summary>Reads a file from the store. The bytes are valid until the next read, and are cut off if no valid file is so long.</summary>
+    public async Task<(ReadOnlyMemory<byte> Bytes, bool IsSound)> ReadAsync(string name, long size, CancellationToken cancellationToken)
+    {
+        var buffer = Reserve(size);
+        var bytes = buffer[..await store.ReadAsync(name, 0, buffer, cancellationToken)];
+        return (bytes, bytes.Length == size && FileNames.Matches(name, bytes.Span));
+    }
+
+    /// <summary>Does the same, but prefers a local copy, and keeps one.</summary>
+    public async Task<(ReadOnlyMemory<byte> Bytes, bool IsSound)> ReadCachedAsync(string name, long size, CancellationToken cancellationToken)
+    {
+        if (_folder is not null && File.Exists(GetPath(name)))
+        {
+            using var file = File.OpenHandle(GetPath(name), share: FileShare.ReadWrite | FileShare.Delete);
+            var buffer = Reserve(size);
+            if (LocalFiles.Read(file, buffer.Span, 0) == size && FileNames.Matches(name, buffer.Span))
+                return (buffer, true);
+        }
+
+        var read = await ReadAsync(name, size, cancellationToken);
+        if (read.IsSound)
+            Keep(name, read.Bytes.Span);
+        return read;
+    }
+
+    /// <summary>Keeps a copy. It needs no sync, because every read checks its hash.</summary>
+    public void Keep(string name, ReadOnlySpan<byte> content)
+    {
+        if (_folder is null)
+            return;
+        LocalFiles.CreatePrivateFolder(_folder);
+        File.WriteAllBytes(GetPath(name), content);
+    }
+
+    /// <summary>Deletes the copies of all other files than these.</summary>
+    public void Retain(IEnumerable<StoredFile> files)
+    {
+        if (!Directory.Exists(_folder))
+            return;
+        foreach (var path in Directory.GetFiles(_folder).Except(files.Select(file => GetPath(file.Name))))
+            File.Delete(path);
+    }
+
+    private string GetPath(string name) => Path.Combine(_folder!, Path.GetFileName(name));
+
+    private Memory<byte> Reserve(long size)
+    {
+        var length = (int)Math.Min(size, PackFormat.MaxSize);
+        if (length > _buffer.Length)
+            _buffer = GC.AllocateUninitializedArray<byte>((int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)length));
+        return _buffer.AsMemory(0, length);
+    }
+}
