@@ -17,7 +17,8 @@ public static class CtlProgram
         before the command. "COMMAND --help" explains each.
 
         Exit codes: 0 success, 1 wrong usage, no response or a failed check, 2 an error
-        from the peer, 3 unknown command, 62 a wait timed out, 125 interrupted.
+        from the peer, 3 unknown command or pins that a backup command has missed,
+        62 a wait timed out, 125 interrupted.
 
         Examples:
           ipfs-cluster-ctl add photo.jpg
@@ -35,6 +36,7 @@ public static class CtlProgram
             PinCommands.Group, StatusCommands.Status, StatusCommands.Recover,
             PeerCommands.VersionOfPeer, HealthCommands.Group, IpfsCommands.Group, PlacementCommands.Repair, PlacementCommands.Rebalance,
             ScrubCommand.Command,
+            Backups.BackupCommands.Group,
             EventsCommand.Command,
             WebhookCommands.Group,
             SiteCommands.Group, DenyCommands.Group,

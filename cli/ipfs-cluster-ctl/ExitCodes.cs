@@ -11,6 +11,9 @@ internal static class ExitCodes
     /// <summary>The peer responded with an error.</summary>
     public const int PeerError = 2;
 
+    /// <summary>A backup command has finished, but has not saved, verified or restored every pin.</summary>
+    public const int Incomplete = 3;
+
     public const int WaitTimeout = 62;
 
     public const int Cancelled = 125;

@@ -1,0 +1,146 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Cluster.Backup;
+using Cluster.CommandLine;
+using Cluster.Ctl.Output;
+
+namespace Cluster.Ctl.Backups;
+
+/// <summary>What the backup commands share: the location, the line of progress, and output as text or as one JSON object a line.</summary>
+internal sealed class BackupSession : IDisposable
+{
+    private readonly ProgressBar _bar;
+    private (BackupStage Stage, long At) _shown;
+
+    private BackupSession(Invocation invocation, CtlContext ctl)
+    {
+        (Invocation, Ctl) = (invocation, ctl);
+        _bar = ProgressBar.Create(invocation, ctl);
+        var cache = GetCacheDirectory(invocation);
+        Context = new(BackupStores.Open(invocation.Arguments[0]), cache, ctl.Clock)
+        {
+            Warn = Note,
+            ReportProblem = Print,
+            ReportProgress = Show,
+        };
+    }
+
+    public Invocation Invocation { get; }
+
+    public CtlContext Ctl { get; }
+
+    public BackupContext Context { get; }
+
+    /// <summary>The value of <c>--id</c>; null if it is not given.</summary>
+    public string? Id => Invocation.IsGiven("id") ? Invocation.Text("id") : null;
+
+    /// <summary>Returns the action of a command whose first argument is a location.</summary>
+    public static Func<Invocation, CancellationToken, Task<int>> Command(
+        Func<BackupSession, CancellationToken, Task> work, bool takesCids = false) =>
+        CtlContext.Command(async (invocation, ctl, cancellationToken) =>
+        {
+            if (invocation.Arguments.Count == 0 || (invocation.Arguments.Count > 1 && !takesCids))
+                throw new CommandException("parsing arguments", "give one location: a directory, or s3://BUCKET/PREFIX");
+            try
+            {
+                using var session = new BackupSession(invocation, ctl);
+                await work(session, cancellationToken);
+            }
+            catch (Exception error) when (error is BackupException or IOException or UnauthorizedAccessException)
+            {
+                throw new CommandException(string.Empty, error.Message);
+            }
+        });
+
+    /// <summary>Returns the error that ends a command which has finished all other pins.</summary>
+    public static CommandException CreateIncompleteError(string text) => new(string.Empty, text, ExitCodes.Incomplete);
+
+    public static string FormatBytes(long bytes) => HumanReadable.Bytes((ulong)Math.Max(0, bytes));
+
+    /// <summary>Prints a result. Its fields are texts, numbers and truth values.</summary>
+    public void Print(string text, params ReadOnlySpan<(string Name, object Value)> fields) =>
+        Write(Ctl.Json ? FormatJson(fields) + "\n" : TerminalText.Escape(text) + "\n");
+
+    /// <summary>Prints text that is escaped already.</summary>
+    public void Write(string text)
+    {
+        _bar.Clear();
+        Invocation.Output.Write(text);
+        if (Invocation.Channels.IsTerminal)
+            Invocation.Output.Flush();
+    }
+
+    public void Note(string text)
+    {
+        _bar.Clear();
+        Invocation.Output.Flush();
+        Invocation.Error.Write($"note: {TerminalText.Escape(text)}\n");
+    }
+
+    public void Dispose()
+    {
+        _bar.Dispose();
+        Context.Store.Dispose();
+    }
+
+    private static string FormatJson(ReadOnlySpan<(string Name, object Value)> fields)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(bytes))
+        {
+            json.WriteStartObject();
+            foreach (var (name, value) in fields)
+            {
+                if (value is int or long)
+                    json.WriteNumber(name, value as int? ?? (long)value);
+                else if (value is bool truth)
+                    json.WriteBoolean(name, truth);
+                else
+                    json.WriteString(name, value.ToString());
+            }
+
+            json.WriteEndObject();
+        }
+
+        return Encoding.UTF8.GetString(bytes.WrittenSpan);
+    }
+
+    private static string GetCacheDirectory(Invocation invocation)
+    {
+        if (invocation.Text("cache") is { Length: > 0 } given)
+            return given;
+        var home = Read("HOME") is { } path ? Path.Combine(path, OperatingSystem.IsMacOS() ? "Library/Caches" : ".cache") : null;
+        var folder = OperatingSystem.IsWindows() ? Read("LOCALAPPDATA") : Read("XDG_CACHE_HOME") ?? home;
+        return Path.Combine(folder ?? Path.GetTempPath(), "ipfs-cluster-backup");
+
+        string? Read(string name) => invocation.Channels.Environment.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
+    }
+
+    private void Print(PinProblem problem)
+    {
+        var kind = problem.Kind.ToString().ToLowerInvariant();
+        Print($"{problem.Cid} {kind}: {problem.Reason}", ("cid", problem.Cid), ("status", kind), ("reason", problem.Reason));
+    }
+
+    private void Show(BackupProgress progress)
+    {
+        // This is called for every pin and block, and most calls would format a line that is not shown.
+        var now = Ctl.Clock.GetTimestamp();
+        if (progress.Stage == _shown.Stage && Ctl.Clock.GetElapsedTime(_shown.At, now).TotalMilliseconds < 50)
+            return;
+        _shown = (progress.Stage, now);
+        switch (progress.Stage)
+        {
+            case BackupStage.WalkingPins:
+                _bar.Report(progress.Done, progress.Total, progress.Bytes > 0 ? progress.Bytes : -1);
+                break;
+            case BackupStage.ReadingPinset:
+                _bar.ReportText($"reading the pinset: {HumanReadable.Count(progress.Done, "pin")}");
+                break;
+            default:
+                _bar.ReportText($"reading {(progress.Stage == BackupStage.ReadingIndex ? "the index" : "packs")}: {progress.Done}/{progress.Total}");
+                break;
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using System.Globalization;
+using Cluster.Backup;
+using Cluster.Ctl.Output;
+using Cluster.Model;
+
+namespace Cluster.Ctl.Backups;
+
+/// <summary><c>backup ls</c>.</summary>
+internal static class ListCommand
+{
+    private const int PageSize = 1000;
+
+    public static async Task RunAsync(BackupSession session, CancellationToken cancellationToken)
+    {
+        var catalog = await Catalog.ReadAsync(session.Context.Store, cancellationToken);
+        if (session.Id is { } id)
+        {
+            await ListPinsAsync(session, catalog.Find(id), cancellationToken);
+            return;
+        }
+
+        catalog.ThrowIfEmpty();
+        if (session.Ctl.Json)
+        {
+            foreach (var (backupId, manifest, _) in catalog.Backups)
+            {
+                session.Print(
+                    string.Empty,
+                    ("id", backupId),
+                    ("time", FormatTime(manifest)),
+                    ("pins", manifest.Pins),
+                    ("records", manifest.Records),
+                    ("failed", manifest.Failed),
+                    ("pending", manifest.Pending),
+                    ("removed", manifest.Removed),
+                    ("bytes", manifest.Bytes));
+            }
+        }
+        else
+        {
+            var numbers = new[] { "PINS", "FAILED", "PENDING", "SIZE" }.Select(static title => new Table.Column(title) { IsNumber = true });
+            session.Write(new Table(GetWidth(session), [new("ID"), new("TIME"), .. numbers]).Format(catalog.Backups.Select(GetCells)));
+        }
+
+        catalog.ThrowIfDamaged();
+    }
+
+    private static string[] GetCells(StoredBackup backup) =>
+    [
+        backup.Id,
+        FormatTime(backup.Manifest),
+        $"{backup.Manifest.Pins}",
+        $"{backup.Manifest.Failed}",
+        $"{backup.Manifest.Pending}",
+        BackupSession.FormatBytes(backup.Manifest.Bytes),
+    ];
+
+    private static async Task ListPinsAsync(BackupSession session, StoredBackup backup, CancellationToken cancellationToken)
+    {
+        var table = new Table(GetWidth(session), new("CID"), new("STATUS"), new("NAME") { CanShorten = true });
+        var pins = ListReader.ReadAsync(session.Context.Store, backup.Manifest, cancellationToken).Where(static pin => pin.Entry.IsNewPin);
+        await foreach (var page in pins.Chunk(PageSize))
+        {
+            var rows = page.Select(static pin => (
+                pin.Entry,
+                Status: pin.Problem?.Kind.ToString().ToLowerInvariant() ?? "saved",
+                Reason: pin.Problem?.Reason ?? string.Empty,
+                Name: ReadName(pin.Entry)));
+            if (!session.Ctl.Json)
+            {
+                session.Write(table.Format(rows.Select(static row => new[] { row.Entry.Cid.ToString(), row.Status, row.Name })));
+                continue;
+            }
+
+            foreach (var (entry, status, reason, name) in rows)
+                session.Print(string.Empty, ("cid", entry.Cid), ("type", entry.Type.ToText()), ("name", name), ("status", status), ("reason", reason));
+        }
+    }
+
+    private static string ReadName(PinsetEntry entry)
+    {
+        try
+        {
+            return entry.ToPin().Options.Name;
+        }
+        catch (FormatException error)
+        {
+            throw new BackupException($"the entry of {entry.Cid} is invalid: {error.Message}. Use another backup", error);
+        }
+    }
+
+    private static int GetWidth(BackupSession session) => session.Ctl.GetTableWidth(session.Invocation) ?? short.MaxValue;
+
+    private static string FormatTime(Manifest manifest) => manifest.Time.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z";
+}

@@ -1,0 +1,51 @@
+using Cluster.Backup;
+using Cluster.Ctl.Output;
+
+namespace Cluster.Ctl.Backups;
+
+/// <summary><c>backup verify</c> and <c>backup prune</c>, which need no peer.</summary>
+internal static class MaintenanceCommands
+{
+    public static async Task VerifyAsync(BackupSession session, CancellationToken cancellationToken)
+    {
+        var repairs = session.Invocation.Boolean("repair");
+        var readsData = repairs || session.Invocation.Boolean("read-data");
+        var result = repairs
+            ? await BackupVerifier.RepairAsync(session.Context, session.Id, cancellationToken)
+            : await BackupVerifier.VerifyAsync(session.Context, session.Id, readsData, cancellationToken);
+        foreach (var (id, pins, failed) in result.Backups)
+        {
+            var verdict = failed > 0 ? $"{failed} with missing content" : readsData ? "all content is intact" : "no block is missing";
+            session.Print($"{id}: {HumanReadable.Count(pins, "pin")}, {verdict}", ("id", id), ("pins", pins), ("failed", failed));
+        }
+
+        if (result.IsSound)
+            return;
+        throw BackupSession.CreateIncompleteError(result.DamagedFiles > 0
+            ? $"the location has {HumanReadable.Count(result.DamagedFiles, "damaged file")}. "
+                + "Run \"backup verify --repair\", and then \"backup create\""
+            : "some pins lack content. \"backup create\" fetches it again if the cluster still has those pins");
+    }
+
+    public static async Task PruneAsync(BackupSession session, CancellationToken cancellationToken)
+    {
+        var keep = session.Invocation.Integer("keep");
+        if (keep < 1)
+            throw new CommandException("parsing arguments", "give --keep with the number of backups that stay, which is at least 1");
+        var result = await BackupPruner.RunAsync(session.Context, keep, session.Invocation.Boolean("force"), cancellationToken);
+        if (result.Failed > 0)
+        {
+            throw BackupSession.CreateIncompleteError(
+                "nothing was removed, because the backups that would stay have lost content. "
+                + "Run \"backup verify --repair\" and \"backup create\". If an older one stays incomplete, use a lower --keep");
+        }
+
+        session.Print(
+            $"Removed {HumanReadable.Count(result.Removed.Count, "backup")} and kept {result.Kept}, "
+            + $"which has freed {BackupSession.FormatBytes(result.FreedBytes)}.",
+            ("removed", result.Removed.Count),
+            ("kept", result.Kept),
+            ("deleted_packs", result.DeletedPacks),
+            ("freed_bytes", result.FreedBytes));
+    }
+}

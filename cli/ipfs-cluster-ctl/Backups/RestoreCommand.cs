@@ -1,0 +1,159 @@
+using Cluster.Backup;
+using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Commands;
+using Cluster.Ctl.Output;
+using Cluster.RestClient;
+
+namespace Cluster.Ctl.Backups;
+
+/// <summary><c>backup restore</c>.</summary>
+internal static class RestoreCommand
+{
+    public static async Task RunAsync(BackupSession session, CancellationToken cancellationToken)
+    {
+        var invocation = session.Invocation;
+        var named = invocation.Arguments.Skip(1).Select(CidArgument.Parse).ToArray();
+        var options = ReadOptions(session, isNamed: named.Length > 0);
+        var backup = (await Catalog.ReadAsync(session.Context.Store, cancellationToken)).Find(session.Id);
+        if (!options.Named && options.User.Length == 0 && !invocation.Boolean("merge"))
+            await RequireEmptyClusterAsync(session.Ctl.Client, cancellationToken);
+
+        var records = new RecordReport(session, options.Keys);
+        var target = new ApiRestoreTarget(session.Ctl.Client, options);
+        var summary = await BackupRestorer.RunAsync(session.Context, backup, named, target, records.Add, cancellationToken);
+        var pins = summary.Restored + summary.Present + summary.Skipped + summary.Pending + summary.Failed;
+        if (options.User.Length > 0 && pins == 0 && (options.Named || records.Selected == 0))
+            throw new CommandException(string.Empty, $"the backup {backup.Id} has nothing of the user \"{options.User}\". Check the name");
+
+        var failed = summary.FailedRecords;
+        if (invocation.Boolean("webhooks"))
+            failed += await CreateWebhooksAsync(session, backup.Manifest.Webhooks, cancellationToken);
+        Print(session, backup.Id, summary, records.Restored);
+        if (records.SkippedKeys > 0)
+            session.Note($"the backup has {HumanReadable.Count(records.SkippedKeys, "key")}, which only --keys restores.");
+        if (summary.Failed + failed > 0)
+        {
+            throw BackupSession.CreateIncompleteError(
+                $"{HumanReadable.Count(summary.Failed, "pin")} and {HumanReadable.Count(failed, "record")} could not be restored. "
+                + "Run the command again with --merge, or with the --id of another backup");
+        }
+    }
+
+    private static RestoreOptions ReadOptions(BackupSession session, bool isNamed)
+    {
+        var invocation = session.Invocation;
+        var options = new RestoreOptions
+        {
+            User = invocation.Text("user"),
+            Named = isNamed,
+            MinCopies = invocation.Integer("replication-min"),
+            MaxCopies = invocation.Integer("replication-max"),
+            Keys = invocation.Boolean("keys"),
+        };
+        var mistake = options switch
+        {
+            { User: "" } when invocation.IsGiven("user") => "--user needs the name of a user",
+            { MinCopies: < -1 } or { MaxCopies: < -1 } => "--rmin and --rmax take a number of copies, or -1 for all peers",
+            { MinCopies: > 0, MaxCopies: > 0 } when options.MinCopies > options.MaxCopies => "--rmin must not be above --rmax",
+            { MinCopies: -1, MaxCopies: > 0 } or { MinCopies: > 0, MaxCopies: -1 } => "give -1 for both --rmin and --rmax, or for neither",
+            { Named: true, Keys: true } => "a restore of CIDs restores no keys. Leave out --keys, or the CIDs",
+            _ => null,
+        };
+        return mistake is null ? options : throw new CommandException("parsing arguments", mistake);
+    }
+
+    private static async Task RequireEmptyClusterAsync(ClusterClient client, CancellationToken cancellationToken)
+    {
+        if ((await client.CallAsync<Overview>(new GetOverviewRequest(), cancellationToken)).PinCount is > 0 and var pins)
+        {
+            throw new CommandException(
+                string.Empty,
+                $"the cluster has {HumanReadable.Count(pins, "pin")} already, and a restore would bring back all that were removed since the "
+                + "backup. Add --merge to do that or to continue a restore, or name CIDs or a --user");
+        }
+    }
+
+    /// <summary>Creates the webhooks that the peer lacks, and returns how many it has refused.</summary>
+    private static async Task<int> CreateWebhooksAsync(
+        BackupSession session, IReadOnlyList<SavedWebhook> webhooks, CancellationToken cancellationToken)
+    {
+        var client = session.Ctl.Client;
+        var existing = (await client.CallAsync<ListWebhooksResponse>(new ListWebhooksRequest(), cancellationToken)).Webhooks;
+        var failed = 0;
+        foreach (var (name, url, types) in webhooks.ExceptBy(existing.Select(static webhook => webhook.Name), static saved => saved.Name))
+        {
+            try
+            {
+                var request = new CreateWebhookRequest { Name = name, Url = url, Types_ = { types } };
+                var secret = (await client.CallAsync<CreateWebhookResponse>(request, cancellationToken)).Secret;
+                session.Print(
+                    $"webhook {name} restored, with the new secret {secret}",
+                    ("kind", "webhook"),
+                    ("name", name),
+                    ("status", "restored"),
+                    ("secret", secret));
+            }
+            catch (ClusterApiException error) when (error.Error.Code != 0)
+            {
+                failed++;
+                PrintRecord(session, "webhook", name, "failed", error.Message);
+            }
+        }
+
+        return failed;
+    }
+
+    private static void PrintRecord(BackupSession session, string kind, string name, string status, string reason) => session.Print(
+        $"{kind} {name} {status}{(reason.Length > 0 ? ": " + reason : "")}", ("kind", kind), ("name", name), ("status", status), ("reason", reason));
+
+    private static void Print(BackupSession session, string id, RestoreSummary summary, long records)
+    {
+        (long Count, string Words)[] others =
+            [(summary.Present, "already there"), (summary.Pending, "pending"), (summary.Skipped, "skipped"), (summary.Failed, "failed")];
+        var rest = string.Join(", ", others.Where(static part => part.Count > 0).Select(static part => $"{part.Count} {part.Words}"));
+        session.Print(
+            $"Restored {HumanReadable.Count(summary.Restored, "pin")} with {BackupSession.FormatBytes(summary.Bytes)} from the backup {id}."
+            + (rest.Length > 0 ? $" Other pins: {rest}." : string.Empty),
+            ("id", id),
+            ("restored", summary.Restored),
+            ("present", summary.Present),
+            ("pending", summary.Pending),
+            ("skipped", summary.Skipped),
+            ("failed", summary.Failed),
+            ("records", records),
+            ("bytes", summary.Bytes));
+    }
+
+    /// <summary>Counts the records that belong to no pin, and prints those that the administrator has to know of.</summary>
+    private sealed class RecordReport(BackupSession session, bool restoresKeys)
+    {
+        private const string Key = "key";
+
+        public long Selected { get; private set; }
+
+        public long Restored { get; private set; }
+
+        public long SkippedKeys { get; private set; }
+
+        public void Add(ItemResult result)
+        {
+            Selected += result.Outcome == ItemOutcome.NotSelected ? 0 : 1;
+            Restored += result.Outcome == ItemOutcome.Restored ? 1 : 0;
+            switch (result.Outcome)
+            {
+                case ItemOutcome.Skipped when result.Kind == Key && !restoresKeys:
+                    SkippedKeys++;
+                    break;
+                case ItemOutcome.Skipped:
+                    PrintRecord(session, result.Kind, result.Name, "skipped", result.Reason);
+                    break;
+                case ItemOutcome.Restored when result.Kind == Key:
+                    PrintRecord(session, result.Kind, result.Name, "restored", result.Reason);
+                    break;
+                case ItemOutcome.Failed or ItemOutcome.TooFewPeers:
+                    PrintRecord(session, result.Kind, result.Name, "failed", result.Reason);
+                    break;
+            }
+        }
+    }
+}
