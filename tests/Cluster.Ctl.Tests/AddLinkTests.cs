@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Ctl.Commands;
 
 namespace Cluster.Ctl.Tests;
 
@@ -26,6 +27,29 @@ public sealed class AddLinkTests : IDisposable
         Assert.Equal($"added {Cid} file\n", result.Output);
         Assert.Contains(" / 7 B [", result.Error);
         Assert.EndsWith($"\rlink: {link}\n", result.Error);
+    }
+
+    [Fact]
+    public async Task An_add_without_a_pin_gets_no_link()
+    {
+        var result = await AddAsync(isTerminal: true, StubPeer.Json(Gateways), "add --no-pin");
+
+        Assert.Contains("no link, because only pinned content is served", result.Error);
+        Assert.DoesNotContain("example.org", result.Error);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:9094", "http://127.0.0.1:9098 https://example.org", "http://127.0.0.1:9098", false)]
+    [InlineData("[::1]:9094", "http://localhost:9098", "http://localhost:9098", false)]
+    [InlineData("unix", "http://127.0.0.1:9098", "http://127.0.0.1:9098", false)]
+    [InlineData("storage:9094", "http://127.0.0.1:9098 https://example.org", "https://example.org", false)]
+    [InlineData("storage:9094", "http://127.0.0.1:9098", "http://127.0.0.1:9098", true)]
+    public void A_link_to_loopback_is_avoided_or_explained_on_another_machine(string peer, string gateways, string chosen, bool isExplained)
+    {
+        var line = ContentLink.Describe(Ipld.Cid.Parse(Cid), gateways.Split(' '), peer);
+
+        Assert.StartsWith($"link: {chosen}/ipfs/{Cid}", line);
+        Assert.Equal(isExplained, line.Contains("only on the peer's machine", StringComparison.Ordinal));
     }
 
     [Theory]

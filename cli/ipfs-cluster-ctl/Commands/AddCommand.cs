@@ -143,7 +143,10 @@ internal static class AddCommand
         }
 
         if (progress is not null)
-            await invocation.Error.WriteAsync(await ContentLink.DescribeAsync(session.Client, last.Cid, cancel) + "\n");
+        {
+            var link = invocation.Boolean("no-pin") ? ContentLink.NoPin : await ContentLink.DescribeAsync(session.Client, last.Cid, cancel);
+            await invocation.Error.WriteAsync(link + "\n");
+        }
     }
 
     private static bool IsPartOfSharding(AddedOutput added, PinOptions options) => added.Cid.Codec == Multicodec.DagCbor

@@ -42,6 +42,9 @@ public sealed partial class ClusterClient
         _options = options;
     }
 
+    /// <summary>The endpoints, in the order in which they are tried.</summary>
+    public IReadOnlyList<RestEndpoint> Endpoints => _endpoints;
+
     public Task<PeerInfo> IdAsync(CancellationToken cancel) => ReadAsync("GET", "/id", ApiJsonReader.ReadPeerInfo, cancel);
 
     public Task<string> VersionAsync(CancellationToken cancel) => ReadAsync("GET", "/version", ReadVersion, cancel);
