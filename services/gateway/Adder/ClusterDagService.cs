@@ -106,6 +106,9 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
     private readonly DagCompleteness? _completeness = parameters is { Car: true, NoPin: false } ? new() : null;
     private BlockStreamer? _destinations;
 
+    /// <summary>The names of the roots whose pins do not get the name in the options.</summary>
+    public Dictionary<Cid, string> Names { get; } = [];
+
     // The root of a file is known after its blocks, that of a CAR file before them.
     private int CurrentRoot => Parameters.Car ? 0 : Roots.Count;
 
@@ -156,7 +159,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         if (!isWhole && Meter is { IsLimited: true })
             throw new AddException("with a quota of bytes, a CAR file must hold a whole DAG of dag-pb, dag-cbor or raw blocks") { IsMistake = true };
         await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
-        Pin[] pins = [.. roots.Select(root => CreatePin(root, Parameters.Options, PinType.Data, -1, default, Allocations))];
+        Pin[] pins = [.. roots.Select(root => CreatePin(root, GetOptions(root), PinType.Data, -1, default, Allocations))];
         Meter?.Release();
         await CommitAsync(_destinations, pins, Parameters.Local, isWhole, cancellationToken).ConfigureAwait(false);
     }
@@ -166,6 +169,9 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         Meter?.Release();
         return _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
+
+    private PinOptions GetOptions(Cid root) =>
+        Names.TryGetValue(root, out string? name) ? Parameters.Options with { Name = name } : Parameters.Options;
 
     private void ThrowIfTooManyRoots()
     {

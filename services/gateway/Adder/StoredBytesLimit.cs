@@ -22,10 +22,10 @@ internal sealed class StoredBytesLimit(long maxBytes, int bytesPerPin)
     /// <summary>Returns a sink that counts each block before it passes it on.</summary>
     public IBlockSink Guard(IBlockSink sink) => new CountingSink(this, sink);
 
-    /// <exception cref="LimitException">The blocks so far and this number of pins exceed the limit.</exception>
-    public void ThrowIfExceeded(int pins)
+    /// <exception cref="LimitException">The blocks so far, and these pins with their own names, exceed the limit.</exception>
+    public void ThrowIfExceeded(int pins, int nameBytes = 0)
     {
-        var stored = _blockBytes + ((long)pins * (RecordBytes + bytesPerPin));
+        var stored = _blockBytes + nameBytes + ((long)pins * (RecordBytes + bytesPerPin));
         if (stored - FixedAllowance - (maxBytes / AllowanceDivisor) > maxBytes)
         {
             throw new LimitException(

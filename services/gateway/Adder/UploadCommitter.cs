@@ -61,10 +61,15 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
 
     private async Task PinAllOrNoneAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
     {
-        var request = new PinRootsRequest { Options = pins[0].Options, Allocations = { pins[0].Allocations } };
+        var request = new PinRootsRequest { Options = pins[0].Options.Clone(), Allocations = { pins[0].Allocations } };
+
+        // An older consensus service ignores the names of the roots, and must not give all of them the name of the first.
+        if (pins.Any(pin => pin.Options.Name != request.Options.Name))
+            request.Options.Name = "";
         request.Roots.Add(pins.Select(pin => new PinRootsRequest.Types.Root
         {
             Cid = pin.Cid,
+            Name = pin.Options.Name == request.Options.Name ? "" : pin.Options.Name,
             Size = sizes.GetValueOrDefault(pin.Cid.ToCid()),
             Allocations = { pin.Allocations.Equals(request.Allocations) ? [] : pin.Allocations },
         }));

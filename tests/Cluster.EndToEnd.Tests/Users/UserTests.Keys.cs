@@ -60,6 +60,30 @@ public sealed partial class UserTests
             (await SendFromPageAsync(HttpMethod.Post, target, content)).Status;
     }
 
+    [KuboTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_upload_url_without_a_name_names_each_pin_after_its_file(bool hasQuota)
+    {
+        var (key, mark) = hasQuota ? (await AddUserAsync("uma"), "u") : (await AddUserAsync("--role admin ursula"), "a");
+        var terms = """{"maxBytes":100000}""";
+        var url = (string)JsonNode.Parse((await SendAsync(key, "POST", $"{First.Rest}api/v1/uploadUrls", terms))[4..])!["url"]!;
+        var form = new MultipartFormDataContent();
+        foreach (var name in (string[])["beach.png", "papers/invoice.pdf", new('x', 300)])
+            form.Add(new StringContent(mark + name), "file", name);
+
+        Assert.Equal(["beach.png", "papers", new string('x', 255)], await UploadAsync(url, form));
+        Assert.Equal(["a b.txt"], await UploadAsync($"{url}&filename=a%20b.txt", new StringContent($"{mark} named")));
+        Assert.Equal([""], await UploadAsync(url, new StringContent($"{mark} unnamed")));
+
+        async Task<string[]> UploadAsync(string target, HttpContent content)
+        {
+            var roots = JsonNode.Parse((await SendFromPageAsync(HttpMethod.Post, new(target), content)).Body)!["roots"]!.AsArray();
+            var pins = await Task.WhenAll(roots.Select(root => SendAsync(key, "GET", $"{First.Rest}api/v1/pins/{root!["cid"]}")));
+            return [.. pins.Select(pin => (string)JsonNode.Parse(pin[4..])!["name"]!)];
+        }
+    }
+
     [Fact]
     public async Task A_key_that_is_revoked_while_a_peer_is_down_never_works_there_again()
     {

@@ -110,7 +110,8 @@ public class ClusterService(
         var roots = request.Roots.Select(root =>
         {
             PeerId[] allocations = [.. (root.Allocations.Count > 0 ? root.Allocations : request.Allocations).Select(IdentifierMapper.ToPeerId)];
-            return (Model.Pin.WithOptions(root.Cid.ToCid(), options) with { Allocations = allocations }, root.Size);
+            var named = root.Name.Length > 0 ? options with { Name = root.Name } : options;
+            return (Model.Pin.WithOptions(root.Cid.ToCid(), named) with { Allocations = allocations }, root.Size);
         });
         await operations.PinRootsAsync(context.GetScope(), [.. roots], context.CancellationToken);
         return new V1.Empty();

@@ -1,3 +1,4 @@
+using System.Text;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
@@ -15,6 +16,8 @@ namespace Cluster.Gateway.PublicApi.Content;
 /// <summary>The handlers of <see cref="ContentService"/>.</summary>
 internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogger logger) : ContentService.ContentServiceBase
 {
+    private const int MaxPathNameLength = 255;
+
     private readonly ContentReader _reader = new(peer);
 
     public ApiService Service => new(ContentService.Descriptor, binder => ContentService.BindService(binder, this));
@@ -26,7 +29,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         if (!await requestStream.MoveNext(cancellationToken))
             throw ApiStatus.InvalidArgument("path", "there is nothing to add");
         var options = requestStream.Current.Options ?? new();
-        var roots = await ImportAsync(requestStream, ToParameters(options), context.GetRequest(), cancellationToken);
+        var roots = await ImportAsync(requestStream, options, context.GetRequest(), cancellationToken);
         if (options.Wait is { } wait)
         {
             var statuses = await new PinStatusReader(peer).ReadAsync(roots.Select(root => root.Cid), wait, cancellationToken);
@@ -98,8 +101,9 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
     }
 
     private async Task<AddedRoot[]> ImportAsync(
-        IAsyncStreamReader<AddRequest> requests, AddParameters parameters, RequestContext request, CancellationToken cancellationToken)
+        IAsyncStreamReader<AddRequest> requests, AddOptions add, RequestContext request, CancellationToken cancellationToken)
     {
+        var parameters = ToParameters(add);
         await using var reader = new AddRequestReader(requests);
         await using var session = new SingleDagService(peer, parameters, logger);
         var output = new RootCollector(session);
@@ -112,7 +116,14 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
             session.Roots = importer.Roots;
             await importer.RunAsync(reader.ReadPartsAsync(cancellationToken), cancellationToken);
             await reader.CompleteAsync(cancellationToken);
-            limit?.ThrowIfExceeded(pins: session.Roots.Distinct().Count());
+            if (add is { NameFromPath: true, Wrap: false, Car: false } && parameters.Options.Name.Length == 0)
+            {
+                // Entries with the same content are one pin, which gets the first name.
+                foreach (var (root, entry) in session.Roots.Zip(output.Last.Values))
+                    session.Names.TryAdd(root, string.Concat(entry.Name.EnumerateRunes().Take(MaxPathNameLength)));
+            }
+
+            limit?.ThrowIfExceeded(session.Roots.Distinct().Count(), session.Names.Values.Sum(Encoding.UTF8.GetByteCount));
             await session.FinishAsync(cancellationToken);
         }
         catch (Exception error) when (error is not RpcException && AddEndpoint.GetErrorMessage(error) is { } message)

@@ -52,13 +52,16 @@ internal sealed class UploadBodyReader(RequestContext context, AddOptions option
         {
             ThrowIfTooLarge(headers.ContentLength ?? 0);
             _file = body;
-            return new AddRequest { Options = options, Path = context.Query.Get("filename") is { Length: > 0 } name ? name : "file" };
+            var name = context.Query.Get("filename");
+            options.NameFromPath = name.Length > 0;
+            return new AddRequest { Options = options, Path = name.Length > 0 ? name : "file" };
         }
 
         if (!MultipartReader.TryGetBoundary(headers.ContentType, out var boundary, out var error))
             throw ApiStatus.InvalidArgument("body", $"{error}. Let the browser set the Content-Type of a form");
         _form = new MultipartReader(body, boundary);
         var first = await ReadNextFileAsync(cancellationToken) ?? throw ApiStatus.InvalidArgument("body", "the form has no file");
+        options.NameFromPath = true;
         first.Options = options;
         return first;
     }
