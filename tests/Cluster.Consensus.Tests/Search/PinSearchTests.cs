@@ -221,7 +221,7 @@ public sealed class PinSearchTests : IAsyncLifetime
         using var snapshot = _peer.Consensus.State.CreateSnapshot();
         var census = _peer.Create<CopyCensus>(_reports);
         request.PageToken = token ?? ByteString.Empty;
-        return await new PinSearch(snapshot, request, census, _timeProvider).RunAsync(default);
+        return await new PinSearch(snapshot, _peer.State.Sites.Current, request, census, _timeProvider).RunAsync(default);
     }
 
     private sealed class FakeSilentSource : ICopyReportSource

@@ -3,6 +3,7 @@ using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset;
 using Cluster.Pinset.Search;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Ipld;
 using V1 = Cluster.Contracts.V1;
@@ -10,7 +11,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Search;
 
 /// <summary>Finds one page of pins, in the pinset or among those of one owner. For one use.</summary>
-public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest request, ICopyCensus census, TimeProvider timeProvider)
+public sealed class PinSearch(
+    StateSnapshot snapshot, SiteCatalog sites, V1.SearchPinsRequest request, ICopyCensus census, TimeProvider timeProvider)
 {
     private const int MaxPageBytes = 3 << 20;
     private const int MaxOwners = 100;
@@ -23,6 +25,11 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
 
     private readonly PinQuery _query = new(request);
     private readonly List<(Cid Cid, byte[] Key)> _found = [];
+
+    // The requests of versions are hidden, so the list of an owner never has them.
+    private readonly SiteContent? _omitted =
+        request is { OmitSiteContent: true, Owner: "" } ? new(snapshot, sites, timeProvider.GetUtcNow()) : null;
+
     private long _searched;
     private long? _started;
 
@@ -33,8 +40,15 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
         var rest = await ScanAsync(cancellationToken);
         if (rest is not null && _found.Count < _query.PageSize && _query.WantsExceptions && !HasOwner)
             rest = await SearchExceptionsAsync(rest, cancellationToken);
-        return CreatePage(rest);
+        var page = CreatePage(rest);
+
+        // The count reads all versions, so a list gets it only once.
+        if (request.OmitSiteContent && request.PageToken.IsEmpty)
+            page.SiteContentCount = _omitted?.Count(cancellationToken) ?? 0;
+        return page;
     }
+
+    private bool Matches(Pin pin) => _query.Matches(pin) && _omitted?.Contains(pin) != true;
 
     private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
 
@@ -53,7 +67,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
             }
 
             _searched++;
-            if (_query.Matches(pin))
+            if (Matches(pin))
                 matches.Add((pin.Cid, _query.Index.GetKey(pin)!));
             if (matches != _found && matches.Count == CopyLimits.MaxCids)
                 await MatchCopiesAsync(matches, cancellationToken);
@@ -102,7 +116,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
     private IEnumerable<Pin> Sort(IEnumerable<Pin> pins)
     {
         var first = new FirstPins(_query.Index, _query.Range, MaxSortedPins);
-        foreach (var pin in pins.Where(_query.Matches))
+        foreach (var pin in pins.Where(Matches))
             first.Add(pin);
         return first.ToList().Select(entry => Find(entry.Cid)!);
     }
@@ -132,7 +146,7 @@ public sealed class PinSearch(StateSnapshot snapshot, V1.SearchPinsRequest reque
         void Add(Pin counted)
         {
             // The census has a later snapshot.
-            if (Find(counted.Cid) is { } pin && _query.Matches(pin))
+            if (Find(counted.Cid) is { } pin && Matches(pin))
                 first.Add(pin);
         }
     }

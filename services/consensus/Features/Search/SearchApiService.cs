@@ -23,7 +23,8 @@ internal sealed class SearchApiService(
 
         await consensus.SynchronizeAsync(context.CancellationToken);
         using var snapshot = consensus.State.CreateSnapshot();
-        return await new PinSearch(snapshot, request, timed.Census, timeProvider).RunAsync(context.CancellationToken);
+        var search = new PinSearch(snapshot, consensus.State.Sites.Current, request, timed.Census, timeProvider);
+        return await search.RunAsync(context.CancellationToken);
     }
 
     /// <inheritdoc/>

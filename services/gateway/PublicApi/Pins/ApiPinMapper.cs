@@ -78,6 +78,7 @@ internal static class ApiPinMapper
         StartTime = ToMessage(request.StartTime, "start_time"),
         EndTime = ToMessage(request.EndTime, "end_time"),
         Reverse = request.Reverse,
+        OmitSiteContent = request.OmitSiteContent,
         Health = { request.Health.Distinct().Select(ToMessage) },
     };
 

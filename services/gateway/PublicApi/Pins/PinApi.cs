@@ -62,7 +62,7 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
     public override async Task<ListPinsResponse> ListPins(ListPinsRequest request, ServerCallContext context)
     {
         var page = await SearchAsync(ApiPinMapper.ToMessage(request), context.CancellationToken);
-        return new ListPinsResponse
+        var response = new ListPinsResponse
         {
             Pins = { page.Pins.Select(ApiPinMapper.ToApi) },
             NextPageToken = Base64Url.EncodeToString(page.NextPageToken.Span),
@@ -70,6 +70,9 @@ internal sealed class PinApi(ServiceClients peer) : PinService.PinServiceBase
             SearchedCount = page.SearchedCount,
             TotalCount = page.TotalCount,
         };
+        if (page.HasSiteContentCount)
+            response.SiteContentCount = page.SiteContentCount;
+        return response;
     }
 
     public override async Task<BatchGetPinStatusesResponse> BatchGetPinStatuses(
