@@ -36,4 +36,13 @@ export function toTarget(value: string) {
 /** Returns the CID if the text looks like one, or like a link to one. The peer does the real check. */
 export const findCid = (value: string) => /^(Qm[1-9A-Za-z]{44}|ba[a-z2-7]{40,})$/.exec(toTarget(value))?.[1];
 
+/** Returns the page of the pin, or of the path below a pin, that a CID, an IPFS path or a link names. */
+export function findPinPage(value: string) {
+  const [root = '', ...names] = toTarget(value)
+    .replace(/^\/ipfs\//, '')
+    .split('/');
+  const cid = findCid(root);
+  return cid && links.pin(cid, names.filter(Boolean).join('/'));
+}
+
 export const isLoopback = (url: string) => /^https?:\/\/(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/.test(url);

@@ -78,6 +78,7 @@ public sealed class AccessTests(BrowserFixture browser)
         await tab.PressAsync("Upload and pin");
         await tab.SeeAsync("The upload needs 2 MB, but only 1 MB of your quota is left.");
         await tab.ChooseFilesAsync("Choose files", files.Create("a"), files.Create("b"));
+        await tab.PressAsync(tab.Field("Put them into one folder"), "Space");
         await tab.PressAsync("Upload and pin");
         await tab.PressAsync("View pin");
         await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("a and b");

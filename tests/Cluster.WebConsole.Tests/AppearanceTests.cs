@@ -28,6 +28,7 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         await VisitAsync("healthy", "", "/pins", $"/pins/{cid}");
         await OpenDialogAsync("Share", "Close");
         await VisitContentAsync();
+        await VisitUploadsAsync();
         await VisitAsync("healthy", "/peers");
         await OpenDialogAsync("Add a machine", "Close");
         await VisitAsync("healthy", "/problems", "/activity", "/add");
@@ -67,11 +68,39 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         await VisitAsync("folder", $"/pins/{site}");
         await VisitAsync("text", $"/pins/{site}?path=index.html");
         await VisitAsync("image", $"/pins/{site}?path=img/logo.svg");
+        await OpenDialogAsync("Share", "Close", "share-file");
         await Tab.PressAsync("Unpin");
         await Tab.ConfirmAsync("Unpin");
         Tab.ExpectedErrors.Add("status of 404");
         await VisitAsync("removed", "/pins/removed");
         await Tab.LoadAsync();
+    }
+
+    private async Task VisitUploadsAsync()
+    {
+        using var files = new TemporaryFiles();
+        await File.WriteAllTextAsync(files.Create("invoice.pdf"), TemporaryFiles.Pdf);
+        await Tab.ShowAsync("/add");
+        await Tab.ChooseFilesAsync("Choose files", $"{files.Root}/invoice.pdf", files.Create("beach.png"), files.Create("1.json"));
+        _faults.AddRange(await Tab.AuditLooksAsync("chosen-add"));
+        await Tab.PressAsync("Upload and pin");
+        await Tab.SeeAsync("Added 3 pins.");
+        _faults.AddRange(await Tab.AuditLooksAsync("added-add"));
+        await Tab.PressAsync("invoice.pdf");
+        await Tab.Page.Locator("iframe").WaitForAsync();
+        _faults.AddRange(await Tab.AuditLooksAsync("pdf-pin"));
+
+        var album = await files.AddAlbumAsync(fixture);
+        await Tab.ShowAsync($"/pins/{album}");
+        await Expect(Tab.Page.Locator(".tiles img")).ToHaveCountAsync(22);
+        await VisitAsync("grid", $"/pins/{album}");
+
+        await fixture.Peer.CallAsync("SiteService/CreateSite", new { name = "docs" });
+        Tab.ExpectedErrors.Add("status of 404");
+        await fixture.Peer.UnpinAsync(album);
+        await fixture.Peer.CallAsync("SiteService/PublishSite", new { name = "docs", cid = album });
+        await VisitAsync("sites", "/pins");
+        await fixture.Peer.CallAsync("SiteService/DeleteSite", new { name = "docs" });
     }
 
     /// <summary>Real moves and outdated counts of a test last only a moment, so the overview gets prepared ones.</summary>
@@ -110,11 +139,11 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         }
     }
 
-    private async Task OpenDialogAsync(string open, string close)
+    private async Task OpenDialogAsync(string open, string close, string? name = null)
     {
         await Tab.PressAsync(open);
         await Tab.Control(close, Tab.Dialog).WaitForAsync();
-        _faults.AddRange(await Tab.AuditLooksAsync($"dialog-{open.Replace(' ', '-')}"));
+        _faults.AddRange(await Tab.AuditLooksAsync($"dialog-{name ?? open.Replace(' ', '-')}"));
         await Tab.ConfirmAsync(close);
     }
 }

@@ -35,6 +35,34 @@ public sealed partial class TaskTests
     }
 
     [BrowserFact]
+    public async Task The_links_of_a_file_in_a_folder_lead_to_that_file()
+    {
+        using var files = new TemporaryFiles();
+        var cid = await files.AddSiteAsync(fixture);
+        var path = $"{cid}/img/50%25%20%C3%BC%23%3F.txt";
+        var search = Tab.Page.GetByRole(AriaRole.Searchbox);
+        await BeginAsync(InputDevice.Mouse, $"/pins/{cid}?path=img");
+
+        await Tab.PressAsync("Copy link to 50% ü#?.txt");
+        await Tab.SeeAsync("Copied");
+        await search.PressAsync("Control+v");
+        await Expect(search).ToHaveValueAsync($"https://ipfs.example.org/ipfs/{path}");
+        await search.PressAsync("Enter");
+        await Expect(Tab.Page.Locator("pre")).ToHaveTextAsync("odd name");
+
+        await Tab.PressAsync("Share");
+        await Expect(Tab.Dialog.Locator(".copyable a")).ToHaveTextAsync(
+            [$"https://ipfs.example.org/ipfs/{path}", $"ipfs://{path}", Tab.Page.Url]);
+        await Tab.PressAsync(Tab.Dialog.Locator("summary"));
+        var own = await Tab.Dialog.Locator("details code").InnerTextAsync();
+        await Tab.PressAsync("Pin it separately");
+        await Tab.PressAsync("Pin");
+        await Expect(Tab.Page.Locator("h1")).ToHaveTextAsync("50% ü#?.txt");
+        await Expect(Tab.Page.Locator("pre")).ToHaveTextAsync("odd name");
+        Assert.EndsWith(own, Tab.Page.Url);
+    }
+
+    [BrowserFact]
     public async Task An_opened_page_runs_no_script_and_cannot_reach_the_session()
     {
         using var files = new TemporaryFiles();

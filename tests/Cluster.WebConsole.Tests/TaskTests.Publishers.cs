@@ -26,6 +26,35 @@ public sealed partial class TaskTests
         await AuditOnceAsync();
     }
 
+    [BrowserFact]
+    public async Task Each_chosen_file_becomes_a_pin_and_a_retry_continues_after_the_last_one()
+    {
+        using var files = new TemporaryFiles();
+        string[] names = ["1.json", "beach.png", "invoice.pdf"];
+        var uploads = new List<string>();
+        await BeginAsync(InputDevice.Mouse, "/add");
+        await Tab.Page.RouteAsync("**/add?*", route =>
+        {
+            uploads.Add(System.Web.HttpUtility.ParseQueryString(new Uri(route.Request.Url).Query)["name"]!);
+            return uploads.Count == 2 ? route.AbortAsync() : route.ContinueAsync();
+        });
+        Tab.ExpectedErrors.Add("net::ERR_FAILED");
+
+        await Tab.ChooseFilesAsync("Choose files", [.. names.Select(name => files.Create(name))]);
+        await Expect(Tab.Field("Name")).ToHaveCountAsync(0);
+        await Tab.PressAsync("Upload and pin");
+        await Tab.SeeAsync("1 of 3 uploads is pinned. Try again continues with beach.png.");
+        await Tab.PressAsync("Try again");
+        await Tab.SeeAsync("Added 3 pins.");
+        await Tab.Page.UnrouteAllAsync();
+
+        Assert.Equal(["1.json", "beach.png", "beach.png", "invoice.pdf"], uploads);
+        Assert.Equal(names, await Peer.ListAsync());
+        await AuditOnceAsync();
+        await Tab.SearchAsync("invoice");
+        await Expect(Tab.PinNames).ToHaveTextAsync(["invoice.pdf"]);
+    }
+
     [BrowserTheory]
     [MemberData(nameof(Devices))]
     public async Task A_CID_is_pinned_with_options_that_a_change_of_name_keeps(InputDevice device)

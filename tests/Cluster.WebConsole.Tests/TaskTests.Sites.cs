@@ -31,7 +31,23 @@ public sealed partial class TaskTests
         await Tab.PressAsync("Roll back to this", FindRow("Kept"));
         await Expect(FindRow("Live")).ToContainTextAsync("rollback");
         Assert.Equal(first, await GetServedAsync());
+
+        await Tab.NavigateAsync("Pins");
+        await Tab.SeeAsync("All pins hold versions of sites");
+        await Tab.PressAsync(Tab.Field("Show versions of sites (2)"), "Space");
+        await Expect(Tab.PinNames).ToHaveTextAsync(["site docs", "site docs"]);
         Assert.Equal(first, await files.AddWithCtlAsync(fixture, "first"));
+        await Tab.NavigateAsync("Pins");
+        await Expect(Tab.Field("Show versions of sites (1)")).Not.ToBeCheckedAsync();
+        await Expect(Tab.PinNames).ToHaveCountAsync(1);
+        await Expect(Tab.Page.Locator(".toolbar > small")).ToHaveTextAsync("1 pin");
+        await Tab.ShowAsync("/pins?status=pinned");
+        await Expect(Tab.PinNames).ToHaveCountAsync(2);
+        await Tab.ShowAsync("/sites/docs");
+        await Expect(FindRow("Live")).ToContainTextAsync("2 of 2");
+        await Tab.PressAsync(FindRow("Live").Locator($"a[href$='{first}']"));
+        await Expect(Tab.Page.Locator(".entries a")).ToHaveTextAsync(["img", "index.html"]);
+        await Tab.Page.GoBackAsync();
 
         // The message about the rollback would cover controls during the audit.
         await Tab.Page.ReloadAsync();

@@ -14,7 +14,7 @@ import { notify } from '../ui/Toast';
 import { useAction } from '../ui/useAction';
 import { type Draft, EMPTY_DRAFT, toOptions } from './draft';
 import { FileChooser } from './FileChooser';
-import { chosenEntries, type Entry, entriesToSend, findRepeatedPath, MAX_FILES } from './files';
+import { chosenEntries, type Entry, entriesToSend, findRepeatedPath, hasSeveral, isWrapped, MAX_FILES } from './files';
 import { MoreFields } from './MoreFields';
 import { OptionFields } from './OptionFields';
 import { Plan } from './Plan';
@@ -37,20 +37,22 @@ function findObstacle(entries: Entry[]) {
 export function AddPage() {
   const { query, route } = useLocation();
   const [cids, setCids] = useState(query.cid ?? '');
-  const [draft, setDraft] = useState(EMPTY_DRAFT);
+  const [draft, setDraft] = useState({ ...EMPTY_DRAFT, name: query.name ?? '' });
   const change = (changed: Partial<Draft>) => setDraft((last) => ({ ...last, ...changed }));
   const chosen = chosenEntries.value;
   const hasFiles = chosen.length > 0;
+  const isSeparate = hasSeveral.value && !isWrapped.value;
   const [obstacle, suggestion] = useMemo(() => [findObstacle(chosen), suggestName(chosen)] as const, [chosen]);
 
   function clearForm() {
     if (chosenEntries.value !== chosen) return;
     chosenEntries.value = [];
+    isWrapped.value = false;
     change({ name: '' });
   }
 
   async function pinCids() {
-    if (upload.value?.cid) upload.value = undefined;
+    if (upload.value?.isDone) upload.value = undefined;
     const pins = parsePinList(cids);
     const [items, options] = [[...pins.keys()], toOptions(draft)];
     const toRequest = (cid: string) => ({
@@ -64,7 +66,7 @@ export function AddPage() {
     route(done[0] && done.length === 1 ? links.pin(done[0]) : links.pins());
   }
 
-  const { run, isBusy, error } = useAction(() => (hasFiles ? startUpload(entriesToSend.value, draft, clearForm) : pinCids()));
+  const { run, isBusy, error } = useAction(() => (hasFiles ? startUpload(entriesToSend.value, draft, isSeparate, clearForm) : pinCids()));
   const isBlocked = isBusy || (hasFiles ? Boolean(obstacle) || upload.value?.isRunning : !cids.trim());
   return (
     <Page title={text.add.title}>
@@ -80,7 +82,7 @@ export function AddPage() {
             {!hasFiles && <LinesField label={text.add.cids} hint={text.add.cidsHint} value={cids} onChange={setCids} />}
           </div>
           <div class="stack">
-            <OptionFields draft={draft} onChange={change} namePlaceholder={suggestion} />
+            <OptionFields draft={draft} onChange={change} namePlaceholder={suggestion} hidesName={isSeparate} />
             <MoreFields draft={draft} onChange={change} hasFiles={hasFiles} />
           </div>
         </div>

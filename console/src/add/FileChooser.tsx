@@ -5,7 +5,7 @@ import { Button } from '../ui/Button';
 import { Checkbox } from '../ui/fields';
 import { Icon } from '../ui/Icon';
 import { UserText } from '../ui/UserText';
-import { chosenEntries, type Entry, entriesToSend, fromFiles, includesHidden, isHidden, totalBytes } from './files';
+import { chosenEntries, type Entry, entriesToSend, fromFiles, hasSeveral, includesHidden, isHidden, isWrapped, totalBytes } from './files';
 import { suggestName } from './upload';
 
 function choose(entries: Entry[]) {
@@ -45,6 +45,15 @@ export function FileChooser() {
           text.add.drop
         )}
       </p>
+      {hasSeveral.value && (
+        <Checkbox
+          label={text.add.wrap}
+          value={isWrapped.value}
+          onChange={(isOn) => {
+            isWrapped.value = isOn;
+          }}
+        />
+      )}
       {hidden > 0 && (
         <Checkbox
           label={text.add.hidden(hidden)}

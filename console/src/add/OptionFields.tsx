@@ -42,14 +42,23 @@ function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
   );
 }
 
-export function OptionFields({ draft, onChange, namePlaceholder }: DraftProps & { namePlaceholder?: string }) {
+export function OptionFields({
+  draft,
+  onChange,
+  namePlaceholder,
+  hidesName,
+}: DraftProps & { namePlaceholder?: string; hidesName?: boolean }) {
   const { minCopies = 0, maxCopies = 0 } = settings.value ?? {};
   // A user's limit can lower the default.
   const copies = { default: words.default(seesCluster.value ? words.range(minCopies, maxCopies) : ''), ...words.copies };
   const expiries = { ...(draft.keptExpireTime && { kept: date(draft.keptExpireTime) }), ...text.expiries, days: words.otherExpiry };
   return (
     <>
-      <TextField label={text.columns.name} placeholder={namePlaceholder} value={draft.name} onChange={(name) => onChange({ name })} />
+      {hidesName ? (
+        <p class="muted">{text.add.separate}</p>
+      ) : (
+        <TextField label={text.columns.name} placeholder={namePlaceholder} value={draft.name} onChange={(name) => onChange({ name })} />
+      )}
       <div class="fields">
         <Select label={text.columns.copies} options={copies} value={draft.copies} onChange={(chosen) => onChange({ copies: chosen })} />
         {draft.copies === 'range' && (

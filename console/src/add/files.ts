@@ -10,13 +10,23 @@ export interface Entry {
 
 export const chosenEntries = signal<Entry[]>([]);
 export const includesHidden = signal(false);
+/** Whether several chosen files or folders become one pin. */
+export const isWrapped = signal(false);
 
 /** The part of a path from its first hidden name on. */
 const HIDDEN_PART = /\/\..*/s;
 
 export const isHidden = ({ path }: Entry) => HIDDEN_PART.test(path);
 export const totalBytes = (entries: Entry[]) => entries.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
-export const topNames = (entries: Entry[]) => [...new Set(entries.map(({ path }) => path.replace(/\/.*/s, '')))];
+const topName = ({ path }: Entry) => path.replace(/\/.*/s, '');
+export const topNames = (entries: Entry[]) => [...new Set(entries.map(topName))];
+
+/** Returns the entries of each chosen file or folder, by its name. */
+export function splitByTopName(entries: Entry[]) {
+  const groups = new Map(topNames(entries).map((name): [string, Entry[]] => [name, []]));
+  for (const entry of entries) groups.get(topName(entry))?.push(entry);
+  return groups;
+}
 
 /** Puts entries in the order of a walk. As with ipfs-cluster-ctl, a hidden file is left out but its directory stays. */
 export function arrange(entries: Entry[], keepsHidden: boolean, hiddenPart = HIDDEN_PART) {
@@ -28,6 +38,7 @@ export function arrange(entries: Entry[], keepsHidden: boolean, hiddenPart = HID
 }
 
 export const entriesToSend = computed(() => arrange(chosenEntries.value, includesHidden.value));
+export const hasSeveral = computed(() => topNames(chosenEntries.value).length > 1);
 
 export const fromFiles = (files: Iterable<File>) => Array.from(files, (file) => ({ path: file.webkitRelativePath || file.name, file }));
 

@@ -11,10 +11,11 @@ export class ApiError extends Error {
     super(message);
   }
 
-  static fromBody(status: number, body: string) {
+  /** Reads an error. The REST API has no field for the cause, and sends it in a header. */
+  static fromBody(status: number, body: string, cause = '') {
     try {
       const { message, details } = JSON.parse(body);
-      return new ApiError(status, String(message ?? body), String(details?.[0]?.reason ?? ''));
+      return new ApiError(status, String(message ?? body), String(details?.[0]?.reason ?? cause));
     } catch {
       // A reverse proxy responds with a page of its own.
       return new ApiError(status, text.connection.status(status));

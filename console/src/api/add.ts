@@ -26,6 +26,7 @@ export async function postFiles(url: string, body: Blob, signal: AbortSignal, on
   const request = new XMLHttpRequest();
   request.open('POST', url);
   if (sent) request.setRequestHeader('Authorization', `Bearer ${sent}`);
+  request.setRequestHeader('X-Expects-Error-Cause', '1');
   request.upload.onprogress = ({ loaded, total }) => total > 0 && onProgress(loaded / total);
   signal.addEventListener('abort', () => request.abort());
   await new Promise((resolve) => {
@@ -33,6 +34,8 @@ export async function postFiles(url: string, body: Blob, signal: AbortSignal, on
     request.send(body);
   });
   if (request.status === 401) reject(sent);
-  if (request.status !== 200) throw request.status === 0 ? new ApiError(0) : ApiError.fromBody(request.status, request.responseText);
+  if (request.status === 0) throw new ApiError(0);
+  if (request.status !== 200)
+    throw ApiError.fromBody(request.status, request.responseText, request.getResponseHeader('X-Error-Cause') ?? '');
   return JSON.parse(request.responseText).at(-1).cid;
 }

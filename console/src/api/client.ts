@@ -25,18 +25,22 @@ export async function send(path: string, init: RequestInit & { headers?: Record<
   throw ApiError.fromBody(response.status, await response.text().catch(throwDisconnected));
 }
 
-/** Posts the request of a method. A request above the user's rate was not executed, so it is repeated. */
-async function post<M extends Method>(method: M, request: RequestOf<M>, cancel?: AbortSignal) {
-  const signal = AbortSignal.any([AbortSignal.timeout(TIMEOUT), ...(cancel ? [cancel] : [])]);
-  const init = { method: 'POST', body: JSON.stringify(request), headers: { 'Content-Type': 'application/json' }, signal };
+/** Repeats a request that was above the user's rate, because such a request was not executed. */
+export async function repeatIfRateLimited<T>(request: () => Promise<T>) {
   for (let retries = 0; ; retries++) {
     try {
-      return await send(`/api/v1/${method}`, init);
+      return await request();
     } catch (error) {
       if (!hasCause(error, 'RATE_LIMITED') || retries === MAX_RATE_RETRIES) throw error;
       await new Promise((resolve) => setTimeout(resolve, 1000));
     }
   }
+}
+
+function post<M extends Method>(method: M, request: RequestOf<M>, cancel?: AbortSignal) {
+  const signal = AbortSignal.any([AbortSignal.timeout(TIMEOUT), ...(cancel ? [cancel] : [])]);
+  const init = { method: 'POST', body: JSON.stringify(request), headers: { 'Content-Type': 'application/json' }, signal };
+  return repeatIfRateLimited(() => send(`/api/v1/${method}`, init));
 }
 
 export async function call<M extends Method>(method: M, request: RequestOf<M>, cancel?: AbortSignal): Promise<ResponseOf<M>> {

@@ -9,7 +9,7 @@ import { Loaded } from '../ui/Loaded';
 import { Empty } from '../ui/layout';
 import { UserText } from '../ui/UserText';
 import { DownloadButton, OpenButton } from './ContentButtons';
-import { isServed, splitPath } from './contentLinks';
+import { splitPath } from './contentLinks';
 import { FilePreview } from './FilePreview';
 import { FolderList } from './FolderList';
 
@@ -38,7 +38,7 @@ function Actions({ pin, path, info }: { pin: Pin; path: string; info: ContentInf
   return (
     <div class="row">
       {(isFile || isFolder) && <small>{bytes(isFile ? info.sizeBytes : info.dagSizeBytes)}</small>}
-      {(isFile || isServed(pin)) && <OpenButton cid={cid} path={path} info={info} />}
+      <OpenButton cid={cid} path={path} info={info} />
       <DownloadButton cid={cid} path={path}>
         {isFile ? text.content.download : text.content.downloadAs(isFolder ? '.tar' : '.car')}
       </DownloadButton>

@@ -44,11 +44,18 @@ function TextPreview(props: Props) {
   );
 }
 
-/** Shows an image or the start of a text. Neither can run: HTML is shown as its source, and an img element runs no script of an SVG. */
+/**
+ * Shows an image, a PDF file or the start of a text. None can reach the console: HTML is shown as its source, an img element runs no
+ * script of an SVG, and a PDF file is opened by the browser's own viewer. That viewer does not work in a sandboxed frame, but the peer
+ * forbids the browser to take the file for anything else.
+ */
 export function FilePreview({ url, info }: Props) {
   const [isBroken, setBroken] = useState(false);
   if (info.sizeBytes === '0') return <Empty icon={File}>{text.content.emptyFile}</Empty>;
   if (info.mediaType.startsWith('text/') || info.mediaType === 'application/json') return <TextPreview url={url} info={info} />;
+  // A browser without a viewer would download the file.
+  if (info.mediaType === 'application/pdf' && navigator.pdfViewerEnabled)
+    return <iframe class="document" src={`${url}#navpanes=0&view=FitH`} title={text.content.preview(visible(info.name))} />;
   if (!info.mediaType.startsWith('image/') || Number(info.sizeBytes) > MAX_IMAGE_BYTES || isBroken)
     return <Empty icon={File}>{text.content.noPreview}</Empty>;
   return (

@@ -1,26 +1,26 @@
-import { File, Folder, FolderOpen, Link } from 'lucide';
+import { FolderOpen } from 'lucide';
 import { useState } from 'preact/hooks';
 import type { ContentEntry } from '../api/schema';
 import { stream } from '../api/stream';
-import { bytes, visible } from '../format';
-import { links, withQuery } from '../links';
+import { withQuery } from '../links';
 import { useTask } from '../state/useCall';
+import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
 import { Button } from '../ui/Button';
-import { CopyButton } from '../ui/CopyButton';
-import { Icon } from '../ui/Icon';
+import { Segments } from '../ui/fields';
 import { Loaded } from '../ui/Loaded';
 import { Empty } from '../ui/layout';
 import { Paged } from '../ui/Pager';
-import { UserText } from '../ui/UserText';
-import { DownloadButton } from './ContentButtons';
 import { splitPath } from './contentLinks';
+import { EntryRow, EntryTile, isFolder, isImage } from './FolderEntry';
 
 const FIRST_LIMIT = 500;
-const PAGE_SIZE = 50;
+const ROWS_PER_PAGE = 50;
+
+// A tile loads its whole image, because the peers make no thumbnails.
+const TILES_PER_PAGE = 24;
 
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
-const isFolder = (entry: ContentEntry) => entry.type === 'ENTRY_TYPE_DIRECTORY';
 
 /** Reads no more than a limit, because the peer may have to fetch a block for each entry. */
 async function list(cid: string, path: string, limit: number, cancel: AbortSignal) {
@@ -38,18 +38,30 @@ async function list(cid: string, path: string, limit: number, cancel: AbortSigna
   return { entries, hasMore: stop.signal.aborted };
 }
 
-function Entry({ cid, path, entry }: { cid: string; path: string; entry: ContentEntry }) {
-  const isLink = entry.type === 'ENTRY_TYPE_SYMLINK';
+/** Shows a grid if at least half of the entries are images, and otherwise a list. The URL holds the user's own choice. */
+function Entries({ cid, path, entries }: { cid: string; path: string; entries: ContentEntry[] }) {
+  const [query, setQuery] = useUrlQuery();
+  const images = entries.filter(isImage).length;
+  const isGrid = images > 0 && (query.view ? query.view === 'grid' : images * 2 >= entries.length);
+  const [view, Item] = isGrid ? ['grid', EntryTile] : ['list', EntryRow];
   return (
-    <li>
-      <Icon shape={isFolder(entry) ? Folder : isLink ? Link : File} />
-      <a class="name" href={links.pin(cid, path)}>
-        <UserText>{entry.name}</UserText>
-      </a>
-      <small>{isFolder(entry) ? text.content.folder : isLink ? text.content.link : bytes(entry.sizeBytes)}</small>
-      <CopyButton label={text.pins.copyCid(visible(entry.name))} value={() => entry.cid} />
-      <DownloadButton kind="quiet" cid={cid} path={path} label={text.content.downloadEntry(visible(entry.name))} />
-    </li>
+    <>
+      {images > 0 && (
+        <div class="toolbar row apart">
+          <small>{text.content.images(images)}</small>
+          <Segments label={text.content.view} options={text.content.views} value={view} onChange={(view) => setQuery({ view }, true)} />
+        </div>
+      )}
+      <Paged key={view} items={entries} size={isGrid ? TILES_PER_PAGE : ROWS_PER_PAGE}>
+        {(page) => (
+          <ul class={isGrid ? 'tiles' : 'entries'}>
+            {page.map((entry) => (
+              <Item key={entry.name} cid={cid} path={[...splitPath(path), entry.name].join('/')} entry={entry} />
+            ))}
+          </ul>
+        )}
+      </Paged>
+    </>
   );
 }
 
@@ -63,15 +75,7 @@ export function FolderList({ cid, path }: { cid: string; path: string }) {
           <Empty icon={FolderOpen}>{text.content.emptyFolder}</Empty>
         ) : (
           <>
-            <Paged items={entries} size={PAGE_SIZE}>
-              {(page) => (
-                <ul class="entries">
-                  {page.map((entry) => (
-                    <Entry key={entry.name} cid={cid} path={[...splitPath(path), entry.name].join('/')} entry={entry} />
-                  ))}
-                </ul>
-              )}
-            </Paged>
+            <Entries cid={cid} path={path} entries={entries} />
             {hasMore && (
               <footer class="row apart">
                 <small>{text.content.partial(entries.length)}</small>

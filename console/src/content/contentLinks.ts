@@ -6,18 +6,21 @@ import { settings } from '../state/cluster';
 /** Returns whether a pin holds all of its content. A direct pin holds only the root, and a shard only some blocks. */
 export const hasContent = ({ type, maxDepth }: Pin) => type === 'PIN_TYPE_META' || (type === 'PIN_TYPE_DATA' && maxDepth !== 0);
 
-/** Returns whether a gateway serves a pin. The content gateway needs one peer that has all of its blocks. */
-export const isServed = (pin: Pin) => hasContent(pin) && pin.type !== 'PIN_TYPE_META';
+/** Returns the part of a URL that names some content. It begins with the pin's CID, because the content gateway serves only pins. */
+export const toUrlPath = (cid: string, path = '') => [cid, ...splitPath(path)].map(encodeURIComponent).join('/');
 
 /** Returns the links to some content on the peer's content gateway, or on the gateways that are configured instead. */
 export const getGatewayLinks = (cid: string, path = '') =>
   (settings.value?.gateways ?? [])
     .filter((gateway) => /^https?:\/\//i.test(gateway))
-    .map((gateway) => `${gateway.replace(/\/+$/, '')}/ipfs/${[cid, ...splitPath(path)].map(encodeURIComponent).join('/')}`);
+    .map((gateway) => `${gateway.replace(/\/+$/, '')}/ipfs/${toUrlPath(cid, path)}`);
 
 /** Returns a gateway link that this browser can open. A gateway has an origin of its own, so a web site works there. */
 export const findSiteLink = (cid: string, path = '') =>
   getGatewayLinks(cid, path).find((link) => !isLoopback(link) || isLoopback(location.href));
+
+/** Returns the best lasting link to some content. */
+export const getLastingLink = (cid: string, path: string) => findSiteLink(cid, path) ?? `ipfs://${toUrlPath(cid, path)}`;
 
 export const splitPath = (path: string) => path.split('/').filter(Boolean);
 

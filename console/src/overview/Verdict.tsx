@@ -50,7 +50,7 @@ export function Verdict({ cluster }: { cluster: Overview }) {
       </div>
       {cluster.countTime && <CountAge time={cluster.countTime} />}
       {advice === words.singleCopies && Number(cluster.pinCount) <= MAX_ROWS && (
-        <a class="button" href={links.pins({ order: 'copies' })}>
+        <a class="button" href={links.pins({ order: 'copies', sites: 'show' })}>
           {text.problems.showPins}
         </a>
       )}

@@ -1,8 +1,9 @@
 import { Pencil, PinOff, RotateCw, Share2 } from 'lucide';
 import { useState } from 'preact/hooks';
+import { useLocation } from 'preact-iso';
 import { call } from '../api/client';
 import type { Pin } from '../api/schema';
-import { isServed } from '../content/contentLinks';
+import { hasContent } from '../content/contentLinks';
 import { shortId } from '../format';
 import { UndoButton } from '../removed/UndoButton';
 import { mayPin, seesCluster } from '../state/cluster';
@@ -54,9 +55,10 @@ function UnpinDialog({ pin }: { pin: Pin }) {
 
 export function PinActions({ pin }: { pin: Pin }) {
   const { cid, type, status } = pin;
+  const { path } = useLocation().query;
   const isComplete = status?.copies.every((copy) => copy.state === 'PIN_COPY_STATE_PINNED');
   const share = (
-    <Button icon={Share2} onClick={() => openDialog(<ShareDialog cid={cid} isServed={isServed(pin)} />)}>
+    <Button icon={Share2} onClick={() => openDialog(<ShareDialog cid={cid} path={path} isServed={hasContent(pin)} />)}>
       {text.share.title}
     </Button>
   );

@@ -1,4 +1,4 @@
-import { Pin } from 'lucide';
+import { Globe, Pin } from 'lucide';
 import { links } from '../links';
 import { mayPin } from '../state/cluster';
 import { text } from '../text';
@@ -16,5 +16,18 @@ export const NoPins = () => (
     }
   >
     {mayPin.value ? text.pins.noneInviting : text.pins.none}
+  </Empty>
+);
+
+export const OnlySites = () => (
+  <Empty
+    icon={Globe}
+    actions={
+      <a class="button" href={links.sites}>
+        {text.problems.showSites}
+      </a>
+    }
+  >
+    {text.pins.onlySites}
   </Empty>
 );

@@ -4,10 +4,10 @@ import { peerName, peers, seesCluster } from '../state/cluster';
 import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
 import { Button } from '../ui/Button';
-import { Select } from '../ui/fields';
-import { getOrder } from './filter';
+import { Checkbox, Select } from '../ui/fields';
+import { getOrder, showsSites } from './filter';
 
-export function PinFilters() {
+export function PinFilters({ hiddenSitePins }: { hiddenSitePins: number }) {
   const [query, setQuery] = useUrlQuery();
   const ids = [...peers.value.map(({ id }) => id), ...(query.peer ? [query.peer] : [])];
   const names = { '': text.pins.anyPeer, ...Object.fromEntries(ids.map((id) => [id, visible(peerName(id))])) };
@@ -31,6 +31,13 @@ export function PinFilters() {
         value={getOrder(query)}
         onChange={(order) => setQuery({ order })}
       />
+      {(hiddenSitePins > 0 || query.sites) && (
+        <Checkbox
+          label={text.pins.showSites(hiddenSitePins)}
+          value={showsSites(query)}
+          onChange={(isOn) => setQuery({ sites: isOn ? 'show' : 'hide' })}
+        />
+      )}
       {omitted && <small>{omitted}</small>}
       {query.query && (
         <Button icon={X} onClick={() => setQuery({ query: '' })}>

@@ -17,7 +17,7 @@ interface Props {
   onSelect: (isSelected: boolean) => void;
 }
 
-function Copies({ status }: { status: PinStatus }) {
+export function Copies({ status }: { status: PinStatus }) {
   const { tone, word, wanted } = judgeCopies(status);
   return (
     <Status tone={tone}>

@@ -21,13 +21,15 @@ interface State {
   previous?: string;
   searched: number;
   total: number;
+  /** The pins of the total that are left out, because only sites keep them. */
+  omitted: number;
   phase: 'idle' | 'loading' | 'stopped';
   error?: Error;
 }
 
 /** A bounded part of a list of pins. As it grows at one end, it drops pages at the other. */
 export class PinWindow {
-  readonly state = signal<State>({ rows: [], offset: 0, next: '', searched: 0, total: 0, phase: 'idle' });
+  readonly state = signal<State>({ rows: [], offset: 0, next: '', searched: 0, total: 0, omitted: 0, phase: 'idle' });
   readonly addedAtStart = changes.peek().added;
   private pages: ListPinsResponse[] = [];
   private direction: Direction = 'next';
@@ -52,11 +54,7 @@ export class PinWindow {
     try {
       if (this.rank) await this.loadRanked(this.rank, signal);
       for (let found = 0; found < PAGE_SIZE && this.state.peek()[this.direction] !== undefined; ) {
-        const page = await call(
-          'PinService/ListPins',
-          { ...this.filter, pageSize: PAGE_SIZE, pageToken: this.state.peek()[this.direction] },
-          signal,
-        );
+        const page = await this.load(PAGE_SIZE, this.state.peek()[this.direction], signal);
         found += page.pins.length;
         this.add(page);
       }
@@ -68,12 +66,18 @@ export class PinWindow {
 
   stop = () => this.running.abort();
 
+  private async load(pageSize: number, pageToken: string | undefined, signal: AbortSignal) {
+    const page = await call('PinService/ListPins', { ...this.filter, pageSize, pageToken }, signal);
+    if (!pageToken) this.update({ omitted: Number(page.siteContentCount ?? 0) });
+    return page;
+  }
+
   /** Loads the whole list, which must fit into the window, and sorts it by the statuses of its pins. */
   private async loadRanked(rank: Rank, signal: AbortSignal) {
     const pins = new Map<string, Pin>();
     let [pageToken, searched] = ['', 0];
     do {
-      const page = await call('PinService/ListPins', { ...this.filter, pageSize: 1000, pageToken }, signal);
+      const page = await this.load(1000, pageToken, signal);
       for (const pin of page.pins) pins.set(pin.cid, pin);
       if (pins.size > MAX_ROWS) throw new Error(text.pins.tooManyToSort(MAX_ROWS));
       searched += Number(page.searchedCount);

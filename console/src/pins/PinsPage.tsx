@@ -12,7 +12,7 @@ import { Loading } from '../ui/Loaded';
 import { Empty, Page } from '../ui/layout';
 import { OwnUsage } from '../users/Usage';
 import { getOrder, getRank, toFilter } from './filter';
-import { NoPins } from './NoPins';
+import { NoPins, OnlySites } from './NoPins';
 import { PinFilters } from './PinFilters';
 import { PinTable } from './PinTable';
 import { PinWindow } from './PinWindow';
@@ -44,11 +44,11 @@ export function PinsPage() {
     };
   }, [list]);
 
-  const { rows, next, total, phase, error } = list.state.value;
+  const { rows, next, total, omitted, phase, error } = list.state.value;
   const isSearch = Boolean(query.query || query.status || query.peer || query.owner);
   const added = changes.value.added - list.addedAtStart;
   const nothing =
-    isSearch || total > 0 ? (
+    isSearch || total > omitted ? (
       <Empty
         icon={SearchX}
         actions={
@@ -59,6 +59,8 @@ export function PinsPage() {
       >
         {text.pins.noMatch(query.query)}
       </Empty>
+    ) : omitted > 0 ? (
+      <OnlySites />
     ) : (
       <NoPins />
     );
@@ -84,8 +86,8 @@ export function PinsPage() {
       {!seesCluster.value && <OwnUsage />}
       <div class="card">
         <div class="toolbar row apart">
-          <PinFilters />
-          {isSearch ? <SearchProgress list={list} /> : total > 0 && <small>{text.pins.total(total)}</small>}
+          <PinFilters hiddenSitePins={omitted} />
+          {isSearch ? <SearchProgress list={list} /> : total > omitted && <small>{text.pins.total(total - omitted)}</small>}
         </div>
         <SelectionBar selection={selection} onUnpinned={reload} />
         {rows.length > 0 ? (

@@ -38,6 +38,9 @@ export const getOrder = ({ order, query, status }: Record<string, string>) => or
 /** Returns the sort key for an order that the page has to make by itself. */
 export const getRank = (order: string) => RANKS.get(order);
 
+/** Returns whether the list has the content of sites. A list of faults or of one peer's pins has it, so that it misses no copy. */
+export const showsSites = ({ sites, status, peer }: Record<string, string>) => (sites ? sites === 'show' : Boolean(status || peer));
+
 export function toFilter(parameters: Record<string, string>): PinFilter {
   const { query = '', status = '', peer, owner } = parameters;
   return {
@@ -45,6 +48,7 @@ export function toFilter(parameters: Record<string, string>): PinFilter {
     ...ORDERS.get(getOrder(parameters)),
     peer,
     owner,
+    omitSiteContent: !showsSites(parameters),
     states: STATES.get(status),
     health: status === 'degraded' ? ['PIN_HEALTH_DEGRADED', 'PIN_HEALTH_UNAVAILABLE'] : undefined,
   };

@@ -1,7 +1,7 @@
 import { Search } from 'lucide';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { useLocation } from 'preact-iso';
-import { findCid, links } from '../links';
+import { findPinPage, links } from '../links';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 
@@ -12,8 +12,7 @@ export function SearchField() {
 
   function search(event: Event) {
     event.preventDefault();
-    const cid = findCid(value.trim());
-    route(cid ? links.pin(cid) : links.pins({ ...(path === links.pins() ? query : {}), query: value.trim() }));
+    route(findPinPage(value.trim()) ?? links.pins({ ...(path === links.pins() ? query : {}), query: value.trim() }));
   }
 
   return (

@@ -1,14 +1,18 @@
 import { History, Rocket, Trash2, Undo2 } from 'lucide';
 import { call } from '../api/client';
-import type { Site, SiteVersion } from '../api/schema';
-import { shortId } from '../format';
-import { mayPin } from '../state/cluster';
+import type { PinStatus, Site, SiteVersion } from '../api/schema';
+import { bytes, shortId } from '../format';
+import { links } from '../links';
+import { Copies } from '../pins/PinRow';
+import { MAX_CIDS } from '../pins/useStatuses';
+import { mayPin, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
 import { Button } from '../ui/Button';
 import { CopyButton } from '../ui/CopyButton';
 import { openDialog } from '../ui/Dialog';
+import { Failure } from '../ui/Failure';
 import { FormDialog } from '../ui/FormDialog';
 import { Loaded } from '../ui/Loaded';
 import { Card, Empty } from '../ui/layout';
@@ -99,8 +103,30 @@ function Summary({ version }: { version: SiteVersion }) {
   );
 }
 
+/** Leads to the files and copies of a version. Only a version whose pin the caller can see has a status. */
+function Content({ cid, status }: { cid: string; status?: PinStatus }) {
+  const label = <code title={cid}>{shortId(cid)}</code>;
+  return (
+    <>
+      <div class="row">
+        {status ? <a href={links.pin(cid)}>{label}</a> : label}
+        <CopyButton label={text.copy(cid)} value={() => cid} />
+      </div>
+      {status && (
+        <div class="row">
+          <Copies status={status} />
+          {status.sizeBytes !== '0' && <small>{bytes(status.sizeBytes)}</small>}
+        </div>
+      )}
+    </>
+  );
+}
+
 export function Versions({ site, mayPublish }: Props) {
   const query = useCall('SiteService/ListSiteVersions', { name: site.id }, 2000);
+  const cids = [...new Set(query.data?.versions.map(({ cid }) => cid))].slice(0, MAX_CIDS);
+  const counted = useCall('PinService/BatchGetPinStatuses', seesCluster.value && cids.length > 0 && { cids }, 4000);
+  const statuses = new Map(counted.data?.statuses.filter(({ found }) => found).map((status) => [status.cid, status]));
   return (
     <Card title={words.versions}>
       <Loaded query={query}>
@@ -114,15 +140,7 @@ export function Versions({ site, mayPublish }: Props) {
               columns={[
                 { title: words.published, cell: ({ createTime }) => <Time value={createTime} /> },
                 { title: text.columns.status, cell: (version) => <Summary version={version} /> },
-                {
-                  title: text.columns.cid,
-                  cell: ({ cid }) => (
-                    <div class="row">
-                      <code title={cid}>{shortId(cid)}</code>
-                      <CopyButton label={text.copy(cid)} value={() => cid} />
-                    </div>
-                  ),
-                },
+                { title: text.content.title, cell: ({ cid }) => <Content cid={cid} status={statuses.get(cid)} /> },
                 { title: text.columns.user, cell: ({ author }) => (author ? <UserText>{author}</UserText> : <Absent />) },
                 {
                   title: text.columns.actions,
@@ -134,6 +152,7 @@ export function Versions({ site, mayPublish }: Props) {
           )
         }
       </Loaded>
+      {counted.error && !query.error && <Failure attempt={text.attempts.load} error={counted.error} onRetry={counted.reload} />}
     </Card>
   );
 }

@@ -10,8 +10,11 @@ internal sealed class ConsoleEndpoints(Func<string, Stream?> open)
 {
     private const string RootPath = "/console";
     private const string PageFile = "index.html";
+
+    // The only frame is the preview of a PDF file. The console itself cannot be framed, and a page among users' content is sandboxed.
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
-        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+        + "frame-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+        + "require-trusted-types-for 'script'; trusted-types 'none'";
 
     public static ConsoleEndpoints FromResources() =>
         new(static file => typeof(ConsoleEndpoints).Assembly.GetManifestResourceStream($"console/{file}"));

@@ -1,0 +1,51 @@
+using System.Text;
+
+namespace Cluster.WebConsole.Tests;
+
+public sealed partial class TaskTests
+{
+    [BrowserFact]
+    public async Task A_folder_of_images_is_a_grid_with_pages_and_can_be_a_list()
+    {
+        using var files = new TemporaryFiles();
+        var cid = await files.AddAlbumAsync(fixture);
+        await BeginAsync(InputDevice.Mouse, $"/pins/{cid}");
+        var tiles = Tab.Page.Locator(".tiles li");
+
+        await Expect(tiles).ToHaveCountAsync(24);
+        await Expect(tiles.Filter(new() { HasText = "day 1.svg" }).Locator("img")).ToHaveJSPropertyAsync("naturalWidth", 120);
+        await Expect(tiles.Filter(new() { HasText = "broken.png" }).Locator(".thumbnail svg")).ToBeVisibleAsync();
+        await Expect(Tab.Page.Locator(".tiles img")).ToHaveCountAsync(22);
+        await AuditOnceAsync();
+        await Tab.PressAsync("Next");
+        await Tab.PressAsync("day 25.svg");
+        await Expect(Tab.Page.Locator(".preview img")).ToHaveJSPropertyAsync("naturalWidth", 120);
+
+        await Tab.Page.GoBackAsync();
+        await Tab.PressAsync("List");
+        await Expect(Tab.Page.Locator(".entries li")).ToHaveCountAsync(28);
+        Assert.DoesNotContain("ran", await Tab.Page.TitleAsync());
+    }
+
+    [BrowserFact]
+    public async Task A_PDF_file_is_previewed_and_a_page_that_is_named_so_does_not_run()
+    {
+        using var files = new TemporaryFiles();
+        await File.WriteAllTextAsync(files.Create("papers/invoice.pdf"), TemporaryFiles.Pdf, Encoding.ASCII);
+        await File.WriteAllTextAsync(files.Create("papers/page.pdf"), "<!doctype html><script>top.document.title = 'ran'</script>");
+        var cid = await files.AddWithCtlAsync(fixture, "papers");
+
+        foreach (var name in (string[])["invoice.pdf", "page.pdf"])
+        {
+            await BeginAsync(InputDevice.Mouse, $"/pins/{cid}?path={name}");
+            var frame = Tab.Page.GetByTitle($"Preview of {name}");
+            await Eventually.HoldsAsync(BrowserFixture.Timeout, async () =>
+                await frame.EvaluateAsync<string?>("frame => frame.contentDocument?.contentType") is var type && type == "application/pdf"
+                    ? null
+                    : $"the frame shows {type}");
+
+            Assert.DoesNotContain(fixture.Key, await frame.GetAttributeAsync("src"));
+            Assert.StartsWith(cid[..4], await Tab.Page.TitleAsync());
+        }
+    }
+}
