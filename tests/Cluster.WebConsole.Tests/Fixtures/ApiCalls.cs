@@ -27,8 +27,20 @@ internal static class ApiCalls
             return $"{method}: {response}";
         });
 
-    public static async Task<string[]> ListAsync(this PeerProcess peer, string field = "name") =>
-        [.. (await peer.CallAsync("PinService/ListPins"))["pins"]!.AsArray().Select(pin => (string)pin![field]!).Order()];
+    /// <summary>Returns a field of all pins. On a busy machine even a short list can take several pages.</summary>
+    public static async Task<string[]> ListAsync(this PeerProcess peer, string field = "name")
+    {
+        var values = new List<string>();
+        var pageToken = "";
+        do
+        {
+            var page = await peer.CallAsync("PinService/ListPins", new { pageToken });
+            values.AddRange(page["pins"]!.AsArray().Select(pin => (string)pin![field]!));
+            pageToken = (string)page["nextPageToken"]!;
+        }
+        while (pageToken.Length > 0);
+        return [.. values.Order()];
+    }
 
     /// <summary>Pins a new file of 600 kB on the given peers, or else on any two, and returns its CID.</summary>
     public static async Task<string> StoreAsync(this LocalCluster cluster, string name, string team = "web", params ClusterMember[] holders)
