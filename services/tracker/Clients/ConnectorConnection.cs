@@ -34,7 +34,7 @@ public sealed class ConnectorConnection(
     public string DaemonId { get; private set; } = string.Empty;
 
     /// <summary>Grows with each <see cref="IpfsAvailable"/>, before <see cref="Health"/> changes.</summary>
-    public int IpfsRun { get; private set; }
+    public int IpfsRun { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>The daemon was down, unknown or another one, and answers now. Raised on the thread of <see cref="WatchHealthAsync"/>.</summary>
     public event Action? IpfsAvailable;

@@ -24,7 +24,7 @@ public sealed class PinReconciler(PinTracker tracker, ConnectorConnection link, 
     private const int ItemsPerStep = 256;
 
     /// <summary>The <see cref="ConnectorConnection.IpfsRun"/> in which the last complete comparison began.</summary>
-    public int ComparedRun { get; private set; }
+    public int ComparedRun { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Updates the index; with <paramref name="recover"/> missing items are queued again.</summary>
     /// <param name="recover">Whether to pin missing items again.</param>

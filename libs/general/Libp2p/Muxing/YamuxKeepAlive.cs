@@ -83,16 +83,18 @@ internal sealed class YamuxKeepAlive(YamuxSession session)
                 if (_pending == 0) _lastMeasured = _time.GetTimestamp();
                 _pending = null;
             }
+            // A frame resets the alarm without the lock, so a second read could see 0 and take it for a time long ago.
+            var alarmSince = Volatile.Read(ref _alarmSince);
             if (session.Output.Blocked >= _options.ResponseTimeout)
                 fault = $"The peer took no data for {_options.ResponseTimeout.TotalSeconds:0} s.";
-            else if (_alarmSince != 0 && _time.GetElapsedTime(_alarmSince) >= _options.ResponseTimeout)
+            else if (alarmSince != 0 && _time.GetElapsedTime(alarmSince) >= _options.ResponseTimeout)
                 fault = "The peer gave no sign of life (keep-alive timeout).";
             if (_time.GetElapsedTime(_lastMeasured) >= _options.RoundTripInterval)
             {
                 _lastMeasured = _time.GetTimestamp();
                 Ping();
             }
-            if (_alarmSince == 0 && _time.GetElapsedTime(Volatile.Read(ref _lastFrame)) >= _options.KeepAliveInterval)
+            if (alarmSince == 0 && _time.GetElapsedTime(Volatile.Read(ref _lastFrame)) >= _options.KeepAliveInterval)
             {
                 Volatile.Write(ref _alarmSince, Math.Max(1, _time.GetTimestamp()));
                 Ping();
@@ -105,8 +107,9 @@ internal sealed class YamuxKeepAlive(YamuxSession session)
     private TimeSpan Next()
     {
         var next = _options.RoundTripInterval - _time.GetElapsedTime(_lastMeasured);
-        var silence = _alarmSince != 0
-            ? _options.ResponseTimeout - _time.GetElapsedTime(_alarmSince)
+        var alarmSince = Volatile.Read(ref _alarmSince);
+        var silence = alarmSince != 0
+            ? _options.ResponseTimeout - _time.GetElapsedTime(alarmSince)
             : _options.KeepAliveInterval - _time.GetElapsedTime(Volatile.Read(ref _lastFrame));
         if (silence < next) next = silence;
         // The routine checks of all sessions fall on the same instants, so that they wake an idle process once.

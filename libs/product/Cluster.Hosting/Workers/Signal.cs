@@ -9,7 +9,13 @@ public sealed class Signal
     public Task WhenSet => Volatile.Read(ref _source).Task;
 
     /// <summary>Sets the signal. Publish the work first.</summary>
-    public void Set() => Volatile.Read(ref _source).TrySetResult();
+    public void Set()
+    {
+        // Setting a signal that is set already writes nothing. Without the barrier, the processor could read the signal before the caller's
+        // work is visible, while a worker resets it, finds no work and goes to sleep.
+        Interlocked.MemoryBarrier();
+        Volatile.Read(ref _source).TrySetResult();
+    }
 
     /// <summary>Forgets earlier signals. Call it before looking for work.</summary>
     public void Reset() => TryReset();

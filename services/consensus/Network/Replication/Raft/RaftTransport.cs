@@ -39,8 +39,11 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
     /// <inheritdoc/>
     public EndPoint EndPoint { get; }
 
+    // Boxed, because another thread could see one half of a PeerId? without the other.
+    private volatile Tuple<PeerId>? _lastCaller;
+
     /// <summary>The peer that opened the last stream. A peer that was not added yet is only called by the leader, whom it does not know.</summary>
-    internal PeerId? LastCaller { get; private set; }
+    internal PeerId? LastCaller => _lastCaller?.Item1;
 
     /// <summary>Ends the streams of peers that turn out to be in another cluster, after the local identity has changed.</summary>
     internal void ResetForeignStreams()
@@ -131,7 +134,7 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
             return;
         }
 
-        LastCaller = stream.RemotePeer;
+        _lastCaller = new(stream.RemotePeer);
         if (!_incoming.Writer.TryWrite(connection))
         {
             stream.Reset(StreamErrorCode.ResourceLimitExceeded);
