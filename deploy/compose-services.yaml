@@ -3,7 +3,7 @@
 #   docker compose -f deploy/compose-services.yaml up -d
 #   docker compose -f deploy/compose-services.yaml exec gateway ipfs-cluster-ctl id
 x-service: &service
-  image: ${CLUSTER_IMAGE:-localhost/ipfs-cluster}
+  image: ${CLUSTER_IMAGE:-localhost/cluster-micro}
   pull_policy: never
   depends_on:
     configuration: {condition: service_completed_successfully}
@@ -39,7 +39,7 @@ x-service: &service
 
 services:
   ipfs:
-    image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.40.1}
+    image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.1}
     restart: unless-stopped
     ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
     environment:

@@ -2,7 +2,7 @@
 #   docker compose up -d
 #   docker compose exec cluster0 ipfs-cluster-ctl peers ls
 x-ipfs: &ipfs
-  image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.40.1}
+  image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.1}
   restart: unless-stopped
   environment:
     IPFS_PROFILE: server
@@ -31,7 +31,7 @@ x-environment: &environment
   CLUSTER_MDNSINTERVAL: 0s
 
 x-cluster: &cluster
-  image: ${CLUSTER_IMAGE:-localhost/ipfs-cluster}
+  image: ${CLUSTER_IMAGE:-localhost/cluster-micro}
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 1m

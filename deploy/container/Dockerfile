@@ -1,5 +1,6 @@
 # The image of a peer, for the architecture of the machine that builds it: amd64 or arm64. In the root of the repository:
-#   docker build -f deploy/container/Dockerfile -t localhost/ipfs-cluster .
+#   docker build -f deploy/container/Dockerfile -t localhost/cluster-micro .
+# This image has no Kubo, unlike those of ./build, which take only the last stage from here.
 
 # Debian or Ubuntu with the .NET 10 SDK and git.
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0-noble
@@ -27,6 +28,5 @@ ENV PATH=/usr/bin \
     IPFS_CLUSTER_CONSENSUS=crdt
 USER 1000:1000
 VOLUME /data/ipfs-cluster
-EXPOSE 9094/tcp 9095/tcp 9096/tcp 9097/tcp 9098/tcp
+EXPOSE 4001/tcp 9094/tcp 9095/tcp 9096/tcp 9097/tcp 9098/tcp
 ENTRYPOINT ["/usr/lib/ipfs-cluster/ipfs-cluster", "container-entrypoint"]
-CMD ["daemon"]

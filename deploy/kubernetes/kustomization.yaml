@@ -3,7 +3,7 @@
 #   kubectl -n ipfs-cluster create secret generic ipfs-cluster \
 #     --from-literal=secret=$(openssl rand -hex 32) --from-literal=credentials=admin:$(openssl rand -hex 16)
 #   kubectl -n ipfs-cluster apply -k deploy/kubernetes
-# The nodes need the image: push what ./build --image made to your registry, and name it here.
+# The nodes need the image: push that of a release, or of ./build --image, to your registry, and name it here.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -14,6 +14,6 @@ configMapGenerator:
   - name: kubo-settings
     files: [kubo-settings.sh]
 images:
-  - name: localhost/ipfs-cluster
-    newName: localhost/ipfs-cluster
+  - name: localhost/cluster-micro
+    newName: localhost/cluster-micro
     newTag: latest

@@ -34,7 +34,7 @@ spec:
       # A sidecar: it starts before the peer and stops after it.
       initContainers:
         - name: ipfs
-          image: docker.io/ipfs/kubo:v0.40.1
+          image: docker.io/ipfs/kubo:v0.43.1
           restartPolicy: Always
           # The command of the image would open the API, which needs no password, to all pods.
           command:
@@ -67,8 +67,9 @@ spec:
             - {name: settings, mountPath: /settings, readOnly: true}
       containers:
         - name: cluster
-          image: localhost/ipfs-cluster
+          image: localhost/cluster-micro
           imagePullPolicy: IfNotPresent
+          args: [daemon]
           env:
             - name: CLUSTER_PEERNAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

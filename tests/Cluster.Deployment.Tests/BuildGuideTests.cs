@@ -3,8 +3,7 @@ using Cluster.EndToEnd.Tests.Guides;
 namespace Cluster.Deployment.Tests;
 
 /// <summary>
-/// Types the commands that build packages and images, and that run an image. podman gets an empty store, so that the commands can keep the
-/// names on the page without replacing an image, a volume or a network of the developer.
+/// Types the commands that build packages and images, and that run an image.
 /// </summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Containers))]
@@ -15,42 +14,13 @@ public sealed class BuildGuideTests : IAsyncLifetime
     /// <summary>Enough to compile the programs, in case their build is not current.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(30);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("guide-").FullName;
+    private readonly EmptyEngine _engine = new();
 
-    private Dictionary<string, string> Variables => new()
-    {
-        ["CONTAINERS_CONF"] = $"{_folder}/containers.conf",
-        ["CONTAINERS_STORAGE_CONF"] = $"{_folder}/storage.conf",
-    };
+    private Dictionary<string, string> Variables => _engine.Variables;
 
-    public async Task InitializeAsync()
-    {
-        await File.WriteAllTextAsync($"{_folder}/containers.conf", $"""
-            {Containers.Settings}
-            tmp_dir = "{_folder}/engine"
-            lock_type = "file"
-            [network]
-            network_backend = "netavark"
-            network_config_dir = "{_folder}/networks"
-            """);
-        await File.WriteAllTextAsync($"{_folder}/storage.conf", $"""
-            [storage]
-            driver = "overlay"
-            graphroot = "{_folder}/store"
-            runroot = "{_folder}/run"
-            """);
-    }
+    public Task InitializeAsync() => _engine.InitializeAsync();
 
-    public async Task DisposeAsync()
-    {
-        if (Environment.IsPrivilegedProcess)
-        {
-            await Command.RunAsync("podman", ["rm", "--all", "--force", "-t", "0"], Variables);
-            await Command.RunAsync("sh", ["-c", "! mountpoint -q \"$0\" || umount \"$0\"", $"{_folder}/store/overlay"]);
-        }
-
-        Directory.Delete(_folder, recursive: true);
-    }
+    public Task DisposeAsync() => _engine.DisposeAsync();
 
     [ContainerFact]
     public async Task The_build_script_prints_what_the_guides_show()
@@ -63,7 +33,7 @@ public sealed class BuildGuideTests : IAsyncLifetime
             """;
 
         await GuideReader.CheckAsync(GuidePart.Build, (_, command) =>
-            Command.TryRunAsync("unshare", ["--mount", "bash", "-c", $"{Overlay}\n{command}", _folder], Variables, Timeout));
+            Command.TryRunAsync("unshare", ["--mount", "bash", "-c", $"{Overlay}\n{command}", _engine.Folder], Variables, Timeout));
     }
 
     [ContainerFact]
@@ -82,7 +52,7 @@ public sealed class BuildGuideTests : IAsyncLifetime
             """;
         await Command.RunAsync(Scripts + "base-image", ["tools", "localhost/tools"], Variables);
         await Command.RunAsync(Scripts + "base-image", ["node", "localhost/node"], Variables);
-        await Command.RunAsync(Scripts + "ipfs-image", ["localhost/ipfs/kubo:v0.40.1"], Variables);
+        await Command.RunAsync(Scripts + "ipfs-image", ["localhost/ipfs/kubo:v0.43.1"], Variables);
 
         await GuideReader.CheckAsync(GuidePart.Image, async (_, command) =>
         {

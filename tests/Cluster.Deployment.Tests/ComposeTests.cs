@@ -91,7 +91,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         Assert.Equal(
             ["127.0.0.1:8080", "127.0.0.1:9094", "127.0.0.1:9095", "127.0.0.1:9097", "127.0.0.1:9098"],
             ports.Select(port => $"{port!["host_ip"]}:{port["published"]}").Order());
-        Assert.All(services, service => Assert.Matches(@"^(localhost/ipfs-cluster|[\w.]+/ipfs/kubo:v[\d.]+)$", (string?)service["image"]));
+        Assert.All(services, service => Assert.Matches(@"^(localhost/cluster-micro|[\w.]+/ipfs/kubo:v[\d.]+)$", (string?)service["image"]));
         Assert.All(
             services.Select(service => service["environment"]).Where(variables => variables?["CLUSTER_PEERNAME"] is not null),
             variables => Assert.Equal("false", (string?)variables!["CLUSTER_DISABLEREPINNING"]));

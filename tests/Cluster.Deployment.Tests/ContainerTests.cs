@@ -27,7 +27,8 @@ public sealed class ContainerTests(Containers containers)
         try
         {
             var peer = (await containers.PodmanAsync(
-                "run", "-d", "--network", "container:" + ipfs, "-e", "CLUSTER_CONSENSUS_ENDPOINT=http://0.0.0.0:9200", containers.ClusterImage)).Trim();
+                "run", "-d", "--network", "container:" + ipfs, "-e", "CLUSTER_CONSENSUS_ENDPOINT=http://0.0.0.0:9200", containers.ClusterImage,
+                "daemon")).Trim();
             await containers.UntilAsync("peer: ok", "exec", peer, "ipfs-cluster-service", "health", "--ready");
             var log = (await Command.TryRunAsync("podman", ["logs", peer], containers.Variables)).Error;
             Assert.Contains("listens on http://0.0.0.0:9200 without mutual TLS", log, StringComparison.Ordinal);

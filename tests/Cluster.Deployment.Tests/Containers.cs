@@ -17,7 +17,7 @@ public sealed class Containers : IAsyncLifetime
     private readonly string folder = Directory.CreateTempSubdirectory("containers-").FullName;
 
     /// <summary>The image of the programs.</summary>
-    public string ClusterImage { get; } = $"localhost/ipfs-cluster-{unique}";
+    public string ClusterImage { get; } = $"localhost/cluster-micro-{unique}";
 
     /// <summary>An image that takes the place of Kubo's, with the installed program.</summary>
     public string IpfsImage { get; } = $"localhost/ipfs-{unique}";

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Deployment.Tests;
 
@@ -33,7 +32,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     {
         var package = "/packages/" + Path.GetFileName(Assert.Single(Directory.GetFiles(packages, "*.deb")));
         await RunAsync($"apt-get install -q -y {package}");
-        await RunAsync("dpkg --compare-versions $(dpkg-query -W -f '${Version}' ipfs-cluster) gt 1.1.6");
+        await RunAsync("dpkg --compare-versions $(dpkg-query -W -f '${Version}' cluster-micro) gt 1.1.6");
         await RunAsync("install -d -o ipfs-cluster /mnt/disk2/cluster && echo CLUSTER_PEBBLE_FOLDER=/mnt/disk2/cluster >>/etc/default/ipfs-cluster");
         await RunAsync("systemctl start ipfs-cluster && ls /mnt/disk2/cluster/consensus/CURRENT");
         await CheckFilesAsync("/usr");
@@ -61,7 +60,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         await ShellsCompleteAsync("ipfs-cluster-ctl pin a", "add");
         await ShellsCompleteAsync("ipfs-cluster-service da", "daemon");
         await ShellsCompleteAsync("ipfs-cluster-follow mine l", "list");
-        await RunAsync("dpkg --purge ipfs-cluster && test -e /var/lib/ipfs-cluster/identity.json");
+        await RunAsync("dpkg --purge cluster-micro && test -e /var/lib/ipfs-cluster/identity.json");
         Assert.Equal("inactive", (await RunAsync("systemctl is-active ipfs-cluster || true")).Trim());
     }
 
@@ -69,9 +68,8 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     public async Task The_unit_runs_its_own_Kubo_as_the_manual_says()
     {
         await containers.PodmanAsync("stop", "-t", "2", Ipfs);
-        File.Copy(KuboCommand.Executable, Path.Combine(packages, "ipfs"));
-        await RunAsync("dpkg -i /packages/*.deb && install /packages/ipfs /usr/local/bin/");
-        await RunAsync("grep ^DAEMON_ARGUMENTS= /usr/share/doc/ipfs-cluster/docs/operate/run-at-boot.md >>/etc/default/ipfs-cluster");
+        await RunAsync("dpkg -i /packages/*.deb");
+        await RunAsync("grep ^DAEMON_ARGUMENTS= /usr/share/doc/cluster-micro/docs/operate/run-at-boot.md >>/etc/default/ipfs-cluster");
         await RunAsync("systemctl enable --now ipfs-cluster || { journalctl -u ipfs-cluster; false; }");
         var cid = (await RunAsync("echo kept >/tmp/file && ipfs-cluster-ctl add -Q /tmp/file")).Trim();
 
@@ -115,14 +113,14 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     [ContainerFact]
     public async Task The_archive_installs_the_user_and_the_paths_that_its_unit_names()
     {
-        await RunAsync("tar -xzf /packages/*.tar.gz -C /opt && /opt/ipfs-cluster-*/install && systemctl enable --now ipfs-cluster");
+        await RunAsync("tar -xzf /packages/*.tar.gz -C /opt && /opt/cluster-micro-*/install && systemctl enable --now ipfs-cluster");
         await containers.UntilAsync(Containers.Cid, "exec", machine, "ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);
 
         // An upgrade, while the peer runs.
-        await RunAsync("echo CLUSTER_PEERNAME=renamed >>/etc/default/ipfs-cluster && /opt/ipfs-cluster-*/install && rm -r /opt/ipfs-cluster-*");
+        await RunAsync("echo CLUSTER_PEERNAME=renamed >>/etc/default/ipfs-cluster && /opt/cluster-micro-*/install && rm -r /opt/cluster-micro-*");
         await containers.UntilAsync("renamed              : PINNED", "exec", machine, "ipfs-cluster-ctl", "status", Containers.Cid);
         await CheckFilesAsync("/usr/local");
-        await RunAsync("ls /usr/local/share/doc/ipfs-cluster/licenses/libssl3*");
+        await RunAsync("ls /usr/local/share/doc/cluster-micro/licenses/libssl3*");
     }
 
     /// <summary>Checks that the secrets are private, and that contracts, manual and licences are installed.</summary>
@@ -130,7 +128,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
     {
         Assert.Equal("600\n600\n", await RunAsync("stat -c %a /etc/default/ipfs-cluster /var/lib/ipfs-cluster/service-token"));
         await RunAsync($"cd {prefix}/share && ls ipfs-cluster/protos/ipfscluster/v1/types.proto "
-            + "doc/ipfs-cluster/{docs/start/install.md,licenses/THIRD-PARTY-NOTICES,licenses/Microsoft.NETCore.App.txt}");
+            + "doc/cluster-micro/{docs/start/install.md,licenses/THIRD-PARTY-NOTICES,licenses/Microsoft.NETCore.App.txt}");
     }
 
     /// <summary>Each shell completes the last word of a line with what the package brought for it.</summary>

@@ -28,7 +28,7 @@ public sealed class KubernetesCluster(Containers containers) : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var start = new ProcessStartInfo(
-            Path.Combine(RepositoryPaths.Root, "tests", "Cluster.Deployment.Tests", "kubernetes"), [$"localhost/ipfs-cluster:latest={containers.ClusterImage}"])
+            Path.Combine(RepositoryPaths.Root, "tests", "Cluster.Deployment.Tests", "kubernetes"), [$"localhost/cluster-micro:latest={containers.ClusterImage}"])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -1,5 +1,4 @@
 using Cluster.EndToEnd.Tests.Guides;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Deployment.Tests;
 
@@ -27,7 +26,6 @@ public sealed class SystemdGuideTests(Containers containers) : IAsyncLifetime
     public async Task The_commands_of_the_guide_print_what_it_shows()
     {
         await Command.RunAsync("env", ["DPKG_DEB_COMPRESSOR_TYPE=none", "deploy/package", Command.Programs, _packages]);
-        File.Copy(KuboCommand.Executable, Path.Combine(_packages, "ipfs"));
         foreach (var machine in Machines)
         {
             await SystemdMachine.StartAsync(
@@ -35,19 +33,13 @@ public sealed class SystemdGuideTests(Containers containers) : IAsyncLifetime
                 $"{_network}-{machine}",
                 $"--hostname={machine}",
                 $"--network={_network}",
-                $"--volume={_packages}/ipfs:/usr/local/bin/ipfs:ro",
-                $"--volume={_packages}:/clone/out/packages:ro",
+                $"--volume={_packages}:/clone/release:ro",
                 $"--volume={RepositoryPaths.Root}/deploy:/clone/deploy:ro");
         }
 
         await GuideReader.CheckAsync(GuidePart.Systemd, TypeAsync);
     }
 
-    private Task<(int ExitCode, string Output, string Error)> TypeAsync(string machine, string command) => Command.TryRunAsync(
-        "podman",
-        [
-            "exec", "--workdir=/clone", "--env=HOME=/root", "--env=LANG=C.UTF-8", "--env=SHELL=/bin/bash", $"{_network}-{machine}",
-            "script", "-qec", Guide.KeepVariables("/run/variables", $"stty cols 140; {command}"), "/dev/null",
-        ],
-        containers.Variables);
+    private Task<(int ExitCode, string Output, string Error)> TypeAsync(string machine, string command) =>
+        SystemdMachine.TypeAsync(containers, $"{_network}-{machine}", "root", "/clone", command);
 }

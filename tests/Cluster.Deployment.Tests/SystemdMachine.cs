@@ -1,3 +1,5 @@
+using Cluster.EndToEnd.Tests.Guides;
+
 namespace Cluster.Deployment.Tests;
 
 /// <summary>A container that runs systemd. It sees the files of this machine through an overlay, but not the repository.</summary>
@@ -15,6 +17,17 @@ internal static class SystemdMachine
         ]);
         await containers.UntilAsync("running", "exec", name, "systemctl", "is-system-running");
     }
+
+    /// <summary>Types a command of a guide into a terminal. Variables last until the user's next command.</summary>
+    public static Task<(int ExitCode, string Output, string Error)> TypeAsync(
+        Containers containers, string name, string user, string folder, string command) => Command.TryRunAsync(
+        "podman",
+        [
+            "exec", $"--user={user}", $"--workdir={folder}", user == "root" ? "--env=HOME=/root" : $"--env=HOME=/home/{user}",
+            "--env=LANG=C.UTF-8", "--env=SHELL=/bin/bash", name,
+            "script", "-qec", Guide.KeepVariables($"/tmp/variables-{user}", $"stty cols 140; {command}"), "/dev/null",
+        ],
+        containers.Variables);
 
     /// <summary>Kills and removes the container. podman fails if systemd ends its shutdown just as the time for that runs out.</summary>
     public static Task RemoveAsync(Containers containers, string name) =>

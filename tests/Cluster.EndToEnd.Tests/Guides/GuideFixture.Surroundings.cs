@@ -1,13 +1,10 @@
 using Cluster.EndToEnd.Tests.Setup;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Guides;
 
-/// <summary>Sets up the packages, the web server and the IPFS daemon that some guides expect their reader to have.</summary>
+/// <summary>Sets up the system, the web server and the IPFS daemon that some guides expect their reader to have.</summary>
 internal sealed partial class GuideFixture
 {
-    private const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-
     private const string WebServer = """
         const file = request => process.argv[1] + '/' + path.basename(request.url);
         http.createServer((request, response) => fs.createReadStream(file(request)).pipe(response))
@@ -18,21 +15,6 @@ internal sealed partial class GuideFixture
     private readonly List<MachineFixture> _servers = [];
 
     private async Task CreateSystemAsync(string name) => _systems[name] = await PrivateSystem.StartAsync(network.CommandOn(name));
-
-    /// <summary>Gives machines Kubo and packages of the programs under test, and takes the programs themselves off the PATH.</summary>
-    private async Task ProvidePackagesAsync(string[] names)
-    {
-        var packages = Path.Combine(_machines[names[0]].Home, "out", "packages");
-        var (code, output) = await PublishedPrograms.RunAsync(
-            "env", ["DPKG_DEB_COMPRESSOR_TYPE=none", "deploy/package", PublishedPrograms.Out, packages]);
-        Assert.True(code == 0, output);
-        foreach (var name in names)
-        {
-            await CreateSystemAsync(name);
-            await RunAsync(name, $"[ -e out ] || ln -s {Path.GetDirectoryName(packages)} out");
-            await RunAsync(name, $"install $(command -v {KuboCommand.Executable}) /usr/local/bin/ipfs && PATH={SystemPath}");
-        }
-    }
 
     private Task ServeHomeAsync(string name) =>
         AddServer(name).StartAsync($"node -e \"{WebServer}\" {_machines[name].Home}", "listening");

@@ -33,7 +33,6 @@ internal sealed partial class GuideFixture(Network network) : IAsyncDisposable
         Guide.Settings settings => ConfigureAsync(settings),
         Guide.SavedFile file => RunAsync(file.Machine, file.Script),
         Guide.Instruction { Verb: "system" } system => CreateSystemAsync(system.Arguments),
-        Guide.Instruction { Verb: "packages" } packages => ProvidePackagesAsync(packages.Arguments.Split(' ')),
         Guide.Instruction { Verb: "serve" } serve => ServeHomeAsync(serve.Arguments),
         Guide.Instruction { Verb: "kubo" } kubo when kubo.Arguments.Split(' ') is [var name, var member] => StartKuboAsync(name, member),
         Guide.Instruction { Verb: "fails" } => Task.CompletedTask,

@@ -23,4 +23,7 @@ internal enum GuidePart
 
     /// <summary>Typed by <c>SystemdGuideTests</c>.</summary>
     Systemd,
+
+    /// <summary>Typed by <c>ReleaseTests</c>, in the folder of a release.</summary>
+    Release,
 }

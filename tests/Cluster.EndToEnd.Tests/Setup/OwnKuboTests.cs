@@ -78,6 +78,8 @@ public sealed partial class OwnKuboTests
 
         Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
         Assert.Contains("IPFS network: public", await one.RunAsync("ipfs-cluster-service invite"));
+        var isOld = Version.Parse((await one.RunAsync("ipfs version --number | cut -d- -f1")).Trim()) < new Version(0, 43);
+        Assert.Equal(isOld, (await one.RunAsync(Doctor + " || true")).Contains("note [version] Kubo"));
     }
 
     [MachineFact]
@@ -97,6 +99,25 @@ public sealed partial class OwnKuboTests
         Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
         Assert.Equal(0, await one.SignalAsync("TERM"));
         Assert.Empty((await one.RunAsync("ss -Hlnt")).Trim());
+    }
+
+    [MachineFact]
+    [Trait("Category", "Long")]
+    public async Task A_file_survives_a_stopped_peer_of_the_run_script_as_the_README_shows()
+    {
+        await using var network = await MachineFixture.CreateNetworkAsync("one");
+        await using var one = new MachineFixture(network, "one", PublishedPrograms.Out);
+        var run = $"CLUSTER_OUT='{PublishedPrograms.Out}' RUN_FOLDER=$HOME/.run '{RepositoryPaths.Root}/run' --peers 3";
+        await one.StartAsync(run, "Ctrl-C stops");
+        var readme = await File.ReadAllLinesAsync(Path.Combine(RepositoryPaths.Root, "README.md"));
+        string[] commands = [.. readme.Where(static line => line is ['$', ' ', ..]).Select(static line => line[2..])];
+        await one.RunAsync($"ln -s '{PublishedPrograms.Out}' out\n{string.Join('\n', commands[..^1])}");
+
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(1), () => Task.FromResult(one.Log.Contains("peer1 has ended") ? null : one.Log));
+
+        Assert.Equal("Hello, cluster", (await one.RunAsync(commands[^1])).Trim());
+        Assert.Equal(0, await one.SignalAsync("INT"));
+        Assert.Empty((await one.RunAsync("ss -Hlnt; find .run -name pid")).Trim());
     }
 
     private static IEnumerable<string> GetTopics(string findings) => Topic().Matches(findings).Select(static match => match.Value);

@@ -4,7 +4,7 @@
       - ipfs_cluster_package is exists
       - ipfs_cluster_secret is match('^[0-9a-fA-F]{64}$') or ipfs_cluster_invite is defined
     fail_msg: >-
-      ipfs_cluster_package must name the package that ./build --package wrote, and ipfs_cluster_secret must be 64 hexadecimal digits
+      ipfs_cluster_package must name the Debian package of a release, and ipfs_cluster_secret must be 64 hexadecimal digits
       unless you give ipfs_cluster_invite
 
 - name: copy the package
