@@ -1,7 +1,6 @@
 using System.Text;
 using Cluster.Consensus.Backup;
 using Cluster.Consensus.Replication;
-using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Pinset.Transfer;
@@ -14,6 +13,9 @@ namespace Cluster.Consensus.Tests.Backup;
 /// <summary>The export of a peer, which is restored as the client and the gateway do it, but without blocks.</summary>
 internal sealed class SavedCluster
 {
+    /// <summary>The bytes that each pin is said to have.</summary>
+    public const long Size = 1000;
+
     public SavedCluster(TestPeer peer)
     {
         using var snapshot = peer.State.CreateSnapshot();
@@ -54,9 +56,10 @@ internal sealed class SavedCluster
             var request = new V1.PlanRestoreRequest { Options = options };
             request.Items.Add(new V1.PlanRestoreRequest.Types.Item { Lines = lines });
             var plan = (await restorer.PlanAsync(request, default)).Items.Single();
+            var commit = new V1.CommitRestoreRequest { Options = options, Lines = lines, Allocations = { plan.Peers }, Size = Size };
             results.Add(plan.Result.Outcome != Api.RestoreOutcome.Restored || options.ValidateOnly
                 ? plan.Result
-                : await restorer.CommitAsync(PinScope.All, lines, options, [.. plan.Peers.Select(IdentifierMapper.ToPeerId)], default));
+                : await restorer.CommitAsync(PinScope.All, commit, default));
         }
 
         return results;

@@ -92,6 +92,33 @@ public sealed class SavedPinTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restored_request_is_not_given_up_at_its_fetch_timeout_before_the_holder_reports()
+    {
+        await PinAsAsync("anna", 1, TestPeer.Factors(1, 1));
+
+        await new SavedCluster(_old).RestorePinsAsync(_new, new());
+
+        using var snapshot = _new.State.CreateSnapshot();
+        var (request, user) = (snapshot.Owned.FindNewest("anna", TestPeer.Cid(1))!, CreateUser("anna") with { FetchTimeout = Hour });
+        var waiting = new Consensus.Users.FetchState(HasCopy: false, IsCertain: true, Bytes: 0);
+        Assert.Null(waiting.FindFailure(request, size: 0, user, usedBytes: 0, _new.Clock.GetUtcNow() + (2 * Hour)));
+        Assert.Equal(SavedCluster.Size, snapshot.Owned.GetUsage("anna").Bytes);
+    }
+
+    [Fact]
+    public async Task A_replaced_version_is_saved_after_its_successor()
+    {
+        var successor = new PinningRequest { Id = PinningRequestId.Create(2), Cid = TestPeer.Cid(2), Replication = new(1, 1) };
+        var replaced = successor with { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Parent = successor.Id.ToEntryCid() };
+        await _old.ForceAsync(successor.ToPin(), replaced.ToPin(), TestPeer.Request(1), TestPeer.Request(2));
+
+        Assert.Collection(
+            new SavedCluster(_old).Pins,
+            lines => Assert.Contains(successor.Cid.ToString(), lines),
+            lines => Assert.Contains(replaced.Cid.ToString(), lines));
+    }
+
+    [Fact]
     public async Task Too_few_peers_are_found_before_any_write_and_lower_factors_cure_that()
     {
         await _old.PinAsync(TestPeer.Request(1, TestPeer.Factors(3, 3)));

@@ -19,8 +19,6 @@ public static class BackupLines
     /// <summary>The bytes of one pin's records after which its line is repeated, so that every group fits a message.</summary>
     private const int MaxRecordBytes = 1 << 20;
 
-    private static readonly PinType[] TypeOrder = [PinType.Data | PinType.Shard | PinType.Bad, PinType.ClusterDag, PinType.Meta];
-
     /// <summary>Returns the lines of a snapshot in parts. Each part is valid until the next one is requested.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> Write(StateSnapshot snapshot)
     {
@@ -74,7 +72,7 @@ public static class BackupLines
             yield return (record, null, true);
 
         var hasRequests = snapshot.Requests.Totals.Requests > 0;
-        foreach (var pin in TypeOrder.SelectMany(types => ListPins(snapshot, types)))
+        foreach (var pin in ListPins(snapshot))
         {
             yield return (pin, null, true);
             if (!hasRequests || snapshot.Requests.CountFor(pin.Cid.Bytes) == 0)
@@ -118,6 +116,16 @@ public static class BackupLines
         bool IsPinned(PinningRequest? request) => request is not null && snapshot.Find(request.HeldCid) is not null;
 
         static bool IsReferredTo(Pin record) => SiteRecordCodec.IsSite(record.Cid) || AccessRecordCodec.ReadUser(record) is not null;
+    }
+
+    /// <summary>Lists the pins. A replaced version comes after its successor, because its request ends as soon as it has none.</summary>
+    private static IEnumerable<Pin> ListPins(StateSnapshot snapshot)
+    {
+        var replaced = snapshot.Requests.ListReplaced().Reverse().Select(request => snapshot.Find(request.HeldCid))
+            .OfType<Pin>().Where(static pin => pin.Type == PinType.Data).DistinctBy(static pin => pin.Cid).ToList();
+        var late = replaced.Select(static pin => pin.Cid).ToHashSet();
+        return ListPins(snapshot, PinType.Data | PinType.Shard | PinType.Bad).Where(pin => !late.Contains(pin.Cid))
+            .Concat(replaced).Concat(ListPins(snapshot, PinType.ClusterDag)).Concat(ListPins(snapshot, PinType.Meta));
     }
 
     private static IEnumerable<Pin> ListPins(StateSnapshot snapshot, PinType types)

@@ -50,26 +50,21 @@ internal sealed class ContentRestorer(
     }
 
     /// <summary>Writes the missing claims of a pin.</summary>
-    /// <param name="scope">The caller.</param>
-    /// <param name="lines">The saved lines of the pin.</param>
-    /// <param name="options">The options of the restore.</param>
-    /// <param name="holders">The peers that have received its blocks; empty if none were sent.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ClusterException">The pin cannot be restored.</exception>
-    public async Task<Api.RestoreResult> CommitAsync(
-        PinScope scope, ByteString lines, Api.RestoreOptions options, IReadOnlyList<PeerId> holders, CancellationToken cancellationToken)
+    public async Task<Api.RestoreResult> CommitAsync(PinScope scope, V1.CommitRestoreRequest request, CancellationToken cancellationToken)
     {
         planner.ThrowIfFollower();
-        var claims = Decide(lines, options);
+        var claims = Decide(request.Lines, RestoreInput.Check(request.Options)).WithUploadedBytes(request.Size);
+        PeerId[] holders = [.. request.Allocations.Select(IdentifierMapper.ToPeerId)];
         if (!claims.IsWanted)
             return claims.Result;
-        if (claims.IsEmpty && holders.Count == 0)
+        if (claims.IsEmpty && holders.Length == 0)
             return RestoreResults.Present;
         if (claims is { Pin.Type: PinType.Meta, Existing: null })
             await ThrowIfPartsMissingAsync(claims.Pin, cancellationToken);
 
         var combined = claims.Combine();
-        var renewal = claims is { IsClaim: false, Existing: { } existing } && holders.Count > 0
+        var renewal = claims is { IsClaim: false, Existing: { } existing } && holders.Length > 0
             ? await PlanRenewalAsync(existing, cancellationToken)
             : null;
         if (claims.ToOperations(Place, renewal) is [_, ..] operations)
@@ -84,7 +79,7 @@ internal sealed class ContentRestorer(
             // Requests may put the content on all peers, while the administrator's claim needs holders of its own.
             if (combined.IsOnAllPeers)
                 return planner.Place(pin, claims.Existing);
-            return holders.Count > 0
+            return holders.Length > 0
                 ? claims.Allocate(pin, holders)
                 : ClaimRule.WithPlacement(pin, planner.Place(combined, claims.Existing));
         }

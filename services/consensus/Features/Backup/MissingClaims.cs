@@ -31,6 +31,13 @@ internal sealed record MissingClaims(Api.RestoreResult Result)
     /// <summary>Whether the pinset has all claims already, so that at most the content is missing.</summary>
     public bool IsEmpty => Existing is not null && !IsClaim && Requests.Count == 0;
 
+    /// <summary>
+    /// Turns the requests for content that was fetched into those of an upload. They are older than any fetch timeout, so they would
+    /// otherwise be given up in the moment before the trackers know of the uploaded blocks.
+    /// </summary>
+    public MissingClaims WithUploadedBytes(long size) =>
+        this with { Requests = [.. Requests.Select(request => request.Size == 0 ? request with { Size = size } : request)] };
+
     /// <summary>Returns the pin with the depth and the factors that the existing and the missing claims need together.</summary>
     public Pin Combine()
     {

@@ -1,4 +1,3 @@
-using Cluster.Contracts;
 using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
@@ -12,10 +11,5 @@ internal sealed class RestoreApiService(ContentRestorer restorer) : V1.RestoreSe
         restorer.PlanAsync(request, context.CancellationToken);
 
     public override Task<Api.RestoreResult> CommitRestore(V1.CommitRestoreRequest request, ServerCallContext context) =>
-        restorer.CommitAsync(
-            context.GetScope(),
-            request.Lines,
-            RestoreInput.Check(request.Options),
-            [.. request.Allocations.Select(IdentifierMapper.ToPeerId)],
-            context.CancellationToken);
+        restorer.CommitAsync(context.GetScope(), request, context.CancellationToken);
 }

@@ -24,6 +24,7 @@ internal sealed class PinUpload(
     private readonly List<Api.RestoredBlock> _queued = [];
     private PlannedRestore? _plan;
     private BlockStreamer? _destinations;
+    private long _sentBytes;
 
     /// <summary>Set as soon as the outcome is known. Further blocks are then dropped.</summary>
     private Api.RestoreResult? _result;
@@ -103,6 +104,7 @@ internal sealed class PinUpload(
             if (_plan.Peers.Count == 0)
                 throw new AddException("the root of a sharded file has no blocks of its own");
             _completeness.Add(block);
+            _sentBytes += block.Data.Length;
             _destinations ??= await BlockStreamer.OpenAsync(
                 peer, await peer.GetLocalPeerIdAsync(cancellationToken), _plan.Peers, logger, cancellationToken);
             await _destinations.PutAsync(new SharedBlock(block.Cid, block.Data, null), cancellationToken);
@@ -142,7 +144,7 @@ internal sealed class PinUpload(
 
     private Task<Api.RestoreResult> CommitClaimsAsync(IEnumerable<ByteString> holders, CancellationToken cancellationToken)
     {
-        var request = new CommitRestoreRequest { Options = options, Lines = lines, Allocations = { holders } };
+        var request = new CommitRestoreRequest { Options = options, Lines = lines, Allocations = { holders }, Size = _sentBytes };
         return peer.SendAsync(consensus.CommitRestoreAsync, request, cancellationToken);
     }
 }
