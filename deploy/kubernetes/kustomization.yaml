@@ -7,6 +7,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  # - backup.yaml
   - network-policy.yaml
   - peers.yaml
   - services.yaml

@@ -72,7 +72,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the last backup could not save {{ $value }} pins"
-          description: Run "ipfs-cluster-ctl health" for the backup's ID and the command that lists them.
+          description: Run "ipfs-cluster-ctl health summary" for the backup's ID and the command that lists them.
       - alert: ClusterWorkerFailing
         expr: ipfscluster_worker_state{state="failing"} > 0
         for: 15m
