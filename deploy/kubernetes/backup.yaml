@@ -35,7 +35,7 @@ spec:
           # Old backups are removed only after a complete new one.
           initContainers:
             - name: create
-              image: localhost/ipfs-cluster
+              image: localhost/cluster-micro
               imagePullPolicy: IfNotPresent
               command: [ipfs-cluster-ctl, --host, /dns4/ipfs-cluster/tcp/9094, --force-http, backup, create, $(BACKUP_LOCATION)]
               env:
@@ -53,7 +53,7 @@ spec:
                 - {name: cache, mountPath: /cache}
           containers:
             - name: prune
-              image: localhost/ipfs-cluster
+              image: localhost/cluster-micro
               imagePullPolicy: IfNotPresent
               command: [ipfs-cluster-ctl, backup, prune, --keep, $(BACKUP_KEEP), $(BACKUP_LOCATION)]
               envFrom: *settings
@@ -89,7 +89,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: verify
-              image: localhost/ipfs-cluster
+              image: localhost/cluster-micro
               imagePullPolicy: IfNotPresent
               command: [ipfs-cluster-ctl, backup, verify, --read-data, $(BACKUP_LOCATION)]
               envFrom:
