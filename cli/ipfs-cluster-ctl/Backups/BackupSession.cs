@@ -110,9 +110,10 @@ internal sealed class BackupSession : IDisposable
     {
         if (invocation.Text("cache") is { Length: > 0 } given)
             return given;
-        var home = Read("HOME") is { } path ? Path.Combine(path, OperatingSystem.IsMacOS() ? "Library/Caches" : ".cache") : null;
-        var folder = OperatingSystem.IsWindows() ? Read("LOCALAPPDATA") : Read("XDG_CACHE_HOME") ?? home;
-        return Path.Combine(folder ?? Path.GetTempPath(), "ipfs-cluster-backup");
+        var home = Read("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
+        var folder = Read(OperatingSystem.IsWindows() ? "LOCALAPPDATA" : "XDG_CACHE_HOME")
+            ?? Path.Combine(home, OperatingSystem.IsMacOS() ? "Library/Caches" : ".cache");
+        return Path.Combine(folder, "ipfs-cluster-backup");
 
         string? Read(string name) => invocation.Channels.Environment.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
     }
@@ -139,7 +140,8 @@ internal sealed class BackupSession : IDisposable
                 _bar.ReportText($"reading the pinset: {HumanReadable.Count(progress.Done, "pin")}");
                 break;
             default:
-                _bar.ReportText($"reading {(progress.Stage == BackupStage.ReadingIndex ? "the index" : "packs")}: {progress.Done}/{progress.Total}");
+                var what = progress.Stage == BackupStage.ReadingIndex ? "the index" : "packs";
+                _bar.ReportText($"reading {what}: {progress.Done}/{progress.Total}");
                 break;
         }
     }

@@ -24,7 +24,7 @@ internal static class CreateCommand
         var manifest = result.Manifest;
         Print(session, result);
         if (manifest.Number == 1 && !session.Ctl.Json)
-            session.Note("the backup is not encrypted. It lacks the secret of the IPNS names, so keep a copy of service.json if sites use them.");
+            session.Note("the backup is not encrypted. If sites have IPNS names, keep a copy of the names_secret_file yourself.");
 
         var record = new RecordBackupRequest
         {

@@ -73,7 +73,10 @@ internal static class ListCommand
             }
 
             foreach (var (entry, status, reason, name) in rows)
-                session.Print(string.Empty, ("cid", entry.Cid), ("type", entry.Type.ToText()), ("name", name), ("status", status), ("reason", reason));
+            {
+                var type = entry.Type.ToText();
+                session.Print(string.Empty, ("cid", entry.Cid), ("type", type), ("name", name), ("status", status), ("reason", reason));
+            }
         }
     }
 

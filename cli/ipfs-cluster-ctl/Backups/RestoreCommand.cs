@@ -68,8 +68,8 @@ internal static class RestoreCommand
         {
             throw new CommandException(
                 string.Empty,
-                $"the cluster has {HumanReadable.Count(pins, "pin")} already, and a restore would bring back all that were removed since the "
-                + "backup. Add --merge to do that or to continue a restore, or name CIDs or a --user");
+                $"the cluster has {HumanReadable.Count(pins, "pin")} already, and a restore would bring back all that were removed "
+                + "since the backup. Add --merge to do that or to continue a restore, or name CIDs or a --user");
         }
     }
 
@@ -104,7 +104,11 @@ internal static class RestoreCommand
     }
 
     private static void PrintRecord(BackupSession session, string kind, string name, string status, string reason) => session.Print(
-        $"{kind} {name} {status}{(reason.Length > 0 ? ": " + reason : "")}", ("kind", kind), ("name", name), ("status", status), ("reason", reason));
+        $"{kind} {name} {status}{(reason.Length > 0 ? ": " + reason : "")}",
+        ("kind", kind),
+        ("name", name),
+        ("status", status),
+        ("reason", reason));
 
     private static void Print(BackupSession session, string id, RestoreSummary summary, long records)
     {

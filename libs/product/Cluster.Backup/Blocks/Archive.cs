@@ -31,7 +31,9 @@ internal sealed record ArchiveOptions
     public IndexWriter? IndexWriter { get; init; }
 }
 
-/// <summary>The blocks of a location as they were when it was opened, together with those that this run has added. Not thread-safe.</summary>
+/// <summary>
+/// The blocks of a location as they were when it was opened, together with those that this run has added. Not thread-safe.
+/// </summary>
 internal sealed class Archive : IDisposable
 {
     private readonly BackupContext _context;
@@ -123,7 +125,8 @@ internal sealed class Archive : IDisposable
         // these two steps.
         var indexFiles = await _context.Store.ListKindAsync(FileKind.Index, cancellationToken);
         var packFiles = await _context.Store.ListKindAsync(FileKind.Pack, cancellationToken);
-        if (_options.IndexWriter is null && !indexFiles.SequenceEqual(await _context.Store.ListKindAsync(FileKind.Index, cancellationToken)))
+        var isReader = _options.IndexWriter is null;
+        if (isReader && !indexFiles.SequenceEqual(await _context.Store.ListKindAsync(FileKind.Index, cancellationToken)))
             throw new FileNotFoundException($"the index in {_context.Store.Location} keeps changing. Try again later");
         Files.Retain(indexFiles.Concat(packFiles));
         _packs.AddRange(packFiles.OrderBy(static file => file.Modified).Select(static (file, number) => new Pack(number, file)));
@@ -180,7 +183,8 @@ internal sealed class Archive : IDisposable
             if (pack.IsSound == true)
                 continue;
             rowsOfPacks ??= index.Rows.ToLookup(static row => row.Pack);
-            var good = rowsOfPacks[position].Where(row => row.Offset < bytes.Length && PackFormat.Read(bytes[row.Offset..], row) is not null);
+            var good =
+                rowsOfPacks[position].Where(row => row.Offset < bytes.Length && PackFormat.Read(bytes[row.Offset..], row) is not null);
             (pack.GoodOffsets ??= []).UnionWith(good.Select(static row => row.Offset));
         }
 

@@ -3,7 +3,9 @@ namespace Cluster.Backup;
 /// <summary>A finished run of <c>backup create</c>, with what it has added to the packs.</summary>
 public sealed record CreateResult(string Id, Manifest Manifest, long AddedBlocks, long AddedBytes);
 
-/// <summary>Makes one backup. It trusts no earlier manifest, but walks every pin in the stored blocks and fetches what is missing.</summary>
+/// <summary>
+/// Makes one backup. It trusts no earlier manifest, but walks every pin in the stored blocks and fetches what is missing.
+/// </summary>
 public sealed class BackupCreator
 {
     private readonly BackupContext _context;
@@ -84,14 +86,15 @@ public sealed class BackupCreator
         }
         catch (FormatException error)
         {
-            throw new BackupException($"the pinset that the peer has sent is invalid: {error.Message}. Try another peer with --host", error);
+            throw new BackupException($"the peer has sent an invalid pinset: {error.Message}. Try another peer with --host", error);
         }
 
         return (await writer.FinishAsync(cancellationToken), pins, records);
     }
 
     /// <summary>Saves the blocks of all pins, and returns the lists of those that stay unsaved.</summary>
-    private async Task<IReadOnlyList<ListReference>> SaveContentAsync(IReadOnlyList<ListReference> lists, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ListReference>> SaveContentAsync(
+        IReadOnlyList<ListReference> lists, CancellationToken cancellationToken)
     {
         using var retries = new RetryQueue(_context.CacheDirectory);
         var incomplete = ListReader.ReadEntriesAsync(_context.Store, lists, cancellationToken)
@@ -141,7 +144,8 @@ public sealed class BackupCreator
 
     private async Task<string> CommitAsync(LockedStore store, Manifest manifest, CancellationToken cancellationToken)
     {
-        var stored = (await store.ListKindAsync(FileKind.Pack, cancellationToken)).Select(static file => (file.Name, file.Size)).ToHashSet();
+        var stored = (await store.ListKindAsync(FileKind.Pack, cancellationToken))
+            .Select(static file => (file.Name, file.Size)).ToHashSet();
 
         // A pack that was cut off can be written again under its name, so the packs of this run are compared by that alone.
         var names = stored.Select(static file => file.Name).Where(_packs.Written.Contains).ToHashSet();

@@ -60,7 +60,7 @@ internal static class FileNames
         ["packs", { Length: 2 } start, var file] when IsHex(file, HashLength, ".car") && file[..2] == start => FileKind.Pack,
         ["index", var file] when IsHex(file, HashLength, "") => FileKind.Index,
         ["lists", var file] when IsHex(file, HashLength, ".json.gz") => FileKind.List,
-        ["backups", var file] when file.Split('-') is [{ Length: 16 } and [.., 'Z'], var end] && IsHex(end, 8, ".json") => FileKind.Manifest,
+        ["backups", var file] when file.Split('-') is [{ Length: 16 }, var end] && IsHex(end, 8, ".json") => FileKind.Manifest,
         ["locks", var file] when IsHex(file, RandomLength, "") => FileKind.Lock,
         ["tmp", var file] when IsHex(file, RandomLength, ".part") => FileKind.Temporary,
         ["lost+found" or "System Volume Information" or "$RECYCLE.BIN" or ".fseventsd" or ".Spotlight-V100" or ".Trashes", _, ..]

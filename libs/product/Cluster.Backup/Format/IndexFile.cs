@@ -45,7 +45,9 @@ internal readonly record struct IndexRow(UInt128 Key, int Pack, int Offset, int 
 /// <summary>A pack as an index file names it.</summary>
 internal readonly record struct IndexedPack(string Name, int Size);
 
-/// <summary>A file in <c>index/</c>. It has all rows of each of its packs, so a lost file costs only the time to read those packs.</summary>
+/// <summary>
+/// A file in <c>index/</c>. It has all rows of each of its packs, so a lost file costs only the time to read those packs.
+/// </summary>
 /// <param name="Packs">The packs, which the rows name by their position.</param>
 /// <param name="Rows">The rows, sorted by key.</param>
 internal sealed record IndexFile(IReadOnlyList<IndexedPack> Packs, IReadOnlyList<IndexRow> Rows)

@@ -85,7 +85,8 @@ public static class ListReader
     }
 
     internal static byte[] FormatProblem(PinProblem problem) => JsonSerializer.SerializeToUtf8Bytes(
-        new UnsavedLine(problem.Cid.ToString(), problem.Kind.ToString().ToLowerInvariant(), problem.Reason), BackupJson.Default.UnsavedLine);
+        new UnsavedLine(problem.Cid.ToString(), problem.Kind.ToString().ToLowerInvariant(), problem.Reason),
+        BackupJson.Default.UnsavedLine);
 
     internal static PinProblem ParseProblem(byte[] line)
     {

@@ -15,7 +15,7 @@ public static class BackupPruner
     /// <param name="keep">How many of the newest backups stay; at least 1.</param>
     /// <param name="force">Whether to remove a backup that has more than twice the pins of the newest.</param>
     /// <param name="cancellationToken">Cancels the work, which can be repeated.</param>
-    /// <exception cref="BackupException">The location is foreign, damaged or locked, or the newest backup is suspiciously small.</exception>
+    /// <exception cref="BackupException">The location is foreign, damaged or locked, or the newest backup is too small.</exception>
     public static async Task<PruneResult> RunAsync(BackupContext context, int keep, bool force, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
@@ -39,7 +39,8 @@ public static class BackupPruner
         foreach (var backup in old)
             await store.DeleteAsync(FileNames.Manifest(backup.Id), cancellationToken);
         var (packs, bytes) = await DeleteGarbageAsync(context, archive, indexWriter, kept[^1].Written, cancellationToken);
-        var lists = kept.SelectMany(static backup => backup.Manifest.Lists.Concat(backup.Manifest.Unsaved)).Select(static list => list.Name);
+        var lists = kept.SelectMany(static backup => backup.Manifest.Lists.Concat(backup.Manifest.Unsaved))
+            .Select(static list => list.Name);
         foreach (var name in (await store.ListKindAsync(FileKind.List, cancellationToken)).Select(static file => file.Name).Except(lists))
             await store.DeleteAsync(name, cancellationToken);
         return new(kept.Length, [.. old.Select(static backup => backup.Id)], packs, bytes, Failed: 0);

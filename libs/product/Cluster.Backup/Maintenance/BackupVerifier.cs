@@ -42,7 +42,9 @@ public static class BackupVerifier
             return new VerifyResult(verified, damage.Length, RepairedFiles: 0);
         });
 
-    /// <summary>Hashes every pack, replaces the damaged ones with their good blocks, renews the index, and then checks the backups.</summary>
+    /// <summary>
+    /// Hashes every pack, replaces the damaged ones with their good blocks, renews the index, and then checks the backups.
+    /// </summary>
     public static async Task<VerifyResult> RepairAsync(BackupContext context, string? id, CancellationToken cancellationToken)
     {
         (await Catalog.ReadAsync(context.Store, cancellationToken)).Find(id);

@@ -195,7 +195,8 @@ public sealed class BackupRestorer
                 _summary = _summary with { Present = _summary.Present + weight };
                 break;
             case not ItemOutcome.NotSelected:
-                Report(new(item.Entry.Cid, result.Outcome == ItemOutcome.Skipped ? ProblemKind.Skipped : ProblemKind.Failed, result.Reason));
+                var kind = result.Outcome == ItemOutcome.Skipped ? ProblemKind.Skipped : ProblemKind.Failed;
+                Report(new(item.Entry.Cid, kind, result.Reason));
                 break;
         }
     }

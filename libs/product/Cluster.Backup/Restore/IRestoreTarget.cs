@@ -9,7 +9,8 @@ public interface IRestoreTarget
     Task<IReadOnlyList<ItemResult>> RestoreRecordsAsync(ReadOnlyMemory<byte> lines, bool validateOnly, CancellationToken cancellationToken);
 
     /// <summary>Restores up to 1,000 pins, and returns one result for each.</summary>
-    Task<IReadOnlyList<ItemResult>> RestorePinsAsync(IAsyncEnumerable<PinPart> parts, bool validateOnly, CancellationToken cancellationToken);
+    Task<IReadOnlyList<ItemResult>> RestorePinsAsync(
+        IAsyncEnumerable<PinPart> parts, bool validateOnly, CancellationToken cancellationToken);
 }
 
 /// <summary>A part of the stream that restores pins.</summary>

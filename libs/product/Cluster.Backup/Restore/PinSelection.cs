@@ -15,7 +15,7 @@ internal static class PinSelection
         var pins = await FindAsync(selected);
         var found = pins.Select(static pin => pin.Cid.ToV1()).ToHashSet();
         if (named.FirstOrDefault(cid => !found.Contains(cid.ToV1())) is { IsDefined: true } unknown)
-            throw new BackupException($"the backup {backup.Id} has no pin {unknown}. Choose an older one with --id; \"backup ls\" lists them");
+            throw new BackupException($"the backup {backup.Id} has no pin {unknown}. Choose another from \"backup ls\" with --id");
 
         var lists = pins.Where(static pin => pin.IsSharded).Select(static pin => pin.Reference).ToArray();
         if (lists.Length == 0)
@@ -26,9 +26,10 @@ internal static class PinSelection
         var pages = linked.Except((await FindAsync(linked)).Select(static pin => pin.Cid.ToV1())).ToArray();
         return [.. selected, .. lists, .. linked, .. pages.Select(ShardParts.GetPagePin), .. await ReadLinksAsync(pages)];
 
-        ValueTask<List<PinsetEntry>> FindAsync(HashSet<Cid> cids) => ListReader.ReadEntriesAsync(store, backup.Manifest.Lists, cancellationToken)
-            .Where(entry => entry.IsNewPin && cids.Contains(entry.Cid.ToV1()))
-            .ToListAsync(cancellationToken);
+        ValueTask<List<PinsetEntry>> FindAsync(HashSet<Cid> cids) =>
+            ListReader.ReadEntriesAsync(store, backup.Manifest.Lists, cancellationToken)
+                .Where(entry => entry.IsNewPin && cids.Contains(entry.Cid.ToV1()))
+                .ToListAsync(cancellationToken);
 
         async Task<HashSet<Cid>> ReadLinksAsync(Cid[] nodes)
         {

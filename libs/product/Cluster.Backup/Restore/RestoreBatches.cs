@@ -17,7 +17,9 @@ internal static class RestoreBatches
     private const int MaxItems = 1000;
     private const int MaxBytes = 2 << 20;
 
-    /// <summary>Returns batches in the order of the backup. Each has only records, only roots of sharded files, or only other pins.</summary>
+    /// <summary>
+    /// Returns batches in the order of the backup. Each has only records, only roots of sharded files, or only other pins.
+    /// </summary>
     public static async IAsyncEnumerable<List<RestoreItem>> SplitAsync(
         IAsyncEnumerable<RestoreItem> items, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -12,7 +12,9 @@ public static class BackupStores
         _ => throw new BackupException($"\"{location}\" is not a location. Give a directory, or s3://BUCKET/PREFIX"),
     };
 
-    /// <summary>Lists the files of one kind by name. Files that only lie in its folder are left out, so nothing ever deletes them.</summary>
+    /// <summary>
+    /// Lists the files of one kind by name. Files that only lie in its folder are left out, so nothing ever deletes them.
+    /// </summary>
     internal static async Task<List<StoredFile>> ListKindAsync(this IBackupStore store, FileKind kind, CancellationToken cancellationToken)
     {
         var files = new List<StoredFile>();
@@ -27,7 +29,8 @@ public static class BackupStores
     }
 
     /// <exception cref="FormatException">The file is larger than the limit.</exception>
-    internal static async Task<byte[]> ReadAllAsync(this IBackupStore store, StoredFile file, int limit, CancellationToken cancellationToken)
+    internal static async Task<byte[]> ReadAllAsync(
+        this IBackupStore store, StoredFile file, int limit, CancellationToken cancellationToken)
     {
         var buffer = file.Size <= limit ? new byte[file.Size] : throw new FormatException($"it has more than {limit} bytes");
         var length = await store.ReadAsync(file.Name, 0, buffer, cancellationToken);

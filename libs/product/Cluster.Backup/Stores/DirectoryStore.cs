@@ -6,6 +6,9 @@ namespace Cluster.Backup;
 /// <summary>Keeps backups in a directory. A file is written under a temporary name, synced and then renamed.</summary>
 public sealed partial class DirectoryStore(string path) : IBackupStore
 {
+    private static readonly bool CanSyncFolders =
+        !OperatingSystem.IsWindows() && NativeLibrary.TryLoad("libc", typeof(DirectoryStore).Assembly, null, out _);
+
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
     public string Location => _root;
@@ -106,7 +109,7 @@ public sealed partial class DirectoryStore(string path) : IBackupStore
     {
         const int ReadOnly = 0;
         const int InputOutputError = 5;
-        if (OperatingSystem.IsWindows())
+        if (!CanSyncFolders)
             return;
         var descriptor = Open(folder, ReadOnly);
         if (descriptor < 0)
@@ -128,6 +131,6 @@ public sealed partial class DirectoryStore(string path) : IBackupStore
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int Close(int descriptor);
 
-    private StoredFile Describe(ref FileSystemEntry entry) =>
-        new(Path.GetRelativePath(_root, entry.ToFullPath()).Replace(Path.DirectorySeparatorChar, '/'), entry.Length, entry.LastWriteTimeUtc);
+    private StoredFile Describe(ref FileSystemEntry entry) => new(
+        Path.GetRelativePath(_root, entry.ToFullPath()).Replace(Path.DirectorySeparatorChar, '/'), entry.Length, entry.LastWriteTimeUtc);
 }

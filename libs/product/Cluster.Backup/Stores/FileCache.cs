@@ -14,7 +14,9 @@ internal sealed class FileCache(IBackupStore store, string? cacheDirectory)
 
     private byte[] _buffer = [];
 
-    /// <summary>Reads a file from the store. The bytes are valid until the next read, and are cut off if no valid file is so long.</summary>
+    /// <summary>
+    /// Reads a file from the store. The bytes are valid until the next read, and are cut off if no valid file is so long.
+    /// </summary>
     public async Task<(ReadOnlyMemory<byte> Bytes, bool IsSound)> ReadAsync(string name, long size, CancellationToken cancellationToken)
     {
         var buffer = Reserve(size);
@@ -23,7 +25,8 @@ internal sealed class FileCache(IBackupStore store, string? cacheDirectory)
     }
 
     /// <summary>Does the same, but prefers a local copy, and keeps one.</summary>
-    public async Task<(ReadOnlyMemory<byte> Bytes, bool IsSound)> ReadCachedAsync(string name, long size, CancellationToken cancellationToken)
+    public async Task<(ReadOnlyMemory<byte> Bytes, bool IsSound)> ReadCachedAsync(
+        string name, long size, CancellationToken cancellationToken)
     {
         if (_folder is not null && File.Exists(GetPath(name)))
         {

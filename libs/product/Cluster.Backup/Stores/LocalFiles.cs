@@ -33,13 +33,20 @@ internal static class LocalFiles
     public static FileStream CreateScratch(string folder)
     {
         const int BufferSize = 64 << 10;
-        CreatePrivateFolder(folder);
         var path = Path.Combine(folder, $"scratch-{Guid.NewGuid():N}");
-        if (OperatingSystem.IsWindows())
-            return CreatePrivate(path, BufferSize, FileOptions.DeleteOnClose);
-        var file = CreatePrivate(path, BufferSize);
-        File.Delete(path);
-        return file;
+        try
+        {
+            CreatePrivateFolder(folder);
+            if (OperatingSystem.IsWindows())
+                return CreatePrivate(path, BufferSize, FileOptions.DeleteOnClose);
+            var file = CreatePrivate(path, BufferSize);
+            File.Delete(path);
+            return file;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException($"cannot write to the cache: {error.Message.TrimEnd('.')}. Name another directory with --cache", error);
+        }
     }
 
     /// <summary>Fills a buffer and returns the number of bytes, which is smaller only at the end of the file.</summary>

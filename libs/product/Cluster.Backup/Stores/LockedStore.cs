@@ -208,7 +208,7 @@ internal sealed class LockedStore : IBackupStore, IAsyncDisposable
             {
                 var who = owner is null ? "another command" : $"the process {owner.Process} on {owner.Host}";
                 throw new BackupException(
-                    $"{Location} is locked by {who}. Try again when that has finished. The lock of a killed command expires in ten minutes");
+                    $"{Location} is locked by {who}. Try again when it has ended. The lock of a killed command expires in ten minutes");
             }
 
             await DeleteAsync(other.Name, cancellationToken);

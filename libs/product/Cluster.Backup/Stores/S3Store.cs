@@ -32,7 +32,9 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     }
 
     public static S3Store Open(string path, AmazonS3Client client) =>
-        path.TrimEnd('/').Split('/', 2) is [var bucket, var prefix] ? new(client, bucket, prefix + "/") : new(client, path.TrimEnd('/'), "");
+        path.TrimEnd('/').Split('/', 2) is [var bucket, var prefix]
+            ? new(client, bucket, prefix + "/")
+            : new(client, path.TrimEnd('/'), "");
 
     public static AmazonS3Config CreateConfiguration(string? endpoint, string? region)
     {
@@ -69,7 +71,9 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     }
 
     public Task<int> ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellationToken) =>
-        buffer.IsEmpty ? Task.FromResult(0) : CallAsync("read", name, token => ReadRangeAsync(name, offset, buffer, token), cancellationToken);
+        buffer.IsEmpty
+            ? Task.FromResult(0)
+            : CallAsync("read", name, token => ReadRangeAsync(name, offset, buffer, token), cancellationToken);
 
     public async Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
@@ -89,7 +93,8 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
 
     private async Task<int> ReadRangeAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        var request = new GetObjectRequest { BucketName = bucket, Key = prefix + name, ByteRange = new(offset, offset + buffer.Length - 1) };
+        var range = new ByteRange(offset, offset + buffer.Length - 1);
+        var request = new GetObjectRequest { BucketName = bucket, Key = prefix + name, ByteRange = range };
         try
         {
             using var response = await client.GetObjectAsync(request, cancellationToken);
