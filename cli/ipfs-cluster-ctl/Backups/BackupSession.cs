@@ -10,8 +10,11 @@ namespace Cluster.Ctl.Backups;
 /// <summary>What the backup commands share: the location, the line of progress, and output as text or as one JSON object a line.</summary>
 internal sealed class BackupSession : IDisposable
 {
+    private const int MaxGarbage = 24 << 20;
+
     private readonly ProgressBar _bar;
     private (BackupStage Stage, long At) _shown;
+    private long _liveBytes;
 
     private BackupSession(Invocation invocation, CtlContext ctl)
     {
@@ -124,6 +127,18 @@ internal sealed class BackupSession : IDisposable
         Print($"{problem.Cid} {kind}: {problem.Reason}", ("cid", problem.Cid), ("status", kind), ("reason", problem.Reason));
     }
 
+    /// <summary>
+    /// Collects garbage early. The runtime would let the large buffers of packs and index files pile up, and a collection is cheap here
+    /// because few objects are alive.
+    /// </summary>
+    private void LimitGarbage()
+    {
+        if (GC.GetTotalMemory(forceFullCollection: false) - _liveBytes < MaxGarbage)
+            return;
+        GC.Collect();
+        _liveBytes = GC.GetTotalMemory(forceFullCollection: false);
+    }
+
     private void Show(BackupProgress progress)
     {
         // This is called for every pin and block, and most calls would format a line that is not shown.
@@ -131,6 +146,7 @@ internal sealed class BackupSession : IDisposable
         if (progress.Stage == _shown.Stage && Ctl.Clock.GetElapsedTime(_shown.At, now).TotalMilliseconds < 50)
             return;
         _shown = (progress.Stage, now);
+        LimitGarbage();
         switch (progress.Stage)
         {
             case BackupStage.WalkingPins:

@@ -38,7 +38,8 @@ internal static class ListCommand
         }
         else
         {
-            var numbers = new[] { "PINS", "FAILED", "PENDING", "SIZE" }.Select(static title => new Table.Column(title) { IsNumber = true });
+            string[] titles = ["PINS", "FAILED", "PENDING", "SIZE"];
+            var numbers = titles.Select(static title => new Table.Column(title) { IsNumber = true });
             session.Write(new Table(GetWidth(session), [new("ID"), new("TIME"), .. numbers]).Format(catalog.Backups.Select(GetCells)));
         }
 
