@@ -1,0 +1,97 @@
+namespace Cluster.Backup.Tests;
+
+public sealed class RestoreTests : IDisposable
+{
+    private readonly TestLocation _location = new();
+    private readonly FakeCluster _cluster = new FakeCluster().AddEverything();
+    private readonly FakeCluster _target = new();
+
+    public void Dispose() => _location.Dispose();
+
+    [Fact]
+    public async Task A_repeated_restore_sends_only_the_pins_that_are_missing()
+    {
+        await _location.CreateAsync(_cluster);
+        _target.Refuses = pin => pin.Options.Name switch { "raw" => ItemOutcome.Failed, "json" => ItemOutcome.Skipped, _ => null };
+        var first = await _location.RestoreAsync(_target);
+        Assert.Equal((8, 1, 1), (first.Restored, first.Failed, first.Skipped));
+
+        _target.Refuses = _ => null;
+        _target.Received.Clear();
+        var second = await _location.RestoreAsync(_target);
+        Assert.Equal((2, 8, 2), (second.Restored, second.Present, _target.Received.Count));
+    }
+
+    [Fact]
+    public async Task Nothing_is_written_if_the_last_pin_needs_more_peers()
+    {
+        await _location.CreateAsync(_cluster);
+        _target.Refuses = pin => pin.Options.Name == "sharded" ? ItemOutcome.TooFewPeers : null;
+
+        Assert.Contains("--rmin", (await Assert.ThrowsAsync<BackupException>(() => _location.RestoreAsync(_target))).Message);
+        Assert.Empty(_target.Entries);
+        Assert.Empty(_target.Blocks);
+    }
+
+    [Fact]
+    public async Task A_named_pin_comes_with_its_claims_and_nothing_else()
+    {
+        await _location.CreateAsync(_cluster);
+        await _location.RestoreAsync(_target, [_cluster.Entries[1].Cid.ToV1()]);
+
+        Assert.Equal(["file", "claim"], _target.Entries.Select(pin => pin.Options.Name));
+        Assert.Equal(7, _target.Blocks.Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_named_sharded_file_comes_with_its_parts(bool hasPages)
+    {
+        var alone = new FakeCluster();
+        alone.PinSharded("named", hasPages);
+        var root = _cluster.PinSharded("named", hasPages);
+        await _location.CreateAsync(_cluster);
+
+        await _location.RestoreAsync(_target, [root]);
+
+        alone.AssertEquals(_target);
+    }
+
+    [Fact]
+    public async Task An_unknown_CID_or_ID_is_refused()
+    {
+        await _location.CreateAsync(_cluster);
+        await Assert.ThrowsAsync<BackupException>(() => _location.RestoreAsync(_target, [_cluster.Entries[1].Cid, _cluster.AddLeaf("no")]));
+        await Assert.ThrowsAsync<BackupException>(() => _location.RestoreAsync(_target, id: "../other"));
+        Assert.Empty(_target.Entries);
+    }
+
+    [Fact]
+    public async Task A_damaged_leaf_fails_only_the_pins_that_have_it()
+    {
+        await _location.CreateAsync(_cluster);
+        _location.Damage(_cluster.AddLeaf("other 1"));
+
+        var summary = await _location.RestoreAsync(_target);
+
+        Assert.Equal((9, 1), (summary.Restored, summary.Failed));
+        Assert.Contains("is damaged", Assert.Single(_location.Problems).Reason);
+        Assert.DoesNotContain(_target.Entries, pin => pin.Options.Name == "directory");
+    }
+
+    [Fact]
+    public async Task Adjacent_blocks_are_read_as_one_range()
+    {
+        _location.Context = _location.Context with { PackSize = 1 << 20 };
+        _cluster.Pin(_cluster.AddFile("long", 2000));
+        _cluster.Entries.RemoveRange(0, _cluster.Entries.Count - 1);
+        await _location.CreateAsync(_cluster);
+        var view = _location.Store.CreateView();
+
+        await _location.RestoreAsync(_target, store: view);
+
+        Assert.Equal(2001, _target.Blocks.Count);
+        Assert.InRange(view.Log.Count(operation => operation.StartsWith("read packs/")), 2, 6);
+    }
+}

@@ -1,0 +1,92 @@
+using System.Text.Json.Nodes;
+
+namespace Cluster.Ctl.Tests;
+
+/// <summary>
+/// The commands that need no peer, on a copy of the sample backup. The end-to-end tests have <c>create</c> and <c>restore</c>.
+/// </summary>
+public sealed class BackupCommandTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("ctl-backup-").FullName;
+    private readonly string _location;
+
+    public BackupCommandTests()
+    {
+        _location = Path.Combine(_folder, "backup");
+        var sample = Path.Combine(RepositoryPaths.Root, "tests", "data", "backups", "format-1");
+        foreach (var file in Directory.GetFiles(sample, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(_location, Path.GetRelativePath(sample, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Ls_lists_the_backups_and_the_pins_of_one()
+    {
+        var backup = JsonNode.Parse((await RunAsync("--enc=json", "backup", "ls", _location)).Output)!;
+        Assert.Equal((11, 1), ((int)backup["pins"]!, (int)backup["pending"]!));
+        Assert.Matches($"^ID +TIME +PINS +FAILED +PENDING +SIZE\n{backup["id"]} ", (await RunAsync("backup", "ls", _location)).Output);
+
+        var pins = (await RunAsync("backup", "ls", "--id", (string)backup["id"]!, _location)).Output.TrimEnd().Split('\n');
+        Assert.Equal(12, pins.Length);
+        Assert.Matches(@"^Qm\w+ +saved +file$", pins[1]);
+        Assert.Matches(@"^bafk\w+ +pending +pending$", pins[^1]);
+    }
+
+    [Fact]
+    public async Task Lost_content_is_named_with_exit_code_3_and_stops_a_prune()
+    {
+        Assert.Equal(0, (await RunAsync("backup", "verify", "--read-data", _location)).Exit);
+        Assert.StartsWith("Removed 0 backups and kept 1", (await RunAsync("backup", "prune", "--keep", "1", _location)).Output);
+        Directory.Delete(Path.Combine(_location, "packs"), recursive: true);
+
+        var verified = await RunAsync("backup", "verify", _location);
+
+        Assert.Equal(3, verified.Exit);
+        Assert.Matches(@"^Qm\w+ failed: in \S+, the backup lacks the block Qm\w+\n", verified.Output);
+        Assert.EndsWith("11 pins, 10 with missing content\n", verified.Output);
+        Assert.Equal(3, (await RunAsync("backup", "prune", "--keep", "1", _location)).Exit);
+    }
+
+    [Theory]
+    [InlineData("create", "give one location")]
+    [InlineData("verify LOCATION LOCATION", "give one location")]
+    [InlineData("ls ftp://host/path", "is not a location")]
+    [InlineData("ls LOCATION/absent", "has no finished backup")]
+    [InlineData("ls LOCATION/packs", "holds no backup, but other files")]
+    [InlineData("ls --id 1 LOCATION", "has no backup \"1\"")]
+    [InlineData("prune LOCATION", "give --keep")]
+    [InlineData("create --warn-after -1h LOCATION", "must not be negative")]
+    [InlineData("restore LOCATION report.txt", "is not a CID")]
+    [InlineData("restore --user= LOCATION", "--user needs")]
+    [InlineData("restore --rmin 3 --rmax 2 LOCATION", "must not be above")]
+    public async Task A_mistake_gets_advice_before_any_peer_is_asked(string arguments, string advice)
+    {
+        await using var peer = new StubPeer();
+
+        var words = arguments.Split(' ').Select(word => word.Replace("LOCATION", _location));
+        var result = await RunAsync(["--host", peer.Host, "backup", .. words]);
+
+        Assert.Equal(1, result.Exit);
+        Assert.Contains(advice, result.Error);
+        Assert.Empty(peer.Requests);
+    }
+
+    [Fact]
+    public async Task A_full_restore_into_a_cluster_with_pins_needs_merge()
+    {
+        await using var peer = new StubPeer(StubPeer.Json("""{"pinCount": "2"}"""));
+
+        var result = await RunAsync("--host", peer.Host, "backup", "restore", _location);
+
+        Assert.Equal(1, result.Exit);
+        Assert.Contains("has 2 pins already", result.Error);
+    }
+
+    private Task<CtlResult> RunAsync(params string[] arguments) =>
+        CtlResult.OfAsync(arguments, new Dictionary<string, string> { ["XDG_CACHE_HOME"] = _folder });
+}
