@@ -491,6 +491,15 @@ export const text = {
     title: 'Who has this content?',
     meaning: 'The search of the IPFS network takes up to ten seconds.',
     nobody: 'No node offers this content. Start a node that has it, or upload it again.',
+    skipped: 'The console does not search, because that can crash a Kubo before 0.43. Upgrade the Kubo of this peer.',
+  },
+
+  publicAccess: {
+    title: 'Can others fetch it?',
+    checking: 'Asking the holders…',
+    again: 'Check again',
+    details: 'Findings for each holder',
+    verdicts: { yes: 'Yes', partly: 'Partly', no: 'No', private: 'Private', unknown: 'Unknown' },
   },
 
   share: {
@@ -588,6 +597,7 @@ export const text = {
     show: 'Show',
     kinds: { '': 'All events', pinned: 'Pinned', unpinned: 'Unpinned', published: 'Published', faults: 'Errors' },
     peersAndJobs: 'Peers and jobs',
+    administration: 'Users, keys, sites and denials',
     none: 'No events yet.',
     noneHere: 'This page has no matching events. Choose Next to see older ones.',
     showNew: (count: number) => `Show ${counted(count, 'new event')}`,
@@ -613,6 +623,23 @@ export const text = {
       ended: (job: string, subject: Node) => [`The ${job}`, subject && ' of ', subject, ' ended'],
       reset: 'Some events from this period are no longer available',
     },
+    audit: {
+      'audit.user.added': (user: Node) => ['Added the user ', user],
+      'audit.user.changed': (user: Node) => ['Changed the user ', user],
+      'audit.user.removed': (user: Node) => ['Removed the user ', user],
+      'audit.key.created': (user: Node, key: Node) => ['Created the key ', key, ' of ', user],
+      'audit.key.revoked': (user: Node, key: Node) => ['Revoked the key ', key, ' of ', user],
+      'audit.apis.closed': () => 'Closed the APIs to clients without credentials',
+      'audit.apis.opened': () => 'Opened the APIs to clients without credentials',
+      'audit.site.added': (site: Node) => ['Added the site ', site],
+      'audit.site.changed': (site: Node) => ['Changed the site ', site],
+      'audit.site.removed': (site: Node) => ['Removed the site ', site],
+      'audit.site.version_removed': (site: Node, version: Node) => ['Removed the version ', version, ' of ', site],
+      'audit.denial.added': (cid: Node) => ['Denied ', cid],
+      'audit.denial.removed': (cid: Node) => ['Allowed ', cid, ' again'],
+    },
+    setting: (name: string, value?: string, previous?: string) =>
+      value === undefined ? `${name} was ${previous}` : `${name}: ${value}${previous === undefined ? '' : ` (was ${previous})`}`,
   },
 
   restore: {

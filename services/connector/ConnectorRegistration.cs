@@ -50,6 +50,7 @@ internal static class ConnectorRegistration
         service.AddHealing(logger);
         service.MapGrpc<FileApiService>();
         service.MapGrpc<IpnsApiService>();
+        service.MapGrpc<ExposureApiService>();
         service.MapGrpc<ConnectorService>();
         service.Services.AddSingleton(parts => new UploadTracker(parts.GetRequiredService<KuboClient>().IsPinnedAsync, parts.GetRequiredService<TimeProvider>()));
         service.Services.AddSingleton(parts => new ConnectorService(

@@ -38,7 +38,8 @@ public sealed partial class TaskTests
         await Tab.SeeAsync("0 of 1 copy is stored. 1 is being fetched.");
         await Expect(Tab.Row("peer2")).ToContainTextAsync("attempt 1");
         await Tab.PressAsync("Who has this content?");
-        await Tab.SeeAsync("No node offers this content.");
+        var search = await Peer.CallAsync("OverviewService/FindProviders", new { cid, safeOnly = true });
+        await Tab.SeeAsync((bool)search["skipped"]! ? "can crash a Kubo before 0.43" : "No node offers this content.");
         await Tab.ConfirmAsync("Close");
 
         await Members[1].Ipfs.AddFileAsync(file, "&pin=false&cid-version=1");

@@ -18,6 +18,8 @@ internal static class EventsCommand
             pin.added, pin.removed, pin.replicated, pin.failed, pin.degraded, pin.healed,
             peer.away, peer.back, job.ended, site.published and site.failed, and
             request.added, request.removed and request.failed for the pins of other users.
+            Administrators also get the group audit, which says who has changed users,
+            keys, sites and denials.
             With --enc json each line is one event, whose id is a cursor.
 
             Example:

@@ -106,7 +106,7 @@ internal static class HealthCommands
 
     public static Command Group { get; } = new("health", "Show whether the content is safe, and check copies, connections and metrics")
     {
-        Subcommands = [HealthSummaryCommand.Command, Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies],
+        Subcommands = [HealthSummaryCommand.Command, Graph, Metrics, Alerts, Bandwidth, CopyCommands.Copies, HealthPublicCommand.Command],
         Action = HealthSummaryCommand.Command.Action,
         ActsOnTerminalOnly = true,
     };

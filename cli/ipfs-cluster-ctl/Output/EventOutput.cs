@@ -11,12 +11,14 @@ internal static class EventOutput
         message.EventTime.ToDateTime().ToString("u", CultureInfo.InvariantCulture),
         message.Type,
         message.Job,
-        message.Site.Length > 0 ? $"{message.Site} version {message.SiteVersion}" : "",
+        message.SiteVersion > 0 ? $"{message.Site} version {message.SiteVersion}" : message.Site,
+        message.KeyId.Length > 0 ? $"{message.KeyId} of {message.User}" : message.User,
         message.Cid,
         message.Name,
         message.Change is "" or "new" ? "" : $"changed {message.Change}",
         message.NeededCopies > 0 ? CopyOutput.FormatCount(message.GoodCopies, message.NeededCopies) : "",
         message.PeerName.Length > 0 ? message.PeerName : message.Peer,
+        FormatSettings(message),
         message.Owner.Length > 0 && message.Owner != message.Author ? $"of {message.Owner}" : "",
         message.Author.Length > 0 ? $"by {message.Author}" : "",
         message.Reason);
@@ -27,6 +29,16 @@ internal static class EventOutput
         webhook.Types_.Count > 0 ? string.Join(',', webhook.Types_) : "all events",
         $"{webhook.DeliveredCount} delivered, {webhook.QueuedCount} queued, {webhook.AbandonedCount} given up",
         webhook.LastError);
+
+    private static string FormatSettings(Event message) => string.Join(
+        ", ",
+        message.Settings.Keys.Union(message.PreviousSettings.Keys).Order(StringComparer.Ordinal).Select(name =>
+            (message.Settings.GetValueOrDefault(name), message.PreviousSettings.GetValueOrDefault(name)) switch
+            {
+                (var value, null) => $"{name}: {value}",
+                (null, var previous) => $"{name} was {previous}",
+                var (value, previous) => $"{name}: {value} (was {previous})",
+            }));
 
     private static string Join(params string[] fields) => TerminalText.Escape(string.Join(" | ", fields.Where(field => field.Length > 0)));
 }

@@ -17,8 +17,8 @@ internal static class DoctorCommand
         Description = """
             Checks ports, the secret, clocks, the connections between the IPFS daemons,
             their storage, automatic repair, background workers and access to the APIs, as
-            this machine sees them. It changes no setting. The exit code is 1 if there is
-            a problem.
+            this machine sees them, and says whether other IPFS nodes can fetch from this
+            peer. It changes no setting. The exit code is 1 if there is a problem.
 
               ipfs-cluster-service --config /var/lib/ipfs-cluster doctor
             """,
@@ -40,11 +40,14 @@ internal static class DoctorCommand
         var repository = new KuboRepository(configuration);
         var kubo = repository.Exists ? repository.ReadConfiguration() : null;
         List<Finding> findings;
+        string? publicVerdict = null;
         try
         {
             using var peer = await RunningPeer.FindAsync(invocation, context, "checking the peer", cancellationToken);
             var diagnosis = new PeerDiagnosis(peer.Channels.For(ServiceName.Consensus), peer.Channels.For(ServiceName.Connector));
             findings = await diagnosis.RunAsync(id => id == kubo?.PeerId ? repository : null, cancellationToken);
+            (publicVerdict, var notes) = await PublicAccessDiagnosis.RunAsync(peer.Channels.For(ServiceName.Consensus), cancellationToken);
+            findings.AddRange(notes);
         }
         catch (StartupException error)
         {
@@ -63,6 +66,8 @@ internal static class DoctorCommand
                 $"{(finding.IsNote ? "note" : "problem")} [{finding.Topic}] {description}\n  cure: {finding.Cure}\n");
         }
 
+        if (publicVerdict is not null)
+            await invocation.Output.WriteAsync($"Can others fetch? {publicVerdict}\n");
         var problems = findings.Count(static finding => !finding.IsNote);
         await invocation.Output.WriteAsync(problems switch { 0 => "no problems\n", 1 => "1 problem\n", _ => $"{problems} problems\n" });
         return problems == 0 ? 0 : 1;

@@ -76,8 +76,7 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
     {
         var agent = (await _connector.AgentAsync(new(), Limit(cancellationToken))).Agent;
         var bootstrap = await _connector.ConfigKeyAsync(new() { Path = "Bootstrap" }, Limit(cancellationToken));
-        var isPublic = new KuboConfiguration(new JsonObject { ["Bootstrap"] = JsonNode.Parse(bootstrap.Json) }).HasPublicBootstrap;
-        return [VersionDiagnosis.Check(agent, isPublic)];
+        return [VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap.Json))];
     }
 
     private async Task<Finding?[]> CheckStorageAsync(KuboRepository? repository, CancellationToken cancellationToken)

@@ -19,10 +19,6 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
 
     public bool IsLocal => GetAddresses("Swarm").All(static address => address.IsLoopback);
 
-    /// <summary>Whether Kubo joins the public network through its well-known nodes.</summary>
-    public bool HasPublicBootstrap => GetTexts("Bootstrap")
-        .Any(static node => node == AutoPlaceholder || node.Contains("bootstrap.libp2p.io/", StringComparison.Ordinal));
-
     /// <summary>Whether a flatfs store acknowledges blocks before they are on disk.</summary>
     public bool HasUnsyncedBlocks => FindFlatStores(Get("Datastore.Spec")).Any(static store => store["sync"]?.ToString() != "true");
 

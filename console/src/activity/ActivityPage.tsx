@@ -1,6 +1,6 @@
 import { X } from 'lucide';
 import { shortId } from '../format';
-import { seesCluster } from '../state/cluster';
+import { role, seesCluster } from '../state/cluster';
 import { useUrlQuery } from '../state/useUrlQuery';
 import { text } from '../text';
 import { Button } from '../ui/Button';
@@ -19,9 +19,15 @@ const TYPES = new Map([
 
 export function ActivityPage() {
   const [{ show = '', cid, author }, setQuery] = useUrlQuery();
+  const isAdmin = role.value === 'admin';
+  const groups = isAdmin ? new Map([...TYPES, ['audit', ['audit']]]) : TYPES;
   // That each pin has reached its copies would fill half of the list, so only the history of one pin says it.
-  const filter = { cid, author, types: TYPES.get(show) ?? (cid ? [] : [...TYPES.values()].flat()), group: !show && !cid };
-  const kinds = { ...text.activity.kinds, ...(seesCluster.value && { peers: text.activity.peersAndJobs }) };
+  const filter = { cid, author, types: groups.get(show) ?? (cid ? [] : [...groups.values()].flat()), group: !show && !cid };
+  const kinds = {
+    ...text.activity.kinds,
+    ...(seesCluster.value && { peers: text.activity.peersAndJobs }),
+    ...(isAdmin && { audit: text.activity.administration }),
+  };
   return (
     <Page title={text.activity.title}>
       <div class="card">

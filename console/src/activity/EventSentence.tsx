@@ -8,6 +8,7 @@ import { Icon } from '../ui/Icon';
 import { SIGNS, type Tone } from '../ui/Status';
 import { UserText } from '../ui/UserText';
 import { PeerLink, PinLink } from '../ui/values';
+import { AuditSentence } from './AuditSentence';
 
 function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
   const words = text.activity.events;
@@ -53,6 +54,7 @@ function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
 }
 
 export function EventSentence({ event }: { event: Event }) {
+  if (event.type.startsWith('audit.')) return <AuditSentence event={event} />;
   const [tone, sentence, icon = SIGNS[tone]] = describe(event);
   return (
     <div class={`status event ${tone}`}>

@@ -10,6 +10,7 @@ import { Copies, CopySummary } from './Copies';
 import { NotPinned } from './NotPinned';
 import { PinActions } from './PinActions';
 import { PinFacts } from './PinFacts';
+import { PublicAccessCard } from './PublicAccessCard';
 
 export function PinPage() {
   const { cid = '' } = useRoute().params;
@@ -27,6 +28,7 @@ export function PinPage() {
               {found.status && <CopySummary status={found.status} />}
               {hasContent(found) && Number(found.status?.goodCopies) > 0 && <ContentCard pin={found} />}
               {found.status && <Copies status={found.status} />}
+              {found.status && <PublicAccessCard status={found.status} />}
               <PinFacts pin={found} />
             </>
           )}

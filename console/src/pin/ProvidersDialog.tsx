@@ -6,15 +6,15 @@ import { Notice } from '../ui/Status';
 import { PeerLink } from '../ui/values';
 
 export function ProvidersDialog({ cid }: { cid: string }) {
-  const search = useCall('OverviewService/FindProviders', { cid });
+  const search = useCall('OverviewService/FindProviders', { cid, safeOnly: true });
   return (
     <InfoDialog title={text.providers.title}>
       <p class="muted">{text.providers.meaning}</p>
       <Loaded query={search}>
-        {({ providers }) =>
+        {({ providers, skipped }) =>
           providers.length === 0 ? (
             <Notice tone="warning" role="alert">
-              {text.providers.nobody}
+              {skipped ? text.providers.skipped : text.providers.nobody}
             </Notice>
           ) : (
             <ul class="examples">

@@ -28,7 +28,8 @@ function receive(message: Message) {
 
 async function read(signal: AbortSignal) {
   // Other types of events would make the peer count copies.
-  const query = new URLSearchParams({ summarize: 'true', types: 'pin.added,pin.removed,request,peer,job', cursor });
+  const types = `pin.added,pin.removed,request,peer,job${role.peek() === 'admin' ? ',audit' : ''}`;
+  const query = new URLSearchParams({ summarize: 'true', types, cursor });
   for await (const response of stream<WatchEventsResponse>(`events?${query}`, { signal })) {
     const all = Math.max(
       response.events.length,

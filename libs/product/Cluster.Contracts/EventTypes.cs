@@ -56,18 +56,22 @@ public static class EventTypes
         RequestAdded, RequestRemoved, RequestFailed, SitePublished, SiteFailed, Reset,
     ];
 
-    /// <summary>Returns the types that names of types and groups select, also in lists with commas. No name selects all.</summary>
+    /// <summary>
+    /// Returns the types that names of types and groups select, also in lists with commas. No name selects all but the
+    /// <see cref="AuditTypes"/>, so that a receiver gets those only if they were named for it.
+    /// </summary>
     /// <exception cref="RpcException">INVALID_ARGUMENT: a name is unknown.</exception>
     public static IReadOnlySet<string> Select(IEnumerable<string> names)
     {
         var types = new HashSet<string>();
         foreach (var name in names.SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries)))
         {
-            var found = Array.FindAll(All, type => type == name || type.StartsWith(name + ".", StringComparison.Ordinal));
+            var found = All.Concat(AuditTypes.All).Where(type => type == name || type.StartsWith(name + ".", StringComparison.Ordinal))
+                .ToArray();
             types.UnionWith(found.Length > 0
                 ? found
                 : throw InvalidArgument.Error(
-                    $"unknown type of event \"{name[..Math.Min(name.Length, 40)]}\"; use {string.Join(", ", All)}"));
+                    $"unknown type of event \"{name[..Math.Min(name.Length, 40)]}\"; use {string.Join(", ", All)} or audit"));
         }
 
         types.UnionWith(types.Count == 0 ? All : [Reset]);

@@ -27,6 +27,7 @@ public sealed class PinTransaction : IDisposable
     private readonly Dictionary<Cid, StagedChange> _staged = [];
     private readonly List<StateChange> _changes = [];
     private UpdateLogWriter? _updates;
+    private AuditTrail? _audit;
     private byte[] _value = new byte[512];
     private ulong _sequence;
     private long _removals;
@@ -68,6 +69,8 @@ public sealed class PinTransaction : IDisposable
     /// <summary>The entries that the commit appends to the journal.</summary>
     internal List<JournalEntry> Events { get; } = [];
 
+    private AuditTrail Audit => _audit ??= new(_store, Events);
+
     /// <summary>The pin of a CID as this transaction leaves it, or null.</summary>
     public Pin? Find(Cid cid)
     {
@@ -101,8 +104,16 @@ public sealed class PinTransaction : IDisposable
     /// <summary>Removes a pin; returns false if the CID is not in the pinset.</summary>
     public bool Remove(Cid cid, string? remover = null)
     {
+        if (AuditTrail.Covers(cid))
+            Audit.OnRemove(cid, remover);
+        return RemovePin(cid, remover) || RemoveSystemRecord(cid, remover);
+    }
+
+    /// <summary>Removes what is stored as a pin, and no system record.</summary>
+    internal bool RemovePin(Cid cid, string? remover = null)
+    {
         if (!RemoveOld(cid, staysUpdate: false, out var record))
-            return RemoveSystemRecord(cid, remover);
+            return false;
         if (remover is not null)
             record = PinRecord.WithRemover(record, remover);
         var number = ++_sequence;
@@ -157,6 +168,8 @@ public sealed class PinTransaction : IDisposable
     {
         if (!pin.Cid.IsDefined)
             throw new ArgumentException("a pin without a CID", nameof(pin));
+        if (AuditTrail.Covers(pin.Cid))
+            Audit.OnPut(pin);
         foreach (var records in _systemRecords)
         {
             if (records.TryPut(pin))

@@ -45,5 +45,5 @@ public sealed record PinScope
     public PinScope WithForce(bool force) => force ? this with { IsForced = true } : this;
 
     /// <summary>Returns the scope for writing a system record, after a feature has checked the caller's right to that record.</summary>
-    public PinScope ForCheckedRecord() => MayWritePinset ? this : All;
+    public PinScope ForCheckedRecord() => MayWritePinset ? this : All with { Author = Author };
 }

@@ -8,6 +8,7 @@ using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Reach;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Routing;
 using Cluster.Consensus.Search;
@@ -62,5 +63,6 @@ public static class FeatureRegistration
         services.AddNames(options);
         services.AddContentRouting();
         services.AddBackup();
+        services.AddReach();
     }
 }

@@ -111,6 +111,13 @@ internal sealed class ContentGateway : IDisposable
 
         if (context.Method is not ("GET" or "HEAD"))
         {
+            // The specification of routing has its own statuses for this.
+            if (await IsRoutingAsync(context))
+            {
+                await Routing!(context);
+                return null;
+            }
+
             context.ResponseHeaders.Allow = "GET, HEAD, OPTIONS";
             throw new ContentException(405, "this gateway is read-only: use GET or HEAD");
         }
@@ -178,6 +185,12 @@ internal sealed class ContentGateway : IDisposable
                 throw new ContentException(404, "no site has this host, and the path begins with neither /ipfs/CID nor /ipns/NAME");
         }
     }
+
+    /// <summary>Returns whether a request is one for routing. Under the host of a site or a CID, every path belongs to that.</summary>
+    private async ValueTask<bool> IsRoutingAsync(RequestContext context) =>
+        _serve >= ServedContent.Blocks && Routing is not null && context.Path.StartsWith("/routing/v1/", StringComparison.Ordinal)
+        && ContentHost.Parse(context.RequestHeaders.Host.ToString(), _section.Domain) is { Kind: not (HostKind.Ipfs or HostKind.Ipns) } host
+        && !await IsSiteAsync(host, context.Aborted);
 
     private async ValueTask<bool> IsSiteAsync(ContentHost host, CancellationToken cancellationToken) =>
         host.Kind is HostKind.Domain or HostKind.Name

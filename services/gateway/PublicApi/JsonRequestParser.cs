@@ -5,6 +5,7 @@ using System.Text.Json;
 using Cluster.Gateway.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi;
 
@@ -13,8 +14,9 @@ internal static class JsonRequestParser
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>Parses a body that holds the named field, or the whole request for "*".</summary>
-    public static IMessage ParseBody(MessageDescriptor type, string field, ReadOnlySpan<byte> body)
+    /// <summary>Parses a body that holds the named field, or the whole request for "*", and collects the fields that it names.</summary>
+    public static IMessage ParseBody(
+        MessageDescriptor type, string field, ReadOnlySpan<byte> body, HashSet<string>? givenFields = null)
     {
         string json;
         try
@@ -30,13 +32,20 @@ internal static class JsonRequestParser
             return CreateEmpty(type);
         if (field.Length == 0)
             throw ApiStatus.InvalidArgument("body", "this route takes no body; put the fields into the query");
-        return Parse(type, field == "*" ? json : $"{{\"{field}\":{json}}}", "body");
+        json = field == "*" ? json : $"{{\"{field}\":{json}}}";
+        var request = Parse(type, json, "body");
+        if (givenFields is not null)
+            CollectFields(type, json, givenFields);
+        return request;
     }
 
-    /// <summary>Sets the fields that a query names.</summary>
-    public static void MergeQuery(IMessage request, string query)
+    /// <summary>Sets the fields that a query names. It may repeat a value of the body, but not replace it.</summary>
+    /// <param name="request">The request, with the fields of the body.</param>
+    /// <param name="query">The query.</param>
+    /// <param name="bodyFields">The fields that the body names, by which a given <c>false</c> or 0 differs from an absent field.</param>
+    public static void MergeQuery(IMessage request, string query, IEnumerable<string>? bodyFields = null)
     {
-        var given = new Dictionary<string, string>();
+        HashSet<string> given = [.. bodyFields ?? []];
         foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var parts = pair.Split('=', 2);
@@ -46,15 +55,14 @@ internal static class JsonRequestParser
                 throw ApiStatus.InvalidArgument(parts[0], "a % must be followed by two hexadecimal digits");
             }
 
-            SetField(request, name, value);
-            var field = JsonErrorLocator.FindField(request.Descriptor, name);
-            if (field is { IsRepeated: false } && !given.TryAdd(field.Name, value) && given[field.Name] != value)
-                throw ApiStatus.InvalidArgument(name, "it takes one value, and was given two");
+            SetField(request, name, value, given, parent: "");
         }
     }
 
-    /// <summary>Sets "field", "field.nested" or "map[key]" from text, or adds to a list.</summary>
-    public static void SetField(IMessage message, string path, string text)
+    /// <summary>Sets "field", "field.nested" or "map[key]" from text, or adds to a list. It replaces no other value.</summary>
+    public static void SetField(IMessage message, string path, string text) => SetField(message, path, text, given: [], parent: "");
+
+    private static void SetField(IMessage message, string path, string text, HashSet<string> given, string parent)
     {
         var end = path.AsSpan().IndexOfAny('.', '[');
         var (name, rest) = end < 0 ? (path, "") : (path[..end], path[end..]);
@@ -66,22 +74,60 @@ internal static class JsonRequestParser
             case ['[', .. var key, ']'] when field.IsMap:
                 var entry = $"{{{Quote(key)}:{ToJson(field.MessageType.Fields[2], text)}}}";
                 var parsed = (IDictionary)ParseValue(field, entry);
+                var map = (IDictionary)accessor.GetValue(message);
                 foreach (var parsedKey in parsed.Keys)
-                    ((IDictionary)accessor.GetValue(message))[parsedKey] = parsed[parsedKey];
+                {
+                    if (map.Contains(parsedKey) && !Equals(map[parsedKey], parsed[parsedKey]))
+                        throw CreateConflict(parent + path);
+                    map[parsedKey] = parsed[parsedKey];
+                }
+
                 break;
             case ['.', .. var nested] when field is { FieldType: FieldType.Message, IsRepeated: false }:
                 var child = accessor.GetValue(message) as IMessage ?? CreateEmpty(field.MessageType);
-                SetField(child, nested, text);
+                SetField(child, nested, text, given, $"{parent}{field.Name}.");
                 accessor.SetValue(message, child);
                 break;
             case "" when field is { IsRepeated: true, IsMap: false }:
                 ((IList)accessor.GetValue(message)).Add(((IList)ParseValue(field, $"[{ToJson(field, text)}]"))[0]);
                 break;
             case "" when !field.IsMap:
-                accessor.SetValue(message, ParseValue(field, ToJson(field, text)));
+                var (old, value) = (accessor.GetValue(message), ParseValue(field, ToJson(field, text)));
+                var hasValue = !given.Add(parent + field.Name) || !Equals(old, accessor.GetValue(CreateEmpty(type)));
+                if (hasValue && !Equals(old, value))
+                    throw CreateConflict(parent + path);
+                accessor.SetValue(message, value);
                 break;
             default:
                 throw ApiStatus.InvalidArgument(path, field.IsMap ? $"expected {name}[key]=value" : $"expected {name}=value");
+        }
+    }
+
+    private static RpcException CreateConflict(string path) =>
+        ApiStatus.InvalidArgument(path, "it takes one value, and was given two. Give it once: in the body, the query or the path");
+
+    private static void CollectFields(MessageDescriptor type, string json, HashSet<string> fields)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            Collect(type, document.RootElement, parent: "");
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            throw ApiStatus.InvalidArgument("body", $"it is not JSON: {error.Message}");
+        }
+
+        void Collect(MessageDescriptor message, JsonElement value, string parent)
+        {
+            foreach (var member in value.EnumerateObject().Where(static member => member.Value.ValueKind != JsonValueKind.Null))
+            {
+                if (JsonErrorLocator.FindField(message, member.Name) is not { IsRepeated: false } field)
+                    continue;
+                fields.Add(parent + field.Name);
+                if (field.FieldType == FieldType.Message && member.Value.ValueKind == JsonValueKind.Object)
+                    Collect(field.MessageType, member.Value, $"{parent}{field.Name}.");
+            }
         }
     }
 

@@ -28,8 +28,9 @@ internal sealed class JsonRequestReader(RequestContext context, MethodDescriptor
         }
         while (method.IsClientStreaming && body.Written.Trim(" \t\r\n"u8).IsEmpty);
 
-        Current = JsonRequestParser.ParseBody(method.InputType, bodyField, body.Written);
-        JsonRequestParser.MergeQuery(Current, context.Target.Query);
+        HashSet<string>? bodyFields = context.Target.Query.Length > 0 ? [] : null;
+        Current = JsonRequestParser.ParseBody(method.InputType, bodyField, body.Written, bodyFields);
+        JsonRequestParser.MergeQuery(Current, context.Target.Query, bodyFields);
         foreach (var field in pathFields)
             JsonRequestParser.SetField(Current, field, context.Parameters[field]);
         if (context.RequestHeaders["Last-Event-ID"] is [{ Length: > 0 } cursor])

@@ -56,6 +56,7 @@ internal static class PublicApiRegistration
         [
             .. withHandlers.Select(service => service with { Relay = relay }),
             relay.CreateService(DenialService.Descriptor),
+            relay.CreateService(PublicAccessService.Descriptor),
             relay.CreateService(SiteService.Descriptor),
             relay.CreateService(UserService.Descriptor),
             relay.CreateService(WebhookService.Descriptor),

@@ -179,6 +179,13 @@ public sealed class NameTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_followed_host_name_is_found_in_any_letter_case()
+    {
+        await SetAsync(new() { Follow = "/ipns/Docs.Example.org" });
+        Assert.Equal("docs", _peer.Get<Serving.IServedNames>().FindByIpnsName("DOCS.example.ORG")?.Name);
+    }
+
+    [Fact]
     public async Task A_followed_record_is_repeated_until_it_expires_and_its_site_stays_online()
     {
         await SetAsync(new() { Follow = $"/ipns/{Stranger.PeerId}" });

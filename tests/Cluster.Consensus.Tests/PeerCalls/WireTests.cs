@@ -4,6 +4,7 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Placement;
+using Cluster.Consensus.Reach;
 using Cluster.Consensus.Serving;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Space;
@@ -34,6 +35,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         ["gc-turn"] = ("00", "00", "00"),
         ["site-styles"] = ("00", "00", "00"),
         ["holds"] = ($"0a 1208{Cid}", "02 0801", "1f 0804 121b'it does not trust this peer'"),
+        ["exposure"] = ($"0c 0a08{Cid} 1001", "08 1a06 0a04'ipfs'", "26 0a24'it does not trust the contacted peer'"),
         ["purge"] = ($"0a 0a08{Cid}", "02 0801", "26 1224'it does not trust the contacted peer'"),
     };
 
@@ -92,6 +94,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
         await CheckAsync("site-styles", OlderGateways.Method, new(), null);
         await CheckAsync("holds", HoldsHandler.Method, new() { Cid = cid }, PeerFailure.NotTrusted);
+        await CheckAsync("exposure", ExposureHandler.Method, new() { SearchCid = cid, ForceSearch = true }, PeerFailure.NotTrusted);
         await CheckAsync("purge", PinPurger.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
 
         async Task CheckAsync<TRequest, TResponse>(
@@ -152,6 +155,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
                     .AddSingleton(new V1.Connector.ConnectorClient(local))
                     .AddSingleton(new V1.FileService.FileServiceClient(local))
                     .AddSingleton(new V1.StoredBlockService.StoredBlockServiceClient(local))
+                    .AddSingleton(new V1.ExposureService.ExposureServiceClient(local))
                     .AddSingleton(new V1.Tracker.TrackerClient(local))
                     .AddSingleton(new V1.GraceService.GraceServiceClient(local)));
             _peer.Get<Readiness>().SetReady();
@@ -191,6 +195,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.PinStatusResponse { Pin = V1.DaemonPin.Recursive },
             new V1.ReadFileResponse { Data = ByteString.CopyFromUtf8("data") },
             new V1.StoredBlocks { Blocks = { new Contracts.Api.V1.BlockResult { Index = 1, Data = ByteString.CopyFromUtf8("data") } } },
+            new V1.ReadExposureResponse { Search = new() { Providers = { "ipfs" } } },
             new V1.EndGraceResponse { Ended = 1 },
         ];
 

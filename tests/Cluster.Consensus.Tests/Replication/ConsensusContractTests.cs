@@ -3,6 +3,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Libp2p;
 
 namespace Cluster.Consensus.Tests;
@@ -97,6 +98,29 @@ public abstract class ConsensusContractTests : IAsyncLifetime
             var filter = new EventFilter(new HashSet<string> { "pin.removed", "request.removed" });
             var authors = EventLister.List(peer.State, new(), filter, Timeout).Events.ToLookup(each => each.Cid, each => each.Author);
             Assert.Equal([name, "", "ben", "ben", ""], Enumerable.Range(1, 4).SelectMany(i => authors[$"{TestPeer.Cid(i)}"]));
+        }
+    }
+
+    [Fact]
+    public async Task Every_peer_knows_who_added_and_who_removed_a_user()
+    {
+        var peers = await StartAsync(OperationKinds.Current, OperationKinds.Current);
+        var record = Users.UserActions.Alice.ToPin();
+        await peers[0].CommitAsync([StateOperation.Put(record with { Author = "anna" })], Timeout);
+        await WaitForUsersAsync(peers[1], 1);
+        await peers[1].CommitAsync([StateOperation.Remove(record.Cid) with { Remover = "ben" }], Timeout);
+        foreach (var peer in peers)
+        {
+            await WaitForUsersAsync(peer, 0);
+            var events = EventLister.List(peer.State, new(), new(Contracts.AuditTypes.All.ToHashSet()), Timeout).Events;
+            var audited = events.Where(each => each.User == "alice").Select(each => $"{each.Type} {each.Author}");
+            Assert.Equal(["audit.user.removed ben", "audit.user.added anna"], audited);
+        }
+
+        async Task WaitForUsersAsync(IConsensus peer, int count)
+        {
+            while (peer.State.Access.Current is var access && access.Users.Count != count)
+                await access.WhenReplaced.WaitAsync(Timeout);
         }
     }
 

@@ -119,6 +119,8 @@ public sealed class UserAdministrationTests : IAsyncLifetime, IDisposable
         await _peer.Create<RevocationWorker>(restarted).StepAsync(default);
         Assert.Equal(caller.KeyId, Assert.Single(Access.Keys).Id);
         Assert.Empty(new PendingRevocations(_peer.State).Current.Ids);
+        var revocations = Events.EventReader.ReadEvents(_peer.State, new(new HashSet<string> { Contracts.AuditTypes.KeyRevoked }));
+        Assert.Equal("root", Assert.Single(revocations).Author);
     }
 
     [Fact]

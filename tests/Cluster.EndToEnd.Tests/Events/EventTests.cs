@@ -73,6 +73,10 @@ public sealed class EventTests
         Assert.Contains($"pin.added | {foreign} | by root", all);
         Assert.Contains($"pin.removed | {foreign} | by root", all);
         Assert.Contains($"request.removed | {own} | by anna", all);
+        Assert.Matches(@"audit\.key\.created \| \w{16} of anna \| by root", all);
+        Assert.DoesNotContain("audit.", await CtlAsync(peer, "--key", anna, "events", "--last", "20"));
+        using var audit = await peer.Http.GetAsync(new Uri(peer.Rest, "api/v1/events?types=audit"));
+        Assert.Equal(HttpStatusCode.Forbidden, audit.StatusCode);
         using var webhooks = await peer.Http.GetAsync(new Uri(peer.Rest, "api/v1/webhooks"));
         Assert.Equal(HttpStatusCode.Forbidden, webhooks.StatusCode);
 

@@ -82,6 +82,12 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
         Assert.Contains(_ipfs.Id, await GetAsync($"/routing/v1/providers/{root}?filter-addrs=tcp&filter-protocols=transport-bitswap"));
         Assert.Equal("200 ", await GetAsync($"/routing/v1/providers/{root}?filter-addrs=!http", "x-ndjson", forwardedFor: "1.2.3.4"));
         Assert.Equal("""200 {"Providers":[]}""", await GetAsync($"/routing/v1/providers/{await _ipfs.AddFileAsync([1, 2, 3])}"));
+        Assert.StartsWith("400 ", await GetAsync("/routing/v1/nonsense"));
+        Assert.StartsWith("501 ", await GetAsync($"/routing/v1/dht/closest/peers/{reader.Id}"));
+        Assert.StartsWith("501 ", await GetAsync($"/routing/v1/ipns/{_name}", method: "PUT"));
+        Assert.StartsWith("501 ", await GetAsync("/routing/v1/providers", method: "PUT"));
+        Assert.StartsWith("400 ", await GetAsync("/routing/v1/nonsense", method: "POST"));
+        Assert.StartsWith("405 ", await GetAsync($"/ipfs/{root}", method: "PUT"));
         Assert.StartsWith("422 ", await GetAsync("/routing/v1/providers/nonsense"));
         Assert.StartsWith("404 ", await GetAsync($"/routing/v1/ipns/{reader.Id}", accept: "vnd.ipfs.ipns-record"));
         Assert.StartsWith("406 ", await GetAsync($"/routing/v1/ipns/{_name}"));
@@ -122,9 +128,9 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
     private async Task<JsonNode> GetSiteAsync(string name) =>
         JsonNode.Parse(await _peer.Http.GetStringAsync(new Uri($"api/v1/sites/{name}", UriKind.Relative)))!;
 
-    private async Task<string> GetAsync(string target, string accept = "json", string? forwardedFor = null)
+    private async Task<string> GetAsync(string target, string accept = "json", string? forwardedFor = null, string method = "GET")
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, GatewayUrl + target);
+        using var request = new HttpRequestMessage(new HttpMethod(method), GatewayUrl + target);
         request.Headers.Add("Accept", $"application/{accept}");
         if (forwardedFor is not null)
             request.Headers.Add("X-Forwarded-For", forwardedFor);

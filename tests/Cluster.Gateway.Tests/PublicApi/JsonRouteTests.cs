@@ -54,6 +54,37 @@ public sealed class JsonRouteTests
         Assert.Throws<RpcException>(() => JsonRequestParser.ParseBody(BatchCreatePinsRequest.Descriptor, "*", Encoding.UTF8.GetBytes(body)))
             .Status.Detail);
 
+    [Theory]
+    [InlineData("""{"cid": "a"}""", "cid=b", "cid: ")]
+    [InlineData("""{"options": {"direct": false}}""", "options.direct=true", "options.direct: ")]
+    [InlineData("""{"options": {"minCopies": 3}}""", "options.min_copies=0", "options.min_copies: ")]
+    [InlineData("""{"options": {"metadata": {"a": "1"}}}""", "options.metadata[a]=2", "options.metadata[a]: ")]
+    [InlineData("""{"wait": {"timeout": "60s"}}""", "wait.timeout.seconds=5", "wait.timeout.seconds: ")]
+    [InlineData("""{"cid":"a","options":{"name":"b","metadata":{"a":"1"}}}""", "cid=a&options.direct=true&options.metadata[b]=2", null)]
+    public void A_query_adds_to_the_body_but_replaces_none_of_its_values(string body, string query, string? conflict)
+    {
+        HashSet<string> fields = [];
+        var request = JsonRequestParser.ParseBody(CreatePinRequest.Descriptor, "*", Encoding.UTF8.GetBytes(body), fields);
+        var error = Record.Exception(() => JsonRequestParser.MergeQuery(request, query, fields));
+        if (conflict is null)
+            Assert.True(error is null && request is CreatePinRequest { Options: { Name: "b", Direct: true, Metadata.Count: 2 } });
+        else
+            Assert.StartsWith(conflict + "it takes one value", Assert.IsType<RpcException>(error).Status.Detail);
+    }
+
+    [Theory]
+    [InlineData("ContentService/ListDirectory?cid=b", """{"cid": ""}""")]
+    [InlineData("content/a/links", """{"cid": "b"}""")]
+    public async Task A_route_rejects_two_values_for_a_field(string target, string body)
+    {
+        await using var api = await StartAsync();
+
+        var response = await api.Http.PostAsync("/api/v1/" + target, new StringContent(body));
+
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains("cid: it takes one value", await response.Content.ReadAsStringAsync());
+    }
+
     [Fact]
     public void Random_text_in_a_query_stays_text()
     {
@@ -77,7 +108,7 @@ public sealed class JsonRouteTests
             try
             {
                 _ = data is [(byte)'{', ..]
-                    ? JsonRequestParser.ParseBody(AddRequest.Descriptor, "*", data)
+                    ? JsonRequestParser.ParseBody(AddRequest.Descriptor, "*", data, [])
                     : Parse<ListPinsRequest>(Encoding.UTF8.GetString(data));
             }
             catch (RpcException error)

@@ -47,7 +47,7 @@ async function callPins(call, each) {
 
 async function callCopies(call, each, cid, peer) {
   await call('StartMove', { cid, peers: [peer] });
-  await each('GetMove StartScrub GetScrub GetCopies FindProviders', { cid });
+  await each('GetMove StartScrub GetScrub GetCopies FindProviders CheckPublicAccess', { cid });
   await call('CheckStop', { peers: [peer] });
   await each('ListCopies StreamCopies', { stoppingPeers: [peer] });
   await each('StartRebalance GetRebalance CancelRebalance StartRepair GetRepair CancelRepair');

@@ -19,7 +19,7 @@ public static class IdempotentMethods
         .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
         .. Qualify(Internal, "SetupService", "SigningService", "SizeService", "State", "Tracker"),
-        .. Qualify(Internal, "IpnsService", "RestoreService", "RoutingService", "StoredBlockService"),
+        .. Qualify(Internal, "ExposureService", "IpnsService", "RestoreService", "RoutingService", "StoredBlockService"),
         .. Qualify(Internal, "ServingService", "TunnelService"),
     ];
 

@@ -38,6 +38,12 @@ public enum JournalKind : byte
 
     /// <summary>The owner has requested a content again, perhaps with other options.</summary>
     RequestUpdated = 12,
+
+    /// <summary>
+    /// A user, a key, a site or a denial has changed. The body is an <see cref="AuditedChange"/>. For a removed version, the reason is the
+    /// name of its site. Earlier releases skip this kind, so they show it to no reader.
+    /// </summary>
+    Audited = 13,
 }
 
 /// <summary>One entry of the <see cref="EventJournal"/>.</summary>

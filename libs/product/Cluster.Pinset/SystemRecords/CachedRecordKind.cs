@@ -48,7 +48,7 @@ internal sealed class CachedRecordKind(byte rows, byte[] cidPrefix, Action<PinSt
                 return false;
 
             // A version that did not know the kind may have stored this one as a pin.
-            transaction.Remove(entry.Cid);
+            transaction.RemovePin(entry.Cid);
             transaction.Batch.Put(kind.GetKey(store.Totals.Generation, entry.Cid), PinRecord.ToBytes(entry));
             return _changed = true;
         }

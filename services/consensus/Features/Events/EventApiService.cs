@@ -1,4 +1,3 @@
-using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Pinset;
 using Grpc.Core;
@@ -28,11 +27,11 @@ internal sealed class EventApiService(
             ? SummarizeAsync(request.Cursor, CreateFilter(context, request.Types_, request.Cid), responseStream, cancellationToken)
             : StreamAsync(request.Cursor, CreateFilter(context, request.Types_, request.Cid), responseStream, cancellationToken));
 
-    private static EventFilter CreateFilter(ServerCallContext context, IEnumerable<string> types, string text)
+    private static EventFilter CreateFilter(ServerCallContext context, IReadOnlyCollection<string> types, string text)
     {
         Cid cid = default;
         return text.Length == 0 || Cid.TryParse(text, out cid, out var error)
-            ? new(EventTypes.Select(types), context.GetScope().Owner, cid)
+            ? EventFilter.Create(context.GetScope(), types, cid)
             : throw new ClusterException(ClusterErrorKind.InvalidArgument, $"invalid CID: {error}");
     }
 

@@ -21,12 +21,23 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
     public bool NeedsCopies =>
         Types.Overlaps([EventTypes.PinReplicated, EventTypes.PinFailed, EventTypes.PinDegraded, EventTypes.PinHealed]);
 
+    /// <summary>Returns the filter for a caller of the API. An administrator who names no type also gets the audit events.</summary>
+    /// <exception cref="ClusterException">Another caller has named audit events.</exception>
+    public static EventFilter Create(PinScope scope, IReadOnlyCollection<string> names, Cid cid)
+    {
+        var types = EventTypes.Select(names);
+        if (!scope.MayWritePinset && types.Overlaps(AuditTypes.All))
+            throw new ClusterException(ClusterErrorKind.Denied, $"{Denials.Forbidden}only administrators see audit events");
+        return new(scope.MayWritePinset && names.Count == 0 ? types.Concat(AuditTypes.All).ToHashSet() : types, scope.Owner, cid);
+    }
+
     /// <summary>Returns the event of an entry; null if it is not for this reader.</summary>
     public Event? Apply(in JournalEntry entry, PinStore state)
     {
         var message = entry.Kind switch
         {
             JournalKind.Replaced => new Event { Type = EventTypes.Reset, Reason = "the pinset of this peer was replaced" },
+            JournalKind.Audited => AuditEvents.Create(entry) is { } audit && IsSelected(audit) ? audit : null,
             JournalKind.Observed => ReadObservation(entry, state),
             JournalKind.Confirmed => entry.Owner == (Owner ?? string.Empty) ? ReadObservation(entry, state) : null,
             _ => Owner is null || entry.Owner == Owner ? ReadChange(entry) : null,
@@ -38,6 +49,8 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             message.ErrorCause = OlderPeerErrors.RecognizeStatus(message.Reason).ToName();
         return message;
     }
+
+    private bool IsSelected(Event message) => Types.Contains(message.Type) && (!Cid.IsDefined || message.Cid == Cid.ToString());
 
     private Event? ReadChange(in JournalEntry entry)
     {
@@ -68,7 +81,7 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
     private Event? ReadObservation(in JournalEntry entry, PinStore state)
     {
         var message = Event.Parser.ParseFrom(entry.Body.Span);
-        if (!Types.Contains(message.Type) || (Cid.IsDefined && message.Cid != Cid.ToString()))
+        if (!IsSelected(message))
             return null;
         if (Owner is null)
             return message;

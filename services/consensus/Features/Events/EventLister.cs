@@ -14,7 +14,8 @@ internal static class EventLister
     private const int MaxListedPerGroup = 10;
 
     /// <summary>Returns whether an event is one of those that come by the thousand.</summary>
-    public static bool IsAboutPin(this Event message) => message.Cid.Length > 0 && message.Type != EventTypes.JobEnded;
+    public static bool IsAboutPin(this Event message) =>
+        message.Cid.Length > 0 && message.Type != EventTypes.JobEnded && !AuditTypes.All.Contains(message.Type);
 
     public static ListEventsResponse List(
         PinStore state, ListEventsRequest request, EventFilter filter, CancellationToken cancellationToken)

@@ -40,7 +40,7 @@ internal sealed class SiteNames(PinStore state, TimeProvider time, NameSigner? s
         if (PeerId.TryParse(ipnsName, out var key, out _))
             return FindInUse(key, sites).MinBy(static signed => signed.Use) is { } found ? sites.FindById(found.SiteId) : null;
         var path = NameRules.IpnsPrefix + ipnsName;
-        return sites.Sites.FirstOrDefault(site => site.Follow == path);
+        return sites.Sites.FirstOrDefault(site => site.Follow.Equals(path, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>Returns the newest valid record of a name that a site has or follows; null if there is none.</summary>

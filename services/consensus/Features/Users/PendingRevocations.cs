@@ -11,7 +11,7 @@ namespace Cluster.Consensus.Users;
 /// </summary>
 public sealed class PendingRevocations(PinStore state)
 {
-    /// <summary>Prefix of the rows in the database of the pinset. The ID of a key follows it, and the value is empty.</summary>
+    /// <summary>Prefix of the rows in the database of the pinset. The ID of a key follows it, and the value names the revoker.</summary>
     private const byte KeyPrefix = 0x4B;
 
     private readonly Lock _lock = new();
@@ -29,17 +29,20 @@ public sealed class PendingRevocations(PinStore state)
         }
     }
 
-    public void Add(string id)
+    public void Add(string id, string? revoker)
     {
         lock (_lock)
         {
-            state.Database.Put(GetKey(id), default, Durability.Synced);
+            state.Database.Put(GetKey(id), Encoding.UTF8.GetBytes(revoker ?? string.Empty), Durability.Synced);
             _ids = Current.Ids.Add(id);
             _version++;
             _added.SetResult();
             _added = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
+
+    /// <summary>Returns the user who has revoked a key; null if there was none.</summary>
+    public string? FindRevoker(string id) => state.Database.GetBytes(GetKey(id)) is [_, ..] name ? Encoding.UTF8.GetString(name) : null;
 
     /// <summary>Forgets a key that has left the pinset.</summary>
     public void Remove(string id)

@@ -22,7 +22,8 @@ internal sealed class RevocationWorker(IConsensus consensus, PendingRevocations 
             return Pace.Idle;
         var permit = await gate.TryGetPermitAsync(cancellationToken) ?? throw new ClusterException(
             ClusterErrorKind.Unavailable, $"{ids.Count} keys are revoked only on this peer, because it reaches no majority of the members");
-        await permit.TryCommitAsync([.. FindKeys(ids).Select(static key => StateOperation.Remove(key.ToPin().Cid))], cancellationToken);
+        var removals = FindKeys(ids).Select(key => StateOperation.Remove(key.ToPin().Cid) with { Remover = pending.FindRevoker(key.Id) });
+        await permit.TryCommitAsync([.. removals], cancellationToken);
 
         // A peer that is not the leader may apply the commit a moment later, and finds that in its next step.
         foreach (var id in ids.Except(FindKeys(ids).Select(static key => key.Id)))

@@ -108,7 +108,7 @@ public sealed class UserAdministration(
         Task<Api.Key> RevokeLocallyAsync()
         {
             var key = GetRevocableKey(caller, id);
-            pending.Add(key.Id);
+            pending.Add(key.Id, caller?.User);
             LogChange(caller, $"revoked the key {key.Id} of {key.User} on this peer");
             var message = key.ToMessage();
             message.RevocationPending = true;

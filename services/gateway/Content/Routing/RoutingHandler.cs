@@ -20,6 +20,7 @@ internal sealed class RoutingHandler(ServiceClients clients, string publicUrl, T
 {
     private const string Json = "application/json";
     private const string JsonLines = "application/x-ndjson";
+    private const string Supported = "this gateway answers only GET /routing/v1/providers/CID and GET /routing/v1/ipns/NAME";
 
     // Content may be added at any moment, so an empty answer is cached only briefly.
     private const int EmptyMaxAge = 15;
@@ -32,6 +33,8 @@ internal sealed class RoutingHandler(ServiceClients clients, string publicUrl, T
         context.ResponseHeaders.Vary = "Accept";
         return context.Path.Split('/') switch
         {
+            ["", "routing", "v1", "providers" or "ipns" or "peers", _] when context.Method is not ("GET" or "HEAD") =>
+                throw new ContentException(501, Supported),
             ["", "routing", "v1", "providers", var cid] => SendProvidersAsync(context, cid),
             ["", "routing", "v1", "ipns", _] when !Accepts(context, IpnsRecord.MediaType) && !Accepts(context, "*/*") =>
                 throw new ContentException(406, $"a record has only one format: send Accept: {IpnsRecord.MediaType}"),
@@ -40,7 +43,11 @@ internal sealed class RoutingHandler(ServiceClients clients, string publicUrl, T
             // The gateway passes such a path on if the reader asks for the format ipns-record.
             ["", "ipns", var name, ..] => SendRecordAsync(context, name),
             ["", "routing", "v1", "peers", _] => SendListAsync(context, "Peers", [], "public"),
-            _ => throw new ContentException(501, "this gateway answers only /routing/v1/providers/CID and /routing/v1/ipns/NAME"),
+
+            // The specification has these paths, the first for announcements and the second for an optional search.
+            ["", "routing", "v1", "providers"] or ["", "routing", "v1", "dht", "closest", "peers", _] =>
+                throw new ContentException(501, Supported),
+            _ => throw new ContentException(400, "unknown path: " + Supported),
         };
     }
 

@@ -49,7 +49,7 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
     {
         var request = new ReadContentRequest();
         JsonRequestParser.MergeQuery(request, context.Target.Query);
-        request.Cid = context.Parameters["cid"];
+        JsonRequestParser.SetField(request, "cid", context.Parameters["cid"]);
         ContentReader.Validate(request);
         return SendAsync(context, request, isDownload: false, cancellationToken);
     }

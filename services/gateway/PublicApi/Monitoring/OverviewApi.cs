@@ -4,6 +4,7 @@ using Cluster.Gateway.PublicApi.Operations;
 using Cluster.Model.Configuration;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using KuboRpc;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Monitoring;
@@ -74,6 +75,8 @@ internal sealed class OverviewApi(
     public override async Task<FindProvidersResponse> FindProviders(FindProvidersRequest request, ServerCallContext context)
     {
         var query = new V1.ProvidersRequest { Cid = ApiFields.ParseCid(request.Cid, "cid") };
+        if (request.SafeOnly && !await SearchesSafelyAsync(context.CancellationToken))
+            return new() { Skipped = true };
         var searching = clients.SendAsync(clients.Connector.FindProvidersAsync, query, context.CancellationToken);
         var reading = directory.ReadAsync(context.CancellationToken);
         await Task.WhenAll(searching, reading);
@@ -92,11 +95,9 @@ internal sealed class OverviewApi(
         if (SupervisedNetwork is { Length: > 0 })
             return new() { IsPublic = SupervisedNetwork == IpfsNetworks.Public };
 
-        // The API of an IPFS daemon does not reveal a swarm key, but a private network cannot use the public bootstrap nodes.
         var key = new V1.ConfigKeyRequest { Path = "Bootstrap" };
         var nodes = (await clients.SendAsync(clients.Connector.ConfigKeyAsync, key, context.CancellationToken)).Json;
-        var usesDefaults = nodes.Contains("\"auto\"", StringComparison.Ordinal);
-        return new() { IsPublic = usesDefaults || nodes.Contains("/bootstrap.libp2p.io/", StringComparison.Ordinal) };
+        return new() { IsPublic = KuboTraits.HasPublicBootstrap(nodes) };
     }
 
     public override async Task<GetSeriesResponse> GetSeries(GetSeriesRequest request, ServerCallContext context)
@@ -115,4 +116,7 @@ internal sealed class OverviewApi(
             Series = { read.Lines.Select(line => new Series { Name = line.Name, Peer = line.Peer?.ToApi(), Values = { line.Values } }) },
         };
     }
+
+    private async Task<bool> SearchesSafelyAsync(CancellationToken cancellationToken) =>
+        KuboTraits.SearchesSafely((await clients.SendAsync(clients.Connector.AgentAsync, new V1.Empty(), cancellationToken)).Agent);
 }

@@ -37,7 +37,7 @@ internal sealed class SiteKind : ISystemRecordKind
                 return false;
 
             // A release that did not know the kind may have stored this one as a pin.
-            transaction.Remove(entry.Cid);
+            transaction.RemovePin(entry.Cid);
             transaction.Batch.Put(GetKey(entry.Cid), PinRecord.ToBytes(entry));
             _records[entry.Cid] = entry;
             return true;

@@ -1,0 +1,25 @@
+namespace KuboRpc;
+
+/// <summary>What the version and the settings of an IPFS daemon say about its part in the public network.</summary>
+public static class KuboTraits
+{
+    /// <summary>In earlier versions a data race in <c>routing/findprovs</c> can end the whole process.</summary>
+    private static readonly Version FirstWithSafeSearch = new(0, 43);
+
+    /// <summary>Returns whether a search for providers cannot crash the IPFS daemon. One that does not name itself may be Kubo.</summary>
+    /// <param name="agent">Its agent version, such as <c>kubo/0.40.1/39f8a65</c>.</param>
+    public static bool SearchesSafely(string agent) => agent.Split('/') switch
+    {
+        ["kubo" or "go-ipfs", var text, ..] => Version.TryParse(text.Split('-')[0], out var version) && version >= FirstWithSafeSearch
+            && !text.StartsWith($"{FirstWithSafeSearch}.0-", StringComparison.Ordinal),
+        ["kubo" or "go-ipfs" or ""] => false,
+        _ => true,
+    };
+
+    /// <summary>
+    /// Returns whether the setting <c>Bootstrap</c>, given as JSON, names the public nodes. The API of an IPFS daemon does not reveal a
+    /// swarm key, but a private network cannot use those nodes.
+    /// </summary>
+    public static bool HasPublicBootstrap(string json) =>
+        json.Contains("\"auto\"", StringComparison.Ordinal) || json.Contains("bootstrap.libp2p.io/", StringComparison.Ordinal);
+}

@@ -1,0 +1,51 @@
+namespace Cluster.Contracts;
+
+/// <summary>The values of <c>Event.type</c> in the group <c>audit</c>, which only administrators see.</summary>
+public static class AuditTypes
+{
+    /// <summary>A user was added.</summary>
+    public const string UserAdded = "audit.user.added";
+
+    /// <summary>The role or a limit of a user has changed.</summary>
+    public const string UserChanged = "audit.user.changed";
+
+    /// <summary>A user was removed.</summary>
+    public const string UserRemoved = "audit.user.removed";
+
+    /// <summary>A key was created.</summary>
+    public const string KeyCreated = "audit.key.created";
+
+    /// <summary>A key was revoked, or removed with its user.</summary>
+    public const string KeyRevoked = "audit.key.revoked";
+
+    /// <summary>The first key has made all APIs require credentials.</summary>
+    public const string ApisClosed = "audit.apis.closed";
+
+    /// <summary>The APIs were opened again with the removal of the last user.</summary>
+    public const string ApisOpened = "audit.apis.opened";
+
+    /// <summary>A site was added.</summary>
+    public const string SiteAdded = "audit.site.added";
+
+    /// <summary>A setting of a site has changed.</summary>
+    public const string SiteChanged = "audit.site.changed";
+
+    /// <summary>A site was removed with its versions.</summary>
+    public const string SiteRemoved = "audit.site.removed";
+
+    /// <summary>A user has removed a version of a site.</summary>
+    public const string VersionRemoved = "audit.site.version_removed";
+
+    /// <summary>A CID was denied, or denied again with another reason.</summary>
+    public const string DenialAdded = "audit.denial.added";
+
+    /// <summary>A CID was allowed again.</summary>
+    public const string DenialRemoved = "audit.denial.removed";
+
+    /// <summary>All types of the group.</summary>
+    public static IReadOnlyList<string> All { get; } =
+    [
+        UserAdded, UserChanged, UserRemoved, KeyCreated, KeyRevoked, ApisClosed, ApisOpened,
+        SiteAdded, SiteChanged, SiteRemoved, VersionRemoved, DenialAdded, DenialRemoved,
+    ];
+}
