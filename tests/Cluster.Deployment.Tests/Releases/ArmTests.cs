@@ -29,9 +29,11 @@ public sealed class ArmTests(Containers containers)
         Assert.Equal("arm64\n", await machines.RunAsync("pi", "dpkg-deb -f cluster-micro_*_arm64.deb Architecture"));
         Assert.Equal("ok\n", await machines.RunAsUserAsync(
             "pi", $"{Qemu} system/usr/bin/setsid --version >&2 && {Qemu} system/usr/bin/sh -c 'echo ok'"));
-        foreach (var root in new[] { "system", "package" })
+
+        // The package depends on the system's OpenSSL and GCC library, which the image keeps beside its programs.
+        foreach (var (root, options) in new[] { ("system", ""), ("package", "-E LD_LIBRARY_PATH=system/usr/lib/ipfs-cluster") })
         {
-            await machines.RunAsUserAsync("pi", $"{Qemu} {root}/usr/bin/ipfs-cluster-service --config {root}-peer init");
+            await machines.RunAsUserAsync("pi", $"{Qemu} {options} {root}/usr/bin/ipfs-cluster-service --config {root}-peer init");
             Assert.StartsWith("ipfs version ", await machines.RunAsUserAsync("pi", $"{Qemu} {root}/usr/lib/ipfs-cluster/ipfs version"));
         }
     }
@@ -46,9 +48,11 @@ public sealed class ArmTests(Containers containers)
         await machines.StartPeerAsync("one", "./ipfs-cluster-service daemon --init --with-ipfs --ipfs-network private");
         var invite = (await machines.RunAsUserAsync("one", "./ipfs-cluster-service invite | grep -oE 'invite1-\\S+' | head -1")).Trim();
 
-        // The kernel cannot start the programs by itself, so scripts take the place of their links. Kubo runs without emulation.
+        // The kernel cannot start the programs by itself, so scripts take the place of their links. Kubo runs without emulation, so
+        // the image's Kubo, which QEMU would show in /usr/bin, is removed.
         await machines.RunAsUserAsync("pi", $"""
             {UnpackImage}
+            rm -r system/usr/bin
             tar -xzf /release/cluster-micro-*-linux-arm64.tar.gz --strip-components=1
             tar -xzf /release/cluster-micro-*-linux-amd64.tar.gz --strip-components=1 --wildcards --no-wildcards-match-slash '*/ipfs'
             for name in $(find . -maxdepth 1 -lname ipfs-cluster -printf '%f '); do
