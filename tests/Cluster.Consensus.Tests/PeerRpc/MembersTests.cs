@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Google.Protobuf;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -158,6 +159,20 @@ public sealed class MembersTests : IAsyncLifetime
             },
             CancellationToken.None);
         Assert.Equal([(0, 1), (1, 1), (2, 1), (9, 3)], items.Select(i => (BitConverter.ToInt32(i.Cid.Span[4..]), i.Peers.Count)));
+    }
+
+    [Fact]
+    public async Task Recovery_of_a_removed_pin_reaches_the_member_whose_unpin_failed_and_names_a_dead_one()
+    {
+        var (cid, dead) = (TestPeer.Cid(1), Die());
+        _cluster[1].Core.Tracker.Known[cid] = FakePinTracker.Report(cid, V1.TrackerStatus.UnpinError);
+
+        var status = await _cluster[0].Status.RecoverAsync(PinScope.All, cid, local: false, CancellationToken.None);
+
+        V1.TrackerStatus Of(PeerId peer) => status.Peers.Single(entry => entry.Peer.ToPeerId() == peer).Status;
+        Assert.Equal(V1.TrackerStatus.Unpinned, Of(_cluster[0].Id));
+        Assert.Equal(V1.TrackerStatus.UnpinQueued, Of(_cluster[1].Id));
+        Assert.Equal(V1.TrackerStatus.ClusterError, Of(dead));
     }
 
     /// <summary>Adds an unreachable member.</summary>

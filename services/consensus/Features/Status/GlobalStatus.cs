@@ -101,25 +101,23 @@ public sealed class GlobalStatus(
 
     /// <summary>
     /// Status of a CID that is not in the pinset: unpinned on all peers, without requests. Only a failed unpin on this peer is shown, so that it can be recovered;
-    /// v1.1.6 hides it.
+    /// v1.1.6 hides it. A recovery goes to all peers, because an unpin may have failed on any of them.
     /// </summary>
     private async ValueTask<V1.GlobalPinInfo> QueryUnknownCidAsync(Cid cid, ulong sequence, bool recover, CancellationToken cancellationToken)
     {
         var global = reports.CreateUnknown(cid);
-        foreach (var peer in await consensus.PeersAsync(cancellationToken))
-        {
-            if (peer != self.Id)
-            {
-                global.Peers.Add(reports.Create(peer, V1.TrackerStatus.Unpinned));
-                continue;
-            }
-
-            var report = await QueryPeerAsync(tracker, cid, sequence, recover, cancellationToken);
-            var show = report.Status == V1.TrackerStatus.UnpinError || (recover && report.Status is V1.TrackerStatus.UnpinQueued or V1.TrackerStatus.Unpinning);
-            global.Peers.Add(show ? reports.Entry(peer, report) : reports.Create(peer, V1.TrackerStatus.Unpinned));
-        }
-
+        global.Peers.Add(await Task.WhenAll((await consensus.PeersAsync(cancellationToken)).Select(QueryAsync)));
         return global;
+
+        async Task<V1.PinInfo> QueryAsync(PeerId peer)
+        {
+            var entry = peer == self.Id ? await EntryAsync(peer, cid, sequence, recover, cancellationToken)
+                : recover ? await TryEntryAsync(peer, cid, sequence, recover, cancellationToken)
+                : null;
+            var show = entry?.Status is V1.TrackerStatus.UnpinError or V1.TrackerStatus.ClusterError
+                || (recover && entry?.Status is V1.TrackerStatus.UnpinQueued or V1.TrackerStatus.Unpinning);
+            return show ? entry! : reports.Create(peer, V1.TrackerStatus.Unpinned);
+        }
     }
 
     private async ValueTask<V1.GlobalPinInfo> QueryAllocatedPeersAsync(Pin pin, ulong sequence, bool recover, CancellationToken cancellationToken)
