@@ -47,7 +47,8 @@ internal static class DenyCommands
         string[] lines =
         [
             $"Denied {request.Cid}.",
-            .. response.PinnedCids.Select(cid => $"It is still pinned, so IPFS serves its blocks until 'pin rm {cid}' and 'ipfs gc'."),
+            .. response.PinnedCids.Select(
+                cid => $"It is still pinned, so IPFS serves its blocks until you run 'pin rm', 'pin purge' and 'ipfs gc' for {cid}."),
             .. response.Sites.Select(site => $"It is a version of the site {site}; see 'sites versions {site}'."),
         ];
         await ApiCommand.PrintAsync(invocation, context, response, string.Concat(lines.Select(line => TerminalText.Escape(line) + "\n")));

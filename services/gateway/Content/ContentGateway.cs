@@ -94,7 +94,7 @@ internal sealed class ContentGateway : IDisposable
     private static ContentException CreateRefusal(ContentRequest request, ServingVerdict verdict) => verdict switch
     {
         ServingVerdict.Denied => ContentException.CreateDenied(),
-        ServingVerdict.Unpublished => new(503, "this site has no live version yet"),
+        ServingVerdict.Unpublished => new(503, "this site has no live version"),
         ServingVerdict.Direct => new(501, $"only the root block of {request.Name} is pinned. Request it with ?format=raw."),
         _ when request.IsSite => new(404, $"no site of this cluster has the name {request.Name}"),
         _ => new(404, $"{request.Name} is not pinned in this cluster. For a file in a pinned directory, use /ipfs/DIRECTORY/path."),

@@ -70,7 +70,7 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
         {
             return Block(view.InMaintenance.Contains(faulty.Peer)
                 ? $"{faulty.Peer} is in maintenance; start it, or cancel the maintenance"
-                : $"a holder is not replaced ({Describe(faulty)})");
+                : $"a holder is not replaced ({Describe(faulty)}); add a peer with room, or ask for fewer copies");
         }
 
         return isMoving ? new(MoveStage.Confirming) : Completed;
