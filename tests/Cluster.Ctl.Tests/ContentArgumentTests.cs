@@ -85,13 +85,25 @@ public sealed class ContentArgumentTests
     {
         var pins = Stream([$$"""{"cid":"{{Cid}}","type":"pin"}"""]);
         var statuses = Json($$"""{"statuses":[{"cid":"{{Cid}}","found":true,"error":"it was unpinned"}]}""");
-        await using var peer = new StubPeer(pins, statuses, Json("""{"user":{"role":"USER_ROLE_PIN"} }"""), pins, statuses);
+        await using var peer = new StubPeer(pins, statuses, pins, Json("""{"user":{"role":"USER_ROLE_PIN"} }"""), statuses);
 
         var shown = await TerminalRun.InProcessAsync(peer, "--key k pin ls");
         var piped = await TerminalRun.InProcessAsync(peer, "--key k pin ls", width: null);
 
-        Assert.EndsWith($"\n{Cid} is not kept: it was unpinned\n", shown.Output);
-        Assert.Equal((0, $"note: {Cid} is not kept: it was unpinned\n"), (piped.Exit, piped.Error));
+        Assert.EndsWith($"\n{Cid}: it was unpinned\n", shown.Output);
+        Assert.Equal((0, $"note: {Cid}: it was unpinned\n"), (piped.Exit, piped.Error));
         Assert.Single(piped.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    [Fact]
+    public async Task A_list_succeeds_although_the_check_for_failed_pins_is_refused()
+    {
+        await using var peer = new StubPeer(
+            Stream([$$"""{"cid":"{{Cid}}","type":"pin"}"""]), Json("""{"code":429,"message":"too many requests"}""", 429));
+
+        var run = await TerminalRun.InProcessAsync(peer, "--key k pin ls", width: null);
+
+        Assert.Equal(0, run.Exit);
+        Assert.StartsWith("note: could not check", run.Error);
     }
 }

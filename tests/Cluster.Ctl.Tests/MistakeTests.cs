@@ -177,7 +177,7 @@ public sealed class MistakeTests
     [Fact]
     public async Task A_move_tells_a_terminal_what_it_waits_for()
     {
-        // Nine polls take at least four seconds, and the first notice is due after two.
+        // The polls take at least four seconds, and the first notice is due after two.
         var confirming = Json("""{"ordered":true,"confirming":1}""");
         var responses = Enumerable.Repeat(confirming, 12).Concat(Enumerable.Repeat(Json("""{"settled":true}"""), 3));
         await using var peer = new StubPeer([.. responses]);

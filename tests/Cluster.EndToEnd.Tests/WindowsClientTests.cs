@@ -45,6 +45,7 @@ public sealed class WindowsClientTests : IAsyncLifetime
         await RunAsync($"echo first >log && windows cat {cid}/css/é.css >>log && printf 'first\\na\\n' | cmp - log");
         Assert.Equal("141", await RunAsync($"windows cat {cid}/data.bin | head -c 0; echo ${{PIPESTATUS[0]}}"));
         await SaveForbiddenNamesAsync();
+        await InterruptAsync();
 
         await RunAsync("linux sites add --host docs.example.org docs");
         Assert.Contains(" is live: ", await RunAsync(@"windows sites publish docs '.\site'"));
@@ -62,6 +63,15 @@ public sealed class WindowsClientTests : IAsyncLifetime
         Assert.Equal(expected, Directory.GetFiles($"{_folder}/saved").Select(Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.Equal("readme\n", await File.ReadAllTextAsync($"{_folder}/saved/readme (2)"));
         Assert.Equal(6, notes.Split("note: ").Length - 1);
+    }
+
+    /// <summary>Presses Ctrl-C on a terminal as soon as the client prints an event, which shows that it is running.</summary>
+    private async Task InterruptAsync()
+    {
+        await File.WriteAllTextAsync($"{_folder}/watch", $"trap : INT; wine '{_client}' events --cursor oldest >events; echo $? >code");
+        await RunAsync(@"until [ -s events ]; do sleep 0.2; done | { cat; printf '\3'; } | script -qec '. ./watch' /dev/null");
+
+        Assert.Equal("125", await RunAsync("cat code"));
     }
 
     private async Task<string> PublishAsync()

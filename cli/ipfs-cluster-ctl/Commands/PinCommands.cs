@@ -132,7 +132,7 @@ internal static class PinCommands
             {
                 var found = await session.Client.AllocationAsync(await CidArgument.ResolveAsync(invocation, text, cancel), cancel);
                 await PrintPinAsync(invocation, session, found, cancel);
-                await (await FailedPinNotes.CreateAsync(invocation, session, cancel)).WriteAsync([found], cancel);
+                await new FailedPinNotes(invocation, session).WriteAsync([found], cancel);
                 return;
             }
 
@@ -150,7 +150,7 @@ internal static class PinCommands
                 return;
             }
 
-            var (notes, page) = (await FailedPinNotes.CreateAsync(invocation, session, cancel), new List<Pin>());
+            var (notes, page) = (new FailedPinNotes(invocation, session), new List<Pin>());
             await foreach (var pin in pins)
             {
                 await PrintPinAsync(invocation, session, pin, cancel);

@@ -141,7 +141,7 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
             var counts = await CountAsync([.. page.Select(getCid)], cancellationToken);
             await output.WriteAsync(table.Format(page.Zip(counts, toRow)));
             foreach (var failed in counts.OfType<Api.PinStatus>().Where(count => count.Error.Length > 0))
-                await output.WriteAsync(TerminalText.Escape($"{failed.Cid} is not kept: {failed.Error}") + "\n");
+                await output.WriteAsync(TerminalText.Escape($"{failed.Cid}: {failed.Error}") + "\n");
             await output.FlushAsync(cancellationToken);
         }
 
