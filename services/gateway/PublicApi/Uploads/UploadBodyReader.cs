@@ -36,7 +36,7 @@ internal sealed class UploadBodyReader(RequestContext context, AddOptions option
         }
         catch (MultipartException error)
         {
-            throw ApiStatus.InvalidArgument("body", error.Message);
+            throw ApiStatus.InvalidArgument("body", error.PlainMessage);
         }
     }
 
