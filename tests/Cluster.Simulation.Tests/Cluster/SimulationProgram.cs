@@ -8,7 +8,8 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Runs seeds of the simulated cluster. It is a process of its own because it needs the whole thread pool (see <see cref="Scheduler"/>).
 /// The arguments are the first seed and the number of seeds. With one seed alone it prints the whole history and the logs of the peers.
 /// With the name of a <see cref="BrokenFeature"/> it ends at the first seed that fails. The arguments <c>traffic PEERS</c> run the
-/// <see cref="TrafficScenario"/> instead, and a further <c>mesh</c> runs it with the gossip of v1.1.6.
+/// <see cref="TrafficScenario"/> instead, and a further <c>mesh</c> runs it with the gossip of v1.1.6. The arguments
+/// <c>restore COUNT</c> run so many seeds of the <see cref="RestoreScenario"/>.
 /// </summary>
 internal static class SimulationProgram
 {
@@ -21,6 +22,13 @@ internal static class SimulationProgram
             return 0;
         }
 
+        if (args is ["restore", var runs] && int.TryParse(runs, CultureInfo.InvariantCulture, out var seeds))
+        {
+            Scheduler.UseOneThread();
+            Task.Run(() => RestoreAsync(seeds)).GetAwaiter().GetResult();
+            return 0;
+        }
+
         var broken = Array.Find(Enum.GetValues<BrokenFeature>(), feature => args.Contains(feature.ToString()));
         int[] numbers =
         [
@@ -29,7 +37,8 @@ internal static class SimulationProgram
         ];
         if (numbers is not ([> 0] or [> 0, > 0]))
         {
-            Console.Error.WriteLine("usage: dotnet Cluster.Simulation.Tests.dll SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh]");
+            Console.Error.WriteLine(
+                "usage: dotnet Cluster.Simulation.Tests.dll SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh] | restore COUNT");
             return 2;
         }
 
@@ -73,6 +82,16 @@ internal static class SimulationProgram
         return RunAsync(
             folder => new SimCluster(1, folder, null, TrafficScenario.CreateSettings(peers)),
             cluster => new TrafficScenario(cluster, gossip, Console.Out).RunAsync());
+    }
+
+    private static async Task RestoreAsync(int count)
+    {
+        foreach (var seed in Enumerable.Range(1, count))
+        {
+            Console.WriteLine($"seed {seed}");
+            await RunAsync(
+                folder => new SimCluster(seed, folder, null, RestoreScenario.Settings), cluster => new RestoreScenario(cluster).RunAsync());
+        }
     }
 
     private static async Task<SimCluster> RunAsync(Func<string, SimCluster> create, Func<SimCluster, Task> play)
