@@ -66,7 +66,7 @@ public sealed partial class ClusterClient
                 await body.ReadExactlyAsync(buffer.AsMemory(0, size), cancellationToken);
                 if (flag == ApiFrames.End)
                 {
-                    using var error = size == 0 ? null : GoJsonSyntax.Parse(buffer[..size]);
+                    using var error = size == 0 ? null : GoJsonSyntax.Parse(buffer.AsMemory(0, size));
                     return error is null ? null : throw ReadStreamError(error.RootElement);
                 }
 

@@ -1,9 +1,9 @@
-using System.Text.Json.Nodes;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Model.Configuration;
 using Cluster.Service.Doctor;
 using Cluster.Service.Setup;
+using KuboRpc;
 
 namespace Cluster.Service.Tests.Setup;
 
@@ -72,9 +72,10 @@ public sealed class PackagedKuboTests : IDisposable
     [InlineData("js-ipfs/0.40.1", """["auto"]""", false)]
     public void Doctor_advises_an_upgrade_of_Kubo_only_in_the_public_network(string agent, string bootstrap, bool advises)
     {
-        var kubo = new KuboConfiguration(new JsonObject { ["Bootstrap"] = JsonNode.Parse(bootstrap) });
+        var finding = VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap));
 
-        Assert.Equal(advises ? true : null, VersionDiagnosis.Check(agent, kubo.HasPublicBootstrap)?.IsNote);
+        Assert.Equal(advises, finding is not null);
+        Assert.True(finding is null or { IsNote: true });
     }
 
     private string Create(string name)
