@@ -138,7 +138,8 @@ public sealed class BackupRestorer
         foreach (var ((item, fault), result) in Pair(pins, results))
         {
             // The claims of a pin without content come back too, because the IPFS network or another backup may have its blocks.
-            if (fault is null || result.Outcome != ItemOutcome.Restored)
+            // If they are present, the cluster has asked for the pin because it has no copy, and it still has none.
+            if (fault is null || result.Outcome is not (ItemOutcome.Restored or ItemOutcome.Present))
                 Count(item, result);
             else if (item.Unsaved is { Kind: ProblemKind.Pending } pending)
                 Report(pending);
