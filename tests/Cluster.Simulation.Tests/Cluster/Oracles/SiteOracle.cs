@@ -13,6 +13,9 @@ internal sealed class SiteOracle(SimCluster cluster)
     /// <summary>Each version that some peer has served, with the position of that peer when it was first seen to.</summary>
     private readonly Dictionary<long, Acknowledgement> _served = [];
 
+    /// <summary>The records of those versions. Two peers that publish at once can give their versions the same number.</summary>
+    private readonly HashSet<Cid> _servedRecords = [];
+
     private readonly HashSet<Cid> _versionContents = [];
     private readonly HashSet<Cid> _unpinned = [];
     private readonly HashSet<Content> _acceptedWithBadRules = [];
@@ -50,8 +53,8 @@ internal sealed class SiteOracle(SimCluster cluster)
         {
             var (_, versions) = Read(machine);
             var served = versions.FirstOrDefault(version => version.IsLive);
-            if (served is not null && !_served.ContainsKey(served.Number))
-                _served[served.Number] = new(machine.Replica!.GetPosition());
+            if (served is not null && _servedRecords.Add(served.RecordCid))
+                _served.TryAdd(served.Number, new(machine.Replica!.GetPosition()));
 
             CheckVerdicts(machine, versions, served);
             _versionContents.UnionWith(versions.Select(version => version.Cid));
@@ -88,7 +91,7 @@ internal sealed class SiteOracle(SimCluster cluster)
             var content = cluster.Contents.First(each => each.Root.Cid == version.Cid);
             if (version.HadCopies && HasBadRules(content) && !_acceptedWithBadRules.Contains(content))
                 cluster.Fail($"check 9: {machine} has accepted the version {version.Number}, although its rules are unusable");
-            if (version.IsRejected && (!HasBadRules(content) || _served.ContainsKey(version.Number)))
+            if (version.IsRejected && (!HasBadRules(content) || _servedRecords.Contains(version.RecordCid)))
                 cluster.Fail($"check 9: {machine} has rejected the version {version.Number}, which is good or has been served");
             if (version.IsRejected && _rejected.Add(version.Number))
                 cluster.Note("rejected versions", $"{machine} knows that the version {version.Number} was rejected", content);
