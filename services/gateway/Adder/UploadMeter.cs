@@ -24,7 +24,7 @@ internal sealed class UploadMeter(string user, long remainingBytes, ConcurrentDi
         if (Reserve(bytes) > remainingBytes)
         {
             var text = $"{Denials.QuotaExceeded}the upload does not fit into the quota of {user}: "
-                + "upload less, free some of the quota, or ask an administrator for more";
+                + "upload less, remove pins or old versions of sites ('sites drop'), or ask an administrator for more";
             throw new Status(StatusCode.PermissionDenied, text).ToException(ErrorCause.QuotaExceeded);
         }
     }

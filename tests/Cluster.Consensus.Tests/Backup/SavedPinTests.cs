@@ -249,7 +249,10 @@ public sealed class SavedPinTests : IAsyncLifetime
     {
         var requests = Enumerable.Range(1, 100).Select(static number => new PinningRequest
         {
-            Id = PinningRequestId.Create(number), Cid = TestPeer.Cid(1), Name = new string('x', 40_000), Replication = new(1, 1),
+            Id = PinningRequestId.Create(number),
+            Cid = TestPeer.Cid(1),
+            Name = new string('x', 40_000),
+            Replication = new(1, 1),
         });
         await _old.ForceAsync([.. requests.Select(static request => request.ToPin()), TestPeer.Request(1, TestPeer.Factors(1, 1))]);
         var saved = new SavedCluster(_old);

@@ -79,8 +79,8 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         await Alice.PinAsync(_peer, 2);
         _copies[TestPeer.Cid(2)] = Waiting with { State = CopyState.Good, Size = 5000 };
         Assert.StartsWith("quota exceeded", await ReportAsync(Waiting));
-        await AssertFailsAsync(ClusterErrorKind.Denied, "5000 of 1000", Alice.PinAsync(_peer, 1));
-        await AssertFailsAsync(ClusterErrorKind.Denied, "5000 of 1000", ReplaceAsync(1, 3));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "5.0 kB of 1.0 kB", Alice.PinAsync(_peer, 1));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "5.0 kB of 1.0 kB", ReplaceAsync(1, 3));
         await ReplaceAsync(2, 3);
     }
 
@@ -108,7 +108,7 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     {
         await Alice.UploadAsync(_peer, 1, 700);
         Assert.Empty(await ReportAsync(Waiting, hours: 2));
-        await AssertFailsAsync(ClusterErrorKind.Denied, "700 of 1000", Alice.UploadAsync(_peer, 2, 301));
+        await AssertFailsAsync(ClusterErrorKind.Denied, "700 B of 1.0 kB", Alice.UploadAsync(_peer, 2, 301));
     }
 
     [Fact]

@@ -59,7 +59,7 @@ public sealed class JsonRouteTests
     [InlineData("""{"options": {"direct": false}}""", "options.direct=true", "options.direct: ")]
     [InlineData("""{"options": {"minCopies": 3}}""", "options.min_copies=0", "options.min_copies: ")]
     [InlineData("""{"options": {"metadata": {"a": "1"}}}""", "options.metadata[a]=2", "options.metadata[a]: ")]
-    [InlineData("""{"wait": {"timeout": "60s"}}""", "wait.timeout.seconds=5", "wait.timeout.seconds: ")]
+    [InlineData("""{"wait": {"timeout": "60s"}}""", "wait.timeout=5s", "wait.timeout: ")]
     [InlineData("""{"cid":"a","options":{"name":"b","metadata":{"a":"1"}}}""", "cid=a&options.direct=true&options.metadata[b]=2", null)]
     public void A_query_adds_to_the_body_but_replaces_none_of_its_values(string body, string query, string? conflict)
     {

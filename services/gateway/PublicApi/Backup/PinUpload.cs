@@ -5,7 +5,6 @@ using Cluster.Gateway.Clients;
 using Cluster.Gateway.PublicApi.Operations;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
-using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
 using Api = Cluster.Contracts.Api.V1;
