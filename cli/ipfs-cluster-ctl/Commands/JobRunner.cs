@@ -91,7 +91,8 @@ internal sealed class JobRunner(Invocation invocation, CtlContext context)
         if (reports.Max(report => report.Blocked) is > 0 and var blocked)
         {
             var isExact = reports.Count(report => report.Blocked > 0) == 1;
-            throw new CommandException(Operation, $"{(isExact ? "" : "at least ")}{blocked} {(blocked == 1 ? "pin is" : "pins are")} blocked");
+            var pins = blocked == 1 ? "1 pin is" : $"{blocked} pins are";
+            throw new CommandException(Operation, $"{(isExact ? "" : "at least ")}{pins} blocked");
         }
 
         if (reports.Exists(report => !report.Settled || (staysInForce && !report.Ordered)))
