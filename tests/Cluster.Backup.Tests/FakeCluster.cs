@@ -14,7 +14,7 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
     /// <summary>The blocks by their hash alone, as Kubo keeps them.</summary>
     public Dictionary<Multihash, byte[]> Blocks { get; } = [];
 
-    /// <summary>What Kubo would report as the links of blocks of other codecs.</summary>
+    /// <summary>The links that Kubo would report for blocks of other codecs.</summary>
     public Dictionary<Cid, Cid[]> ListedLinks { get; } = [];
 
     public List<BlockRequest> Requests { get; } = [];

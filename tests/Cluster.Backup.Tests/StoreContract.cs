@@ -1,6 +1,6 @@
 namespace Cluster.Backup.Tests;
 
-/// <summary>What every store has to do, and one round of all commands on it.</summary>
+/// <summary>The behaviour that every store must have, and one round of all commands on it.</summary>
 internal static class StoreContract
 {
     public static async Task CheckAsync(IBackupStore store, TestLocation location)

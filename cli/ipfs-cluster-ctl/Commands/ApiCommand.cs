@@ -5,7 +5,7 @@ using Duration = Google.Protobuf.WellKnownTypes.Duration;
 
 namespace Cluster.Ctl.Commands;
 
-/// <summary>What the commands share that make one call of the public API: reading their arguments and printing the response.</summary>
+/// <summary>Reads the arguments and prints the response for commands that make one call of the public API.</summary>
 internal static class ApiCommand
 {
     /// <summary>Returns the only argument, or fails with a description of what to give.</summary>

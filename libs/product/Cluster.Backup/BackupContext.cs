@@ -2,7 +2,7 @@ using Ipld;
 
 namespace Cluster.Backup;
 
-/// <summary>What every operation on a backup location needs. The callbacks are never called concurrently.</summary>
+/// <summary>The dependencies of every operation on a backup location. The callbacks are never called concurrently.</summary>
 /// <param name="Store">The location.</param>
 /// <param name="CacheDirectory">A local directory for temporary files, and for copies of the files that each run reads.</param>
 /// <param name="Clock">The source of time.</param>
@@ -23,7 +23,7 @@ public sealed record BackupContext(IBackupStore Store, string CacheDirectory, Ti
     internal int IndexRows { get; init; } = 1 << 17;
 }
 
-/// <summary>How far an operation has come. A total of 0 is unknown.</summary>
+/// <summary>The progress of an operation. A total of 0 is unknown.</summary>
 public readonly record struct BackupProgress(BackupStage Stage, long Done, long Total = 0, long Bytes = 0);
 
 public enum BackupStage

@@ -3,13 +3,13 @@ namespace Cluster.Web;
 /// <summary>Collects the findings of a file or a site. It keeps only the first ones, and prefers errors to warnings.</summary>
 public sealed class FindingList
 {
-    /// <summary>How many findings are kept.</summary>
+    /// <summary>The largest number of findings that are kept.</summary>
     public const int MaxKept = 20;
 
     private readonly List<Finding> _errors = [];
     private readonly List<Finding> _warnings = [];
 
-    /// <summary>How many findings there are, including those that were not kept.</summary>
+    /// <summary>The number of findings, including those that were not kept.</summary>
     public int Count { get; private set; }
 
     public bool HasErrors => _errors.Count > 0;

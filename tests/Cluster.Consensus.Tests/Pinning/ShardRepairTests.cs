@@ -242,7 +242,7 @@ public sealed class ShardRepairTests : IAsyncLifetime
         return await _lists.ReadListAsync(_peer.State, root.Reference, default);
     }
 
-    /// <summary>A working IPFS daemon that searches in vain for the blocks that it lacks.</summary>
+    /// <summary>A working IPFS daemon that never finds the blocks that it lacks.</summary>
     private sealed class LosingReader : IClusterDagReader
     {
         public Dictionary<Cid, IReadOnlyList<Cid>> Links { get; } = [];

@@ -23,7 +23,7 @@ public sealed class HealingAddTests
         await UntilAsync(contacted, "pin_error");
         await HealAsync(contacted);
 
-        // A streamed and a small upload to another peer, whose damage nobody has noticed.
+        // A streamed and a small upload to another peer, whose damage has not been noticed.
         foreach (var length in (int[])[600_000, 1000])
         {
             file = IpfsContent.CreateFile(length);

@@ -7,7 +7,7 @@ using KuboRpc;
 
 namespace Cluster.Service.Tests.Setup;
 
-/// <summary>When a peer takes the Kubo that its release has brought, and when <c>doctor</c> advises a newer one.</summary>
+/// <summary>The choice of the packaged Kubo, and the advice of <c>doctor</c> to upgrade Kubo.</summary>
 public sealed class PackagedKuboTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("packaged-").FullName;

@@ -1,6 +1,6 @@
 namespace Ipld;
 
-/// <summary>What an <see cref="ImportException"/> is about.</summary>
+/// <summary>The kind of an <see cref="ImportException"/>.</summary>
 public enum ImportErrorKind
 {
     /// <summary>The content cannot be imported.</summary>

@@ -1,6 +1,6 @@
 namespace KuboRpc;
 
-/// <summary>What the version and the settings of an IPFS daemon say about its part in the public network.</summary>
+/// <summary>Derives the part of an IPFS daemon in the public network from its version and its settings.</summary>
 public static class KuboTraits
 {
     /// <summary>In earlier versions a data race in <c>routing/findprovs</c> can end the whole process.</summary>

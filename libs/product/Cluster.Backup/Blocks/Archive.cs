@@ -18,7 +18,7 @@ internal sealed class Pack(int number, StoredFile? file)
     public long NeededBytes { get; set; }
 }
 
-/// <summary>How an <see cref="Archive"/> is opened.</summary>
+/// <summary>The mode in which an <see cref="Archive"/> is opened.</summary>
 internal sealed record ArchiveOptions
 {
     /// <summary>Whether local copies may stand in for the stored files.</summary>

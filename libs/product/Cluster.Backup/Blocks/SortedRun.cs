@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Backup;
 
-/// <summary>How far the walks have come with a block.</summary>
+/// <summary>The state of a block during the walks.</summary>
 internal enum Mark
 {
     None,
@@ -53,7 +53,7 @@ internal sealed class SortedRun(string folder, long capacity, int level) : IDisp
     private readonly byte[] _page = new byte[PageSize];
     private SafeFileHandle? _written;
 
-    /// <summary>How many merges the rows have been through.</summary>
+    /// <summary>The number of merges that the rows have been through.</summary>
     public int Level => level;
 
     public long Count { get; private set; }

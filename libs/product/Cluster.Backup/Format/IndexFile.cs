@@ -4,7 +4,7 @@ using Ipld;
 
 namespace Cluster.Backup;
 
-/// <summary>Where a block is stored.</summary>
+/// <summary>The position of a block in a pack.</summary>
 /// <param name="Key">The result of <see cref="GetKey"/>.</param>
 /// <param name="Pack">The number of the pack, in an index file or in an <see cref="Archive"/>.</param>
 /// <param name="Offset">The start of the block's section in the pack.</param>

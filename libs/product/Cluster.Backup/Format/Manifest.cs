@@ -16,7 +16,7 @@ public sealed record Manifest
     /// <summary>One more than that of the backup before. It orders backups, which a wrong clock must not do.</summary>
     public required long Number { get; init; }
 
-    /// <summary>When the pinset was read.</summary>
+    /// <summary>The time at which the pinset was read.</summary>
     public required DateTimeOffset Time { get; init; }
 
     /// <summary>All pins, including those whose content was not saved.</summary>

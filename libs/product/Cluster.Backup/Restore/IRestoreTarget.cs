@@ -26,7 +26,7 @@ public abstract record PinPart
     public sealed record Abandon(string Reason) : PinPart;
 }
 
-/// <summary>What has become of a pin or a record.</summary>
+/// <summary>The outcome of restoring a pin or a record.</summary>
 public sealed record ItemResult(ItemOutcome Outcome, string Reason = "")
 {
     /// <summary>Of a record, its kind, such as <c>user</c> or <c>key</c>.</summary>

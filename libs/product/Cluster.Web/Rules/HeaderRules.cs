@@ -32,7 +32,7 @@ public sealed class HeaderRules
     /// <summary>The rules of a site that has no such file.</summary>
     public static HeaderRules None { get; } = new();
 
-    /// <summary>What is wrong with the file. Lines with errors are skipped.</summary>
+    /// <summary>The faults of the file. Lines with errors are skipped.</summary>
     public FindingList Findings { get; } = new();
 
     internal IReadOnlyList<(int Line, PathPattern Pattern)> Patterns => _patterns;

@@ -21,7 +21,7 @@ public sealed class RedirectRules
     /// <summary>The rules of a site that has no such file.</summary>
     public static RedirectRules None { get; } = new(SiteStyle.Web);
 
-    /// <summary>What is wrong with the file. Lines with errors are skipped, but the style <c>ipfs</c> must then answer 500.</summary>
+    /// <summary>The faults of the file. Lines with errors are skipped, but the style <c>ipfs</c> must then answer 500.</summary>
     public FindingList Findings { get; } = new();
 
     /// <summary>Without forced rules, a request that a file answers need not be matched.</summary>

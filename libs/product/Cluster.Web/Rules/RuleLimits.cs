@@ -6,7 +6,7 @@ public static class RuleLimits
     /// <summary>The most rules of a file in the style <c>web</c>.</summary>
     public const int MaxRules = 5_000;
 
-    /// <summary>How many of them may have a placeholder or an asterisk. Each request is compared with all of these.</summary>
+    /// <summary>The most rules that may have a placeholder or an asterisk. Each request is compared with all of these.</summary>
     public const int MaxPatternRules = 500;
 
     /// <summary>The most placeholders and parameters of a rule, and the most uses of them in its target.</summary>

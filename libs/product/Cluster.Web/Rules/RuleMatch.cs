@@ -1,6 +1,6 @@
 namespace Cluster.Web.Rules;
 
-/// <summary>What a rule of <c>_redirects</c> makes of a request.</summary>
+/// <summary>The result of applying a rule of <c>_redirects</c> to a request.</summary>
 /// <param name="Line">The line of the rule.</param>
 /// <param name="Status">The status of the answer.</param>
 /// <param name="IsForced">Whether the rule also applies if a file answers the path.</param>

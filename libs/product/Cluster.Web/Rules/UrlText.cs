@@ -14,7 +14,7 @@ internal static class UrlText
     /// <summary>Escapes a decoded path.</summary>
     public static string EscapePath(string path) => Escape(path, PathCharacters);
 
-    /// <summary>Keeps a part of a URL as somebody wrote it, and escapes only what a header cannot carry or a browser misreads.</summary>
+    /// <summary>Keeps a part of a URL as it was written, and escapes only what a header cannot carry or a browser misreads.</summary>
     public static string EscapeWritten(string text) => Escape(text, WrittenCharacters);
 
     public static bool IsHttpUrl(string text) =>

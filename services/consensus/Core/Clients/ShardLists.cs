@@ -10,7 +10,7 @@ public static class ShardLists
 {
     private const int MaxConcurrentReads = 16;
 
-    /// <summary>Returns whether a list could not be read because the IPFS daemon works, but has searched for a block in vain.</summary>
+    /// <summary>Returns whether a list could not be read because the IPFS daemon works, but has not found a block.</summary>
     public static bool IsLost(ClusterException error) => error.InnerException is TimeoutException;
 
     /// <summary>Reads the list of a cluster DAG.</summary>

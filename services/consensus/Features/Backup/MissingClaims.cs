@@ -8,7 +8,7 @@ using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Consensus.Backup;
 
-/// <summary>What the pinset lacks of a saved pin. No I/O.</summary>
+/// <summary>The claims of a saved pin that the pinset lacks. No I/O.</summary>
 /// <param name="Result">The result if the restore succeeds. The other members have a meaning only if it <see cref="IsWanted"/>.</param>
 internal sealed record MissingClaims(Api.RestoreResult Result)
 {

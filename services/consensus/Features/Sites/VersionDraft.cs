@@ -3,7 +3,7 @@ using Ipld;
 
 namespace Cluster.Consensus.Sites;
 
-/// <summary>What a publisher asks of a new version.</summary>
+/// <summary>The content and the options that a publisher gives for a new version.</summary>
 /// <param name="Cid">The content.</param>
 internal sealed record VersionDraft(Cid Cid)
 {

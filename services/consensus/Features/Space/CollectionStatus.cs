@@ -5,7 +5,7 @@ public sealed class CollectionStatus
 {
     private volatile string _obstacle = string.Empty;
 
-    /// <summary>What a needed collection waits for, and what to do about it. Empty if nothing holds it up.</summary>
+    /// <summary>The reason why a needed collection waits, and its cure. Empty if nothing holds it up.</summary>
     public string Obstacle
     {
         get => _obstacle;

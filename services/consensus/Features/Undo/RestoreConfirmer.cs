@@ -16,7 +16,7 @@ public sealed class RestoreConfirmer(PinStore state, ICopyCensus census, ICluste
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The wait after the first one in vain, so that much lost content does not hold up the restore of the rest.</summary>
+    /// <summary>The wait after one has timed out, so that much lost content does not hold up the restore of the rest.</summary>
     private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
 
     /// <summary>The time without a further confirmation after which the wait ends.</summary>

@@ -6,7 +6,7 @@ namespace Cluster.Gateway.Content.Reading;
 
 /// <summary>
 /// Supplies a <see cref="DagReader"/> with hashed blocks. One CAR brings them in the order of the walk. If it has a gap, or no holder has a
-/// whole copy, the rest is read block by block from whoever has it. Thread-safe.
+/// whole copy, the rest is read block by block from any peer that has it. Thread-safe.
 /// </summary>
 internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockReader blocks, TimeProvider timeProvider, ILogger logger)
 {
