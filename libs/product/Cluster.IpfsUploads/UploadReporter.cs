@@ -20,6 +20,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private AsyncDuplexStreamingCall<KeepUploadRequest, KeepUploadResponse>? _call;
+    private Task _exchange = Task.CompletedTask;
     private bool _isOpen;
 
     /// <summary>The end of the upload, once it has been claimed.</summary>
@@ -79,6 +80,7 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         using var timeout = new Deadline(EndTimeout, time, CancellationToken.None);
         try
         {
+            await _exchange.WaitAsync(timeout.Token).ConfigureAwait(false);
             await _call!.RequestStream.WriteAsync(request, timeout.Token).ConfigureAwait(false);
             await _call.RequestStream.CompleteAsync().ConfigureAwait(false);
             // The connector has read the report when it ends the call.
@@ -120,18 +122,28 @@ internal sealed class UploadReporter(Connector.ConnectorClient connector, TimePr
         }
     }
 
-    private async Task<KeepUploadResponse> SendAsync(KeepUploadRequest request, CancellationToken cancellationToken)
+    /// <summary>The token ends only the waiting. gRPC would cancel the whole call, which must still report the cancelled upload.</summary>
+    private Task<KeepUploadResponse> SendAsync(KeepUploadRequest request, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var exchange = ExchangeAsync(request);
+        _exchange = exchange;
+        return exchange.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Sends a request and reads its response. The deadline of the call bounds it, and disposing ends it.</summary>
+    private async Task<KeepUploadResponse> ExchangeAsync(KeepUploadRequest request)
     {
         try
         {
-            await _call!.RequestStream.WriteAsync(request, cancellationToken).ConfigureAwait(false);
+            await _call!.RequestStream.WriteAsync(request, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (Exception error) when (error is InvalidOperationException or OperationCanceledException or IOException && !cancellationToken.IsCancellationRequested)
+        catch (Exception error) when (error is InvalidOperationException or OperationCanceledException or IOException)
         {
             throw new RpcException(new Status(StatusCode.Unavailable, $"the call to the connector has ended: {error.Message}"));
         }
 
-        return await ReadAsync(cancellationToken).ConfigureAwait(false);
+        return await ReadAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     private async Task<KeepUploadResponse> ReadAsync(CancellationToken cancellationToken) =>
