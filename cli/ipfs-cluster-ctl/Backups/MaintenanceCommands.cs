@@ -23,7 +23,7 @@ internal static class MaintenanceCommands
             return;
         throw BackupSession.CreateIncompleteError(result.DamagedFiles > 0
             ? $"the location has {HumanReadable.Count(result.DamagedFiles, "damaged file")}. "
-                + "Run \"backup verify --repair\", and then \"backup create\""
+                + "If they are packs, run \"backup verify --repair\" and then \"backup create\". Otherwise follow the notes above"
             : "some pins lack content. \"backup create\" fetches it again if the cluster still has those pins");
     }
 

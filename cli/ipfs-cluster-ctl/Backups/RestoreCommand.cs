@@ -29,6 +29,13 @@ internal static class RestoreCommand
         if (invocation.Boolean("webhooks"))
             failed += await CreateWebhooksAsync(session, backup.Manifest.Webhooks, cancellationToken);
         Print(session, backup.Id, summary, records.Restored);
+        if (options.Named && summary.Present > 0)
+        {
+            session.Note(
+                "nothing was sent for a pin that the cluster believes to have a good copy. If you cannot read it, run \"scrub CID\", "
+                + "which finds the damage, and restore it again.");
+        }
+
         if (records.SkippedKeys > 0)
             session.Note($"the backup has {HumanReadable.Count(records.SkippedKeys, "key")}, which only --keys restores.");
         if (summary.Failed + failed > 0)

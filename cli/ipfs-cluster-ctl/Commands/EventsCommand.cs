@@ -49,13 +49,18 @@ internal static class EventsCommand
             : WatchAsync(invocation, context, cancellationToken);
     }
 
+    /// <summary>Events name whole pins, so a link with a path means its root. The peer reports any other text as an invalid CID.</summary>
+    private static string ReadCid(Invocation invocation) => invocation.Argument(0) is var text && CidArgument.IsContent(text)
+        ? CidArgument.ParseContent(text).Cid.ToString()
+        : text;
+
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
         var request = new ListEventsRequest
         {
             PageSize = invocation.Integer("last"),
             Types_ = { invocation.GetStrings("type") },
-            Cid = invocation.Argument(0),
+            Cid = ReadCid(invocation),
         };
         do
         {
@@ -73,7 +78,7 @@ internal static class EventsCommand
         {
             Cursor = invocation.Text("cursor"),
             Types_ = { invocation.GetStrings("type") },
-            Cid = invocation.Argument(0),
+            Cid = ReadCid(invocation),
         };
         long left = invocation.Integer("count");
         var (cursor, reason) = (string.Empty, "the peer has ended the stream");

@@ -134,11 +134,14 @@ public sealed class DisasterTests : IDisposable
         await UntilAsync(cluster, async () => await daemons.CountCopiesAsync(_hers, _files[_hers]) == 0);
         Assert.Contains("--merge", await RunAsync("backup restore backup", exitCode: 1));
 
+        Assert.Contains("Check the name", await RunAsync("backup restore --user anan backup", exitCode: 1));
         await RunAsync("backup restore --user anna backup");
         Assert.Equal(_files[_hers], await _folder.GetAsync(_peer.RestPort, _anna, _hers));
         Assert.DoesNotContain(_sharded, await ReadAsync("allocations?filter=all", _admin));
         await RunAsync($"backup restore backup {_sharded}");
         Assert.Equal(_files[_sharded], await _folder.GetAsync(_peer.RestPort, _admin, _sharded));
+        Assert.Contains("scrub CID", await RunAsync($"backup restore backup {_hers}"));
+        Assert.Contains(_hers, await RunAsync($"events --last 1 ipfs://{_hers}"));
         await RunAsync("backup restore --merge backup");
     }
 

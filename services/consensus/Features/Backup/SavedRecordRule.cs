@@ -72,7 +72,7 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
 
     /// <summary>This record closes the APIs for good, so it returns only together with all keys.</summary>
     private Api.RestoreResult DecideClosing(Pin record) =>
-        _access.IsClosed ? RestoreResults.Present : options.Keys && options.User.Length == 0 ? Write(record) : RestoreResults.NotSelected;
+        Select("", _access.IsClosed) ?? (options.Keys ? Write(record) : RestoreResults.NotSelected);
 
     private Api.RestoreResult DecideUser(User user, Pin record)
     {

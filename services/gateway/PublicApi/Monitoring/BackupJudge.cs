@@ -29,7 +29,7 @@ internal static class BackupJudge
 
         if (backup.UnsavedCount is > 0 and var count)
         {
-            var advice = $"\"ipfs-cluster-ctl backup ls --id {backup.Id}\" lists {(count == 1 ? "it" : "them")}.";
+            var advice = $"\"ipfs-cluster-ctl backup ls --id {backup.Id} LOCATION\" lists {(count == 1 ? "it" : "them")}.";
             yield return Create(ProblemType.BackupIncomplete, count, $"The last backup could not save {Count(count, "pin")}. {advice}");
         }
     }
