@@ -7,7 +7,7 @@ using Cluster.Ctl.Output;
 
 namespace Cluster.Ctl.Backups;
 
-/// <summary>The shared state of a backup command: the location, the line of progress, and output as text or as one JSON object a line.</summary>
+/// <summary>The state of a backup command: the location, the line of progress, and output as text or as JSON lines.</summary>
 internal sealed class BackupSession : IDisposable
 {
     private const int MaxGarbage = 24 << 20;
