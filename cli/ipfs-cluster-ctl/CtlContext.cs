@@ -24,6 +24,9 @@ internal sealed class CtlContext(ClusterClient client, bool json, EndpointOption
     /// <summary>Whether the requests carry a key, so that the caller may be a user with pins of its own.</summary>
     public bool HasKey { get; init; }
 
+    /// <summary>Whether the peer runs on this machine, so that repeating an upload costs little.</summary>
+    public bool IsPeerLocal { get; init; }
+
     public ValueTask DisposeAsync() => transport?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     public static CtlContext Get(Invocation invocation) => (CtlContext)invocation.State!;

@@ -49,6 +49,7 @@ internal static class ConnectorRegistration
             logger));
         service.AddHealing(logger);
         service.MapGrpc<FileApiService>();
+        service.MapGrpc<BlockListApiService>();
         service.MapGrpc<IpnsApiService>();
         service.MapGrpc<ExposureApiService>();
         service.MapGrpc<ConnectorService>();

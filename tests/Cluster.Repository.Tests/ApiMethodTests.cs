@@ -8,7 +8,7 @@ public sealed class ApiMethodTests
     [
         // These carry content, manage a stream or need the HTTP request. Only such methods may be added here.
         .. In("BackupService", "ExportPinset", "ReadBlocks", "RestoreContent"),
-        .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink"),
+        .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink", "ListKnownBlocks"),
         .. In("EventService", "WatchEvents"),
         .. In("UploadService", "CreateUploadUrl"),
 

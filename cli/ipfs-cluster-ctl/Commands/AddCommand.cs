@@ -3,6 +3,7 @@ using Cluster.Ctl.Output;
 using Cluster.Model;
 using Cluster.RestClient;
 using Ipld;
+using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Ctl.Commands;
 
@@ -24,6 +25,10 @@ internal static class AddCommand
             Option.Boolean("Print CIDs without names", "quiet", "q"),
             Option.Boolean("Print just the CID of the root", "quieter", "Q"),
             Option.Boolean("Print at the end; with --enc json, as one array", "no-stream"),
+            Option.Text("CID or name of your earlier pin; only what it lacks is sent", "base"),
+            Option.Boolean("Send in pieces, so that running the command again continues it", "resume"),
+            Uploader.Full,
+            Option.Boolean("Upload nothing, and remove the pieces of your interrupted uploads", "discard"),
             Option.Boolean("Upload to this peer alone; the allocated peers fetch from it", "local"),
             Option.Text("Name of the pin, shown in lists", "name", "n"),
             Option.Integer("Fewest copies to accept; -1: all peers, 0: as configured", "replication-min", "rmin"),
@@ -46,8 +51,20 @@ internal static class AddCommand
             Option.Text("Hash of the blocks; any but the default gives CIDs of version 1", "hash") with { Default = DefaultHash },
             Option.Boolean("For URLs: make the blocks of a filestore add; turns --raw-leaves on", "nocopy"),
         ],
-        Action = CtlContext.Command(RunAsync),
+        Action = CtlContext.Command(static (invocation, session, cancel) =>
+            invocation.Boolean("discard") ? DiscardAsync(invocation, session, cancel) : RunAsync(invocation, session, cancel)),
     };
+
+    private static async Task DiscardAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
+    {
+        if (invocation.Arguments.Count > 0)
+            throw new CommandException(string.Empty, "--discard removes the pieces of all your uploads, and takes no path.");
+        var removed = await session.Client.CallAsync<Api.DiscardPiecesResponse>(new Api.DiscardPiecesRequest(), cancel);
+        var text = removed.PieceCount == 0
+            ? "You have no unfinished uploads.\n"
+            : $"Removed {Contracts.SizeText.Format(removed.SizeBytes)} of unfinished uploads.\n";
+        await ApiCommand.PrintAsync(invocation, session, removed, text);
+    }
 
     private static async Task RunAsync(Invocation invocation, CtlContext session, CancellationToken cancel)
     {
@@ -71,13 +88,20 @@ internal static class AddCommand
         var quieter = invocation.Boolean("quieter");
         var collect = invocation.Boolean("no-stream");
         var progress = AddProgress.Create(invocation.Channels, sources, quiet: quieter || invocation.Boolean("quiet") || session.Json);
-        var upload = new MultipartUpload(sources.PartsAsync(cancel)) { Progress = progress is null ? null : progress.Report };
+        var earlier = invocation.Text("base");
+        var uploader = new Uploader(invocation, session, sources, parameters, progress)
+        {
+            Base = CidArgument.IsContent(earlier) ? CidArgument.Parse(earlier) : default,
+            BaseName = CidArgument.IsContent(earlier) ? string.Empty : earlier,
+            Resumes = invocation.Boolean("resume"),
+            ListsEntries = !quieter,
+        };
         var collected = new List<AddedOutput>();
         AddedOutput? last = null;
         var hasShardList = false;
         try
         {
-            await foreach (var added in session.Client.AddAsync(parameters, upload, cancel))
+            await foreach (var added in uploader.SendAsync(cancel))
             {
                 if (!added.Cid.IsDefined)
                     continue; // progress of the peer
@@ -130,6 +154,7 @@ internal static class AddCommand
         }
 
         await invocation.Output.FlushAsync(cancel);
+        await uploader.ReportAsync();
         foreach (var note in sources.GetNotes(invocation.Channels.IsTerminal))
             await invocation.NoteAsync(note);
         await PinOptionArguments.NoteUnusedPeersAsync(invocation, options, last.Allocations);

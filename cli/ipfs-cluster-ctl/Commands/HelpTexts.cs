@@ -40,9 +40,13 @@ internal static class HelpTexts
         paths become one directory. A CAR file needs exactly one root. The path - reads
         standard input. On a terminal, the pin is named after the file.
 
+        An upload of 256 MiB or more to another machine goes in pieces. If it breaks
+        off, run the same command again within seven days, and it continues.
+
         Examples:
           ipfs-cluster-ctl add photo.jpg
           ipfs-cluster-ctl add -r --name site --rmin 2 --rmax 3 public/
+          ipfs-cluster-ctl add -r --name data --base data data/
           ipfs-cluster-ctl add --format car backup.car
           tar c photos | ipfs-cluster-ctl add --name photos.tar -
 

@@ -17,6 +17,7 @@ internal static class SitePublishCommands
             been checked. Until then readers get the previous one. Content that is already
             live makes no new version.
             Names that start with a dot are left out, except for .well-known.
+            Only the blocks that the last version lacks are sent.
 
             Examples:
               ipfs-cluster-ctl sites publish docs ./public
@@ -31,6 +32,7 @@ internal static class SitePublishCommands
             Option.Boolean("Serve the version only under a host of its own, for seven days", "preview"),
             Option.Text("A note of up to 200 characters, shown in the list of versions", "message", "m"),
             Option.Boolean("Accept unusable lines in _redirects and _headers, and warn of them", "skip-bad-rules"),
+            Uploader.Full,
             NoWait,
         ],
         Action = CtlContext.WaitingCommand(PublishAsync),

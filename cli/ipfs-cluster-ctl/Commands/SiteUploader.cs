@@ -1,7 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Model;
-using Cluster.RestClient;
 using Ipld;
 
 namespace Cluster.Ctl.Commands;
@@ -34,21 +33,26 @@ internal static class SiteUploader
         var parameters = PinOptionsQuery.ToValues(options)
             .Set("format", isCar ? "car" : "unixfs").Set("cid-version", "1").Set("raw-leaves", "true")
             .Set("recursive", "true").Set("hidden", "true").Set("stream-channels", "true");
-        var root = await SendAsync(invocation, context, sources, parameters, cancellationToken);
+
+        // A whole upload names the base too, so that the owner is not charged twice for the blocks that it shares.
+        if (Cid.TryParse(site.Upload?.Base, out var earlier, out _))
+            parameters.Set("base", earlier.ToString());
+        var progress = AddProgress.Create(invocation.Channels, sources, quiet: context.Json);
+        var uploader = new Uploader(invocation, context, sources, parameters, progress) { Base = earlier };
+        var root = await SendAsync(uploader, sources, progress, cancellationToken);
+        await uploader.ReportAsync();
         foreach (var note in sources.GetNotes(invocation.Channels.IsTerminal))
             await invocation.NoteAsync(note);
         return root;
     }
 
     private static async Task<Cid> SendAsync(
-        Invocation invocation, CtlContext context, UploadSources sources, GoQuery parameters, CancellationToken cancellationToken)
+        Uploader uploader, UploadSources sources, AddProgress? progress, CancellationToken cancellationToken)
     {
-        var progress = AddProgress.Create(invocation.Channels, sources, quiet: context.Json);
-        var upload = new MultipartUpload(sources.PartsAsync(cancellationToken)) { Progress = progress is null ? null : progress.Report };
         var (last, roots) = (default(AddedOutput), 0);
         try
         {
-            await foreach (var added in context.Client.AddAsync(parameters, upload, cancellationToken))
+            await foreach (var added in uploader.SendAsync(cancellationToken))
             {
                 if (added.Cid.IsDefined)
                     (last, roots) = (added, roots + (added.Name.Contains('/', StringComparison.Ordinal) ? 0 : 1));

@@ -16,6 +16,7 @@ internal sealed class UploadSources
     private readonly List<string> _firstSkipped = [];
     private readonly bool _hidden;
     private long _skipped;
+    private (long Bytes, long Entries)? _size;
 
     private UploadSources(bool hidden) => _hidden = hidden;
 
@@ -28,6 +29,10 @@ internal sealed class UploadSources
     /// <summary>The name of the only file, folder or URL, or "stdin"; empty if there are several, or if it is another pipe.</summary>
     public string SingleName =>
         _sources is [({ IsStream: false } or { Name: StandardInputName }) and var only] ? only.Name : string.Empty;
+
+    /// <summary>The full paths; null if one source is a URL or a stream, which cannot be read again.</summary>
+    public IEnumerable<string>? LocalPaths =>
+        _sources.TrueForAll(static source => source.Open is null) ? _sources.Select(static source => source.Path) : null;
 
     /// <summary>Checks every given path before anything is sent.</summary>
     /// <exception cref="CommandException">A path cannot be added.</exception>
@@ -64,27 +69,19 @@ internal sealed class UploadSources
     }
 
     /// <summary>Returns the size of the local files for the progress; sizes of URLs are unknown.</summary>
-    public long TotalBytes()
-    {
-        try
-        {
-            return MeasureFiles();
-        }
-        catch (CommandException)
-        {
-            // The upload will meet the same file and report it.
-            return 0;
-        }
-    }
+    public long TotalBytes() => TryMeasure().Bytes;
+
+    /// <summary>Returns about the most blocks that the local files can have. Nodes that link chunks add less than a hundredth.</summary>
+    public long EstimateBlocks(int chunkBytes) => TryMeasure().Entries + (TotalBytes() / chunkBytes * 101 / 100);
 
     /// <summary>Returns the size of the local files.</summary>
     /// <exception cref="CommandException">One of them cannot be added.</exception>
-    public long MeasureFiles() => _sources.Where(source => source.Open is null)
-        .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden, onSkipped: null, IncludedDotName))
-        .Sum(static file => file.Status.Kind == FileKind.Regular ? file.Status.Size : 0);
+    public long MeasureFiles() => Measure().Bytes;
 
     public async IAsyncEnumerable<UploadPart> PartsAsync([EnumeratorCancellation] CancellationToken cancel = default)
     {
+        _skipped = 0;
+        _firstSkipped.Clear();
         foreach (var source in _sources)
         {
             if (source.Open is not null)
@@ -106,6 +103,24 @@ internal sealed class UploadSources
         }
 
         await Task.CompletedTask;
+    }
+
+    private (long Bytes, long Entries) Measure() => _size ??= _sources.Where(source => source.Open is null)
+        .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden, onSkipped: null, IncludedDotName))
+        .Select(static file => file.Status.Kind == FileKind.Regular ? file.Status.Size : 0)
+        .Aggregate((Bytes: 0L, Entries: 0L), static (sum, size) => (sum.Bytes + size, sum.Entries + 1));
+
+    private (long Bytes, long Entries) TryMeasure()
+    {
+        try
+        {
+            return Measure();
+        }
+        catch (CommandException)
+        {
+            // The upload will meet the same file and report it.
+            return default;
+        }
     }
 
     private Source Find(string path, bool recursive)

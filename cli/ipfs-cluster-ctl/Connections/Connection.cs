@@ -94,7 +94,11 @@ internal sealed record Connection(string Host, string Key, bool ForceHttp, bool 
             },
         });
         var isJson = invocation.Text("encoding") == "json";
-        return new(client, isJson, options, libp2p.IsValueCreated ? libp2p.Value : null, TimeProvider.System) { HasKey = key.Length > 0 };
+        return new(client, isJson, options, libp2p.IsValueCreated ? libp2p.Value : null, TimeProvider.System)
+        {
+            HasKey = key.Length > 0,
+            IsPeerLocal = hosts.All(IsLocal),
+        };
     }
 
     /// <summary>A multiaddress gets TLS when credentials are sent. A URL names its scheme, so it is rejected instead.</summary>

@@ -3,13 +3,14 @@ import { ApiError } from './ApiError';
 import type { PinOptions } from './schema';
 import { reject, token } from './session';
 
-export const toAddUrl = (options: PinOptions, chunker: string, isWrapped: boolean) =>
+export const toAddUrl = (options: PinOptions, chunker: string, isWrapped: boolean, base = '') =>
   withQuery('/add', {
     // A browser reads no response before the end of its upload, and cannot see an error in a trailer.
     'stream-channels': 'false',
     'cid-version': '1',
     'wrap-with-directory': String(isWrapped),
     chunker,
+    base,
     name: options.name,
     'replication-min': String(options.minCopies),
     'replication-max': String(options.maxCopies),

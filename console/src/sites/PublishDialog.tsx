@@ -35,7 +35,9 @@ type Choices = Pick<PublishSiteRequest, 'preview' | 'message' | 'skipBadRules'>;
 async function publish(site: Site, entries: Entry[], choices: Choices, signal: AbortSignal, onProgress: (fraction: number) => void) {
   // The version takes the place of this pin. If publishing fails, the pin expires.
   const pin = toOptions({ ...EMPTY_DRAFT, name: site.upload?.name ?? site.name, expiry: site.upload?.ttl ?? OLDER_PEERS_TTL });
-  const url = toAddUrl({ ...pin, minCopies: site.replicationMin, maxCopies: site.replicationMax }, '', !findFolder(entries));
+  const options = { ...pin, minCopies: site.replicationMin, maxCopies: site.replicationMax };
+  // With the base, the owner is not charged again for the files that have stayed the same.
+  const url = toAddUrl(options, '', !findFolder(entries), site.upload?.base);
   const cid = await postFiles(url, await toMultipart(entries, signal, () => {}), signal, onProgress);
   const version = await call('SiteService/PublishSite', { ...choices, name: site.id, cid, endUpload: true });
   if (version.unchanged) notify(words.unchanged);

@@ -64,6 +64,8 @@ public sealed class PinCursor : IDisposable
     {
         while (_rows is not null ? _rows.MoveNext() : FetchNext())
         {
+            if (_filter.OmitsPieces && PinRecordView.IsPiece(Record))
+                continue;
             if (_everything || Passes(new PinRecordView(Record)))
                 return true;
         }

@@ -31,6 +31,9 @@ public sealed record PinFilter
 
     /// <summary>Only pins of exactly this name.</summary>
     public string? Name { get; init; }
+
+    /// <summary>Whether the pieces of unfinished uploads are left out, as in every list for users.</summary>
+    public bool OmitsPieces { get; init; }
 }
 
 /// <summary>The state at one moment, for lists and lookups that must agree with each other. For several threads; dispose it soon.</summary>
@@ -82,6 +85,9 @@ public sealed partial class StateSnapshot : IDisposable
 
     /// <summary>Walks the pins that pass a filter, ordered by the bytes of their CIDs. An index is used where one helps.</summary>
     public PinCursor List(PinFilter? filter = null) => new(this, filter ?? PinFilter.All);
+
+    /// <summary>Returns the number of pins without the pieces of unfinished uploads.</summary>
+    public long CountListedPins() => (long)Totals.Count - Requests.ListPieces().Count(piece => Find(piece.Cid) is not null);
 
     /// <summary>Walks the records that are no pins. With <see cref="List"/> they are the whole replicated state.</summary>
     public SystemRecordCursor ListSystemRecords() => new(this);

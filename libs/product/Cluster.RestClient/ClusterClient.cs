@@ -120,6 +120,17 @@ public sealed partial class ClusterClient
             cancel);
     }
 
+    /// <summary>Sends a piece or a delta, and returns the peers that have received it.</summary>
+    /// <param name="parameters">All query parameters.</param>
+    /// <param name="upload">The body, whose parts can be read again for another endpoint.</param>
+    /// <param name="cancel">Cancels the upload.</param>
+    internal Task<IReadOnlyList<PeerId>?> AddPartAsync(GoQuery parameters, MultipartUpload upload, CancellationToken cancel) => ReadAsync(
+        new HttpRequest("POST", "/add?" + parameters) { Body = upload.WriteAsync, ContentType = upload.ContentType, IsBodyRepeatable = true },
+        static json => ReadList(json, ApiJsonReader.ReadAddedOutput) is [var root]
+            ? root.Allocations
+            : throw new FormatException("the response does not name one root"),
+        cancel);
+
     private static string Text(bool value) => value ? "true" : "false";
 
     private static string ReadVersion(JsonElement json) =>

@@ -22,6 +22,7 @@ internal static class ConnectorMapper
         Origins = [.. request.Origins.Select(static origin => origin.ToMultiaddr().ToString())],
         UpdateFrom = request.PinUpdate.IsEmpty ? null : request.PinUpdate.ToCid("pin_update"),
         IsAllocated = request.Allocated,
+        IsMetered = request.Metered,
         IsBatchOnly = request.BatchOnly,
     };
 

@@ -124,7 +124,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
         }
     }
 
-    /// <summary>Pins. An allocated pin that needs no <c>pin/add</c> reports its stated size as its progress.</summary>
+    /// <summary>Pins. An allocated pin that needs no <c>pin/add</c> reports its stated size as progress, unless it is metered.</summary>
     /// <exception cref="NoRoomException">The pin does not fit.</exception>
     public async Task PinAsync(KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
     {
@@ -142,7 +142,8 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
             {
                 await client.PinAsync(request, progress, cancellationToken);
             }
-            else if (await PinIfItFitsAsync(request, progress, cancellationToken) != KuboPinOutcome.Added && request.IsAllocated
+            else if (await PinIfItFitsAsync(request, progress, cancellationToken) != KuboPinOutcome.Added
+                && request is { IsAllocated: true, IsMetered: false }
                 && await GetSizeAsync(request.Cid, cancellationToken) is > 0 and < MaxPlausibleSize and var size)
             {
                 progress?.Report(new KuboPinProgress(0, (long)size));

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Backup;
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.Jobs;
@@ -64,5 +65,6 @@ public static class FeatureRegistration
         services.AddContentRouting();
         services.AddBackup();
         services.AddReach();
+        services.AddDeltas(options);
     }
 }

@@ -53,7 +53,13 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     {
         CancellationToken cancellationToken = exchange.Aborted;
         parameters = parameters with { Length = exchange.RequestHeaders.ContentLength ?? 0 };
-        ClusterDagService session = parameters.Shard ? new ShardingDagService(peer, parameters, response, logger) : new SingleDagService(peer, parameters, logger);
+        ClusterDagService session = parameters switch
+        {
+            { Delta: DeltaPart.Root } => new DeltaDagService(peer, parameters, logger),
+            { Delta: DeltaPart.Piece } => new PieceDagService(peer, parameters, logger),
+            { Shard: true } => new ShardingDagService(peer, parameters, response, logger),
+            _ => new SingleDagService(peer, parameters, logger),
+        };
         await using (session.ConfigureAwait(false))
         {
             try
@@ -63,7 +69,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 session.Roots = importer.Roots;
                 await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken).ConfigureAwait(false);
                 await session.FinishAsync(cancellationToken).ConfigureAwait(false);
-                foreach (Cid root in importer.Roots) GatewayLog.Added(logger, root);
+                foreach (Cid root in parameters.Delta == DeltaPart.Piece ? [] : importer.Roots) GatewayLog.Added(logger, root);
                 return null;
             }
             catch (RpcException error) when (!exchange.HasStarted && error.GetCause().IsDenial())
@@ -87,6 +93,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     {
         // The IPFS proxy reports every failed command with 500, as Kubo does.
         _ when exchange.Errors is not RestErrors => 500,
+        _ when error.GetCause() == ErrorCause.BlocksMissing => 409,
         RpcException rpc => RestErrors.GetStatus(exchange, rpc),
         AddException { IsMistake: false } => 500,
         _ => 400,

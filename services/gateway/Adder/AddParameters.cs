@@ -12,6 +12,15 @@ public sealed record AddParameters
     /// <summary>Whether the upload consists of blocks that the client has made, as in a CAR file.</summary>
     public bool Car { get; init; }
 
+    /// <summary>The role of the CAR file, if it leaves out known blocks.</summary>
+    public DeltaPart Delta { get; init; }
+
+    /// <summary>An earlier version that the caller keeps; undefined if there is none.</summary>
+    public Ipld.Cid Base { get; init; }
+
+    /// <summary>The key under which the caller sends pieces; empty if there is none.</summary>
+    public string UploadKey { get; init; } = "";
+
     /// <summary>Whether files become trickle DAGs.</summary>
     public bool Trickle { get; init; }
 
@@ -70,7 +79,7 @@ public sealed record AddParameters
         if (query.Get("user-allocations").Split(',', StringSplitOptions.RemoveEmptyEntries).Length > (options.UserAllocations?.Count ?? 0))
             return Fail("user-allocations parameter is invalid: expected peer IDs, separated by commas", out error);
         if (query.Get("layout") is not ("" or "balanced" or "trickle")) return Fail("layout parameter is invalid", out error);
-        if (query.Get("format") is not ("" or "unixfs" or "car")) return Fail("format parameter is invalid", out error);
+        if (query.Get("format") is not ("" or "unixfs" or "car" or "delta" or "piece")) return Fail("format parameter is invalid", out error);
         int version = 0;
         if (query.Get("cid-version") is { Length: > 0 } text && !int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out version))
             return Fail("parameter cid-version invalid", out error);
@@ -100,6 +109,28 @@ public sealed record AddParameters
             Shard = flags["shard"],
             Stream = flags["stream-channels"],
         };
+        return TryParseDelta(query, ref parameters, out error);
+    }
+
+    private static bool TryParseDelta(GoQuery query, ref AddParameters parameters, out string error)
+    {
+        error = "";
+        Ipld.Cid earlier = default;
+        if (query.Get("base") is { Length: > 0 } text && !Ipld.Cid.TryParse(text, out earlier, out _))
+            return Fail("base parameter is invalid: expected a CID", out error);
+        bool isPinnedWhole = parameters is { Shard: false, Local: false, NoPin: false };
+        parameters = parameters with { Base = isPinnedWhole ? earlier : default };
+        if (query.Get("format") is not ("delta" or "piece"))
+            return true;
+
+        if (!isPinnedWhole)
+            return Fail("the formats delta and piece do not work with shard, local or no-pin", out error);
+        DeltaPart part = query.Get("format") == "delta" ? DeltaPart.Root : DeltaPart.Piece;
+        if (part == DeltaPart.Piece && query.Get("upload").Length == 0)
+            return Fail("a piece needs the parameter upload, with a key that the client chooses", out error);
+
+        // The client has wrapped the files already. It decides by the status what to send next, so the response waits for the result.
+        parameters = parameters with { Delta = part, UploadKey = query.Get("upload"), Car = true, Wrap = false, Stream = false };
         return true;
     }
 

@@ -32,6 +32,12 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     protected AddParameters Parameters => parameters;
 
+    /// <summary>The way to the base and the pieces of the upload.</summary>
+    protected DeltaSources Sources => field ??= new(peer, logger);
+
+    /// <summary>The peers that have most of the blocks already.</summary>
+    protected IEnumerable<ByteString> PreferredPeers { get; set; } = [];
+
     /// <summary>The meter of a user with the role <c>pin</c>, once the peers are allocated.</summary>
     protected UploadMeter? Meter { get; private set; }
 
@@ -55,6 +61,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
             throw new Status(StatusCode.PermissionDenied, $"{Denials.Forbidden}the role pin cannot add in shards or without a pin").ToException(ErrorCause.Forbidden);
         await GetLocalPeerIdAsync(cancellationToken).ConfigureAwait(false);
         var request = new BlockAllocateRequest { Cid = root.ToByteString(), Options = parameters.Options.ToMessage() };
+        request.Preferred.Add(PreferredPeers);
         request.Size = parameters.Shard ? (long)Math.Min((ulong)parameters.Length, parameters.Options.ShardSize) : parameters.Length;
         BlockAllocateResponse response = await peer.AllocateBlocksAsync(request, cancellationToken).ConfigureAwait(false);
         if (owner is not null) Meter = new UploadMeter(owner, response.HasRemainingBytes ? response.RemainingBytes : long.MaxValue, peer.UploadedBytes);
@@ -85,7 +92,25 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     /// <summary>Commits the pins of a finished upload, and waits for their copies.</summary>
     protected Task CommitAsync(BlockStreamer upload, IReadOnlyList<Pin> pins, bool isLocal, bool isWhole, CancellationToken cancellationToken) =>
-        new UploadCommitter(peer, upload, CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum), GetSizes()).CommitAsync(pins, cancellationToken);
+        new UploadCommitter(peer, upload, CreateGoal(isLocal, isWhole), GetSizes()).CommitAsync(pins, cancellationToken);
+
+    /// <summary>Commits the pin of an upload that has a base or pieces, and waits for its copies.</summary>
+    /// <param name="upload">The finished upload.</param>
+    /// <param name="request">The pin, and what it builds on.</param>
+    /// <param name="isAnchored">Whether the destinations have not pinned the root yet, because they received only a part.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    protected Task CommitAsync(BlockStreamer upload, CommitDeltaRequest request, bool isAnchored, CancellationToken cancellationToken)
+    {
+        CopyGoal goal = CreateGoal(isLocal: false, isWhole: true);
+        var committer = new UploadCommitter(peer, upload, goal with { CanWait = goal.CanWait || isAnchored }, [])
+        {
+            IsAnchored = isAnchored,
+            Write = (_, token) => Sources.CommitAsync(request, token),
+        };
+        return committer.CommitAsync([request.Pin], cancellationToken);
+    }
+
+    private CopyGoal CreateGoal(bool isLocal, bool isWhole) => CopyGoal.Create(_minCopies, isLocal, isWhole, peer.AddRequiresMinimum);
 
     private Dictionary<Cid, long> GetSizes() =>
         Meter is { } meter ? Roots.Index().DistinctBy(root => root.Item).ToDictionary(root => root.Item, root => meter.GetSize(root.Index)) : [];
@@ -102,8 +127,9 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 /// <summary>Pins each root with its whole DAG.</summary>
 internal sealed class SingleDagService(ServiceClients peer, AddParameters parameters, ILogger logger) : ClusterDagService(peer, parameters, logger), IBlockOwnerSink
 {
-    // The DAG of files is made here, and is whole.
-    private readonly DagCompleteness? _completeness = parameters is { Car: true, NoPin: false } ? new() : null;
+    // The DAG of files is made here, and is whole. Its blocks are noted only to compare them with a base.
+    private readonly DagCompleteness? _completeness = parameters is { Car: true, NoPin: false } or { Base.IsDefined: true } ? new() : null;
+    private ByteString _base = ByteString.Empty;
     private BlockStreamer? _destinations;
 
     /// <summary>The names of the roots whose pins do not get the name in the options.</summary>
@@ -119,7 +145,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
     {
         ThrowIfTooManyRoots();
         _completeness?.Add(block);
-        _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+        _destinations ??= await BeginAsync(cancellationToken).ConfigureAwait(false);
         Meter?.Add(CurrentRoot, block.Data.Length);
         await PutAsync(_destinations, block, cancellationToken).ConfigureAwait(false);
     }
@@ -130,7 +156,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         try
         {
             _completeness?.Add(block);
-            _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+            _destinations ??= await BeginAsync(cancellationToken).ConfigureAwait(false);
             Meter?.Add(CurrentRoot, block.Data.Length);
         }
         catch
@@ -145,7 +171,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
     public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
         ThrowIfTooManyRoots();
-        _destinations ??= await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+        _destinations ??= await BeginAsync(cancellationToken).ConfigureAwait(false);
         if (Parameters.NoPin)
         {
             await _destinations.FinishAsync([Roots[^1]], UploadPinning.Unspecified, cancellationToken).ConfigureAwait(false);
@@ -154,20 +180,42 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
         }
 
         Cid[] roots = [.. Roots.Distinct()];
-        bool isWhole = _completeness?.IsWhole(roots) ?? true;
+        bool isWhole = !Parameters.Car || _completeness!.IsWhole(roots);
         // Any number of parts could be kept for one request.
         if (!isWhole && Meter is { IsLimited: true })
             throw new AddException("with a quota of bytes, a CAR file must hold a whole DAG of dag-pb, dag-cbor or raw blocks") { IsMistake = true };
+        CommitDeltaRequest? delta = isWhole && roots.Length == 1 ? await CompareWithBaseAsync(cancellationToken).ConfigureAwait(false) : null;
         await _destinations.FinishAsync(roots, isWhole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken).ConfigureAwait(false);
         Pin[] pins = [.. roots.Select(root => CreatePin(root, GetOptions(root), PinType.Data, -1, default, Allocations))];
         Meter?.Release();
-        await CommitAsync(_destinations, pins, Parameters.Local, isWhole, cancellationToken).ConfigureAwait(false);
+        delta?.Pin = pins[0];
+        await (delta is null
+            ? CommitAsync(_destinations, pins, Parameters.Local, isWhole, cancellationToken)
+            : CommitAsync(_destinations, delta, isAnchored: false, cancellationToken)).ConfigureAwait(false);
     }
 
     public override ValueTask DisposeAsync()
     {
         Meter?.Release();
         return _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
+
+    private async ValueTask<BlockStreamer> BeginAsync(CancellationToken cancellationToken)
+    {
+        if (Parameters.Base.IsDefined && await Sources.FindBaseAsync(Parameters.Base, cancellationToken).ConfigureAwait(false) is { } plan)
+            (_base, PreferredPeers) = (plan.Base, plan.PreferredPeers);
+        return await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Counts the received bytes that the base has too, which a site's owner does not pay twice; null without a base.</summary>
+    private async Task<CommitDeltaRequest?> CompareWithBaseAsync(CancellationToken cancellationToken)
+    {
+        if (_base.IsEmpty || _completeness!.IsUnknown)
+            return null;
+        long size = _completeness.NewBytes;
+        await foreach (Cid[] page in Sources.ListAsync(_base, isPiece: false, cancellationToken).ConfigureAwait(false))
+            Array.ForEach(page, cid => _completeness.Supply(cid));
+        return new CommitDeltaRequest { Base = _base, Size = size, ResentBytes = size - _completeness.NewBytes };
     }
 
     private PinOptions GetOptions(Cid root) =>

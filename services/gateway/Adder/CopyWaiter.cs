@@ -6,7 +6,7 @@ using Ipld;
 
 namespace Cluster.Gateway.Adder;
 
-/// <summary>Waits for the copies that peers make after the commit: substitutes, and older peers, which do not pin an upload.</summary>
+/// <summary>Waits for the copies that peers make after the commit: substitutes, older peers, and the destinations of a delta.</summary>
 /// <param name="peer">Clients of the services.</param>
 /// <param name="goal">The required copies.</param>
 /// <param name="pinned">Destinations that have pinned the upload. Their trackers may not know that yet.</param>
@@ -15,36 +15,46 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// The destinations that have received a delta. Like those of a whole upload, they get some time to finish even if their copies
+    /// are not required.
+    /// </summary>
+    public IReadOnlyList<ByteString> Anchored { get; init; } = [];
+
     /// <summary>Waits until a root has its copies.</summary>
     /// <exception cref="AddException">Too few peers make progress.</exception>
     public async Task WaitAsync(Cid root, IReadOnlyList<ByteString> allocations, CancellationToken cancellationToken)
     {
         TimeSpan idle = TimeSpan.Zero;
+        long? reached = null;
         long polled = peer.Time.GetTimestamp();
-        for (TimeSpan interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.5 : interval)
+        for (TimeSpan interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.25 : interval)
         {
             var call = new Call { Status = new StatusRequest { Cid = root.ToByteString() } };
             GlobalPinInfo status = (await peer.CallAsync(call, cancellationToken)).Status;
             PinInfo[] others = [.. status.Peers.Where(info => allocations.Contains(info.Peer) && !pinned.Contains(info.Peer))];
             PinInfo[] missing = [.. others.Where(static info => info.Status != TrackerStatus.Pinned)];
             int copies = pinned.Count + others.Length - missing.Length;
-            int failed = missing.Count(static info => info.Status is TrackerStatus.PinError or TrackerStatus.ClusterError);
+            int failed = missing.Count(HasFailed);
             if (!missing.Any(static info => info.Status == TrackerStatus.Pinning))
                 idle += peer.Time.GetElapsedTime(polled);
             polled = peer.Time.GetTimestamp();
 
             AddStep step = goal.DecideAfterStatus(copies, allocations.Count - copies - failed, idle);
-            if (step == AddStep.Acknowledge)
+            bool isAnyLagging = missing.Any(info => Anchored.Contains(info.Peer) && !HasFailed(info));
+            if (step == AddStep.Acknowledge && (!isAnyLagging || peer.Time.GetElapsedTime(reached ??= polled) >= BlockStreamer.LagTimeout))
                 return;
             if (step == AddStep.Fail)
             {
                 string reasons = string.Concat(missing.Select(Describe));
-                throw new AddException($"{goal.Describe(copies, root)}, which stays in the pinset{reasons}");
+                throw new AddException($"{goal.Describe(copies, root)}, which stays in the pinset{reasons}") { Cause = ErrorCause.TooFewCopies };
             }
 
             await Task.Delay(interval, peer.Time, cancellationToken);
         }
     }
+
+    private static bool HasFailed(PinInfo info) => info.Status is TrackerStatus.PinError or TrackerStatus.ClusterError;
 
     private static string Describe(PinInfo info) =>
         $"; {info.Peer.ToPeerId()}: {(info.Error.Length > 0 ? info.Error.ReplaceLineEndings(" ") : "has not started to pin")}";

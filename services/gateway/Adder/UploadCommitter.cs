@@ -16,11 +16,14 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     /// <summary>Writes a pin with its final allocations, for a caller that does not want it to become its own pin.</summary>
     public Func<Pin, CancellationToken, Task>? Write { get; init; }
 
+    /// <summary>Whether the destinations keep only a part of the root's blocks under an anchor, which is no copy.</summary>
+    public bool IsAnchored { get; init; }
+
     /// <summary>Commits pins, with substitutes among their allocations if too many destinations have failed.</summary>
     /// <exception cref="AddException">There are too few copies.</exception>
     public async Task CommitAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ByteString> pinned = upload.PinnedPeers;
+        IReadOnlyList<ByteString> pinned = IsAnchored ? [] : upload.PinnedPeers;
         AddStep step = goal.DecideAfterUpload(pinned.Count, upload.Peers.Count - upload.Failures.Count - pinned.Count);
         if (step == AddStep.Fail)
             throw CreateError(pins[0].Cid.ToCid());
@@ -43,7 +46,7 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
 
         if (step == AddStep.Acknowledge)
             return;
-        var waiter = new CopyWaiter(peer, goal, pinned);
+        var waiter = new CopyWaiter(peer, goal, pinned) { Anchored = IsAnchored ? upload.PinnedPeers : [] };
         foreach (Pin pin in pins)
             await waiter.WaitAsync(pin.Cid.ToCid(), pin.Allocations, cancellationToken);
     }

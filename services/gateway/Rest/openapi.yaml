@@ -280,7 +280,9 @@ paths:
         content: {multipart/form-data: {schema: {type: object, properties: {file: {type: array, items: {type: string, format: binary}}}}}}
       parameters:
         - *options
-        - {name: format, in: query, schema: {type: string, enum: [unixfs, car]}, description: 'The format of the upload.'}
+        - {name: format, in: query, schema: {type: string, enum: [unixfs, car, delta, piece]}, description: 'The format of the upload.'}
+        - {name: base, in: query, schema: {type: string}, description: 'The CID of an earlier version, whose blocks a delta leaves out.'}
+        - {name: upload, in: query, schema: {type: string}, description: 'The key that joins pieces and their delta.'}
         - {name: layout, in: query, schema: {type: string, enum: [balanced, trickle]}, description: 'The shape of the DAG.'}
         - {name: chunker, in: query, schema: {type: string}, description: 'Such as size-262144.'}
         - {name: hash, in: query, schema: {type: string}, description: 'By default sha2-256.'}

@@ -97,9 +97,10 @@ internal sealed class ConnectorSession : IRequestSink
     {
         var request = new ConnectorPinRequest { Cid = pin.Cid.ToByteString(), MaxDepth = pin.MaxDepth, BatchOnly = isBatchOnly };
         var details = PinInfo.Parser.ParseFrom(pin.Details.Span);
+        request.Metered = RequestedContent.IsMetered(details.Metadata);
 
         // pin/update reports no fetched bytes. pin/add too fetches only what the old version lacks.
-        if (pin.PinUpdate is { } source && !RequestedContent.IsMetered(details.Metadata))
+        if (pin.PinUpdate is { } source && !request.Metered)
             request.PinUpdate = source.ToByteString();
         request.Origins.Add(details.Origins);
         request.ReplacesRecursive = replacesRecursive;

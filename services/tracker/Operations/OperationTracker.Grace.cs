@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Ipld;
 
 namespace Cluster.Tracker.Operations;
@@ -43,6 +44,10 @@ public sealed partial class OperationTracker
     private bool TryBeginGrace(TrackedPin? before, Cid cid, DateTimeOffset now)
     {
         if (settings.UnpinGrace <= TimeSpan.Zero || before is { State: TrackedPinState.Remote, MayBePinned: false, NeededVersions: [] })
+            return false;
+
+        // A piece cannot be restored, and its grace would keep the blocks of a file that has been purged.
+        if (before is not null && PieceStatus.IsPiece(before.Details.Span))
             return false;
         var row = new TrackedPin
         {

@@ -68,6 +68,15 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_trusted_peer_gets_the_block_list_of_a_base()
+    {
+        var list = Parse($"0c 0a08{Cid} 1001");
+        Assert.Equal(Parse($"0a 0a08{Cid}"), await server.ExchangeAsync(server.Trusted, "block-lists", list));
+        Assert.Empty(await server.ExchangeAsync(server.Trusted, "block-lists", Parse("00")));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "block-lists", list));
+    }
+
+    [Fact]
     public async Task Only_a_trusted_peer_gets_the_clock_as_big_endian_nanoseconds_before_the_position()
     {
         var response = await server.ExchangeAsync(server.Trusted, "clock", Parse("00"));
@@ -154,6 +163,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
                     .AddSingleton(new V1.HealingService.HealingServiceClient(local))
                     .AddSingleton(new V1.Connector.ConnectorClient(local))
                     .AddSingleton(new V1.FileService.FileServiceClient(local))
+                    .AddSingleton(new V1.BlockListService.BlockListServiceClient(local))
                     .AddSingleton(new V1.StoredBlockService.StoredBlockServiceClient(local))
                     .AddSingleton(new V1.ExposureService.ExposureServiceClient(local))
                     .AddSingleton(new V1.Tracker.TrackerClient(local))
@@ -197,6 +207,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.StoredBlocks { Blocks = { new Contracts.Api.V1.BlockResult { Index = 1, Data = ByteString.CopyFromUtf8("data") } } },
             new V1.ReadExposureResponse { Search = new() { Providers = { "ipfs" } } },
             new V1.EndGraceResponse { Ended = 1 },
+            new V1.BlockList { Cids = { ByteString.CopyFrom(Parse(Cid)) } },
         ];
 
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(

@@ -9,7 +9,8 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// The arguments are the first seed and the number of seeds. With one seed alone it prints the whole history and the logs of the peers.
 /// With the name of a <see cref="BrokenFeature"/> it ends at the first seed that fails. The arguments <c>traffic PEERS</c> run the
 /// <see cref="TrafficScenario"/> instead, and a further <c>mesh</c> runs it with the gossip of v1.1.6. The arguments
-/// <c>restore COUNT</c> run so many seeds of the <see cref="RestoreScenario"/>.
+/// <c>restore COUNT</c> run so many seeds of the <see cref="RestoreScenario"/>. With <c>deltas</c> before the seed, the seeds are those
+/// of the <see cref="DeltaScenario"/>.
 /// </summary>
 internal static class SimulationProgram
 {
@@ -32,28 +33,28 @@ internal static class SimulationProgram
         var broken = Array.Find(Enum.GetValues<BrokenFeature>(), feature => args.Contains(feature.ToString()));
         int[] numbers =
         [
-            .. args.Where(text => text != broken.ToString())
+            .. args.Where(text => text != broken.ToString() && text != "deltas")
                 .Select(text => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0),
         ];
         if (numbers is not ([> 0] or [> 0, > 0]))
         {
             Console.Error.WriteLine(
-                "usage: dotnet Cluster.Simulation.Tests.dll SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh] | restore COUNT");
+                "usage: dotnet Cluster.Simulation.Tests.dll [deltas] SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh] | restore COUNT");
             return 2;
         }
 
         Scheduler.UseOneThread();
         var count = numbers is [_, var given] ? given : 1;
         var trace = numbers.Length == 1 ? Console.Out : null;
-        return Task.Run(() => RunAsync(numbers[0], count, broken, trace)).GetAwaiter().GetResult();
+        return Task.Run(() => RunAsync(numbers[0], count, broken, trace, args[0] == "deltas")).GetAwaiter().GetResult();
     }
 
-    private static async Task<int> RunAsync(int first, int count, BrokenFeature broken, TextWriter? trace)
+    private static async Task<int> RunAsync(int first, int count, BrokenFeature broken, TextWriter? trace, bool hasDeltas)
     {
         var (tally, failures) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
         foreach (var seed in Enumerable.Range(first, count))
         {
-            var cluster = await RunAsync(seed, broken, trace);
+            var cluster = await (hasDeltas ? RunDeltasAsync(seed, broken, trace) : RunAsync(seed, broken, trace));
             foreach (var (kind, times) in cluster.Tally)
                 tally[kind] = tally.GetValueOrDefault(kind) + times;
             var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', cluster.History))))[..12];
@@ -63,7 +64,8 @@ internal static class SimulationProgram
                 continue;
             failures++;
             Console.WriteLine($"seed {seed}: {cluster.Failure}");
-            Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {seed} {broken}\n");
+            var scenario = hasDeltas ? "deltas " : string.Empty;
+            Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {scenario}{seed} {broken}\n");
             if (broken != BrokenFeature.None)
                 break;
         }
@@ -75,6 +77,16 @@ internal static class SimulationProgram
 
     private static Task<SimCluster> RunAsync(int seed, BrokenFeature broken, TextWriter? trace) => RunAsync(
         folder => new SimCluster(seed, folder, trace) { BrokenFeature = broken }, cluster => new ClusterScenario(cluster).RunAsync());
+
+    private static Task<SimCluster> RunDeltasAsync(int seed, BrokenFeature broken, TextWriter? trace)
+    {
+        var versions = new VersionSeries(new Random(seed));
+
+        // A multiple of 300 selects none of the special groups of seeds, such as those with small disks.
+        return RunAsync(
+            folder => new SimCluster(seed % 7_000_000 * 300, folder, trace, more: versions.Contents) { BrokenFeature = broken },
+            cluster => new DeltaScenario(cluster, versions).RunAsync());
+    }
 
     private static Task<SimCluster> MeasureTrafficAsync(int peers, bool isDirect)
     {

@@ -34,6 +34,8 @@ async function callPins(call, each) {
   await each('GetContentInfo CreateContentLink', { cid, path: 'a.txt' });
   await call('UpdatePin', { cid, options: { name: 'renamed' }, updateMask: 'name' });
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
+  await call('ListKnownBlocks', { base: cid });
+  await call('DiscardPieces');
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
   await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins BatchRestorePins BatchDeletePins', { cids: [cid] });
   await each('ListRemovedPins RestorePins', { maxAge: '600s' });

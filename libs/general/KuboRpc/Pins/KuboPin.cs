@@ -42,6 +42,9 @@ public sealed record KuboPinRequest
     /// <summary>Whether the pin was allocated by free space, in contrast to one on all peers.</summary>
     public bool IsAllocated { get; init; }
 
+    /// <summary>Whether its size counts against a quota, so that the size which the root states must not be reported.</summary>
+    public bool IsMetered { get; init; }
+
     /// <summary>Whether to throw <see cref="NotBatchedException"/> instead of fetching or sending a <c>pin/add</c> of its own.</summary>
     public bool IsBatchOnly { get; init; }
 

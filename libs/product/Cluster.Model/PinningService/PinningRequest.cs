@@ -21,6 +21,7 @@ public sealed record PinningRequest
     private const string FailureKey = "failure";
     private const string FailedContentKey = "failed-cid";
     private const string ParentKey = "parent";
+    private const string LineageKey = "lineage";
 
     /// <summary>ID of the request, which contains its creation time.</summary>
     public required PinningRequestId Id { get; init; }
@@ -49,8 +50,14 @@ public sealed record PinningRequest
     /// <summary>Bytes of the content as far as they were known when the request was made.</summary>
     public long Size { get; init; }
 
-    /// <summary>Bytes of the version that this one replaces, as older versions recorded them. They count until this one has a copy.</summary>
+    /// <summary>
+    /// Bytes that count until a holder has measured the content: the estimated size of an upload that has left out known blocks. Older
+    /// versions have recorded the size of a replaced version here.
+    /// </summary>
     public long RetainedSize { get; init; }
+
+    /// <summary>The contents with which this one shares its charge; null if it costs its whole size.</summary>
+    public Lineage? Lineage { get; init; }
 
     /// <summary>The reason why the cluster no longer fetches the content; empty if the request has not failed.</summary>
     public string Failure { get; init; } = string.Empty;
@@ -103,6 +110,7 @@ public sealed record PinningRequest
                 Size = Math.Max(0, ReadNumber(metadata, SizeKey)),
                 RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
+                Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
             };
         }
 
@@ -163,6 +171,8 @@ public sealed record PinningRequest
         if (Owner.Length == 0)
             yield break;
         yield return new(OwnerKey, Owner);
+        if (Lineage is not null)
+            yield return new(LineageKey, Lineage.ToString());
         if (RetainedSize > 0)
             yield return new(RetainedSizeKey, RetainedSize.ToString(CultureInfo.InvariantCulture));
         if (Size > 0)

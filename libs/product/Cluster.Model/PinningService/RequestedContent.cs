@@ -40,7 +40,18 @@ public static class RequestedContent
     /// <summary>Returns metadata with the mark of a content whose fetch counts against a quota: one that spells out the expiry 0.</summary>
     public static Metadata MarkMetered(Metadata? metadata, Cid cid) => Metadata.From([.. metadata ?? Metadata.Empty, KeyValuePair.Create(Key, $"{cid} 0")]);
 
-    /// <summary>Whether metadata is a result of <see cref="MarkMetered"/>.</summary>
+    /// <summary>
+    /// Returns metadata that names the base of an administrator's upload. It uses the key of the mark, which the APIs omit, but its value
+    /// marks no content. It counts as metered, so that trackers read every block instead of trusting the base.
+    /// </summary>
+    public static Metadata RecordBase(Metadata? metadata, Ancestor uploadBase) =>
+        Metadata.From([.. metadata ?? Metadata.Empty, KeyValuePair.Create(Key, $"{new Lineage(1, [uploadBase])} 0")]);
+
+    /// <summary>Returns the base that <see cref="RecordBase"/> has recorded; null if there is none.</summary>
+    public static Ancestor? FindBase(Metadata? metadata) =>
+        metadata?.GetValueOrDefault(Key) is [.. var text, ' ', '0'] ? Lineage.Parse(text)?.Ancestors[0] : null;
+
+    /// <summary>Whether metadata is a result of <see cref="MarkMetered"/> or <see cref="RecordBase"/>.</summary>
     public static bool IsMetered(IReadOnlyDictionary<string, string> metadata) => metadata.GetValueOrDefault(Key) is [.., ' ', '0'];
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Libp2p;
 
 namespace Cluster.Pinset.Records;
@@ -92,6 +93,10 @@ public readonly ref struct PinRecordView
     /// <summary>Whether the pin is allocated to a peer: explicitly, or to all peers. Meta pins are allocated to none.</summary>
     public bool ShouldBePinnedBy(in PeerId peer) =>
         Type != PinType.Meta && (Replication.IsAllPeers || (HasAllocations && IsAllocatedTo(peer)));
+
+    /// <summary>Whether a record is that of an <see cref="UploadPiece"/>.</summary>
+    public static bool IsPiece(ReadOnlySpan<byte> record) =>
+        UploadPiece.MayBeIn(record) && UploadPiece.IsPiece(PinRecord.Read(record).Options.Metadata);
 
     /// <summary>Whether a peer is named.</summary>
     public bool IsAllocatedTo(in PeerId peer)

@@ -130,7 +130,7 @@ public static class BackupLines
 
     private static IEnumerable<Pin> ListPins(StateSnapshot snapshot, PinType types)
     {
-        using var pins = snapshot.List(new PinFilter { Types = types });
+        using var pins = snapshot.List(new PinFilter { Types = types, OmitsPieces = true });
         while (pins.MoveNext())
         {
             if (pins.Current is var pin && !SystemRecordKinds.IsRecord(pin.Cid.Bytes))

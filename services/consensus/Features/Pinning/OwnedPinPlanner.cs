@@ -29,7 +29,8 @@ public sealed class OwnedPinPlanner
     /// <param name="owner">The user.</param>
     /// <param name="requested">The pin.</param>
     /// <param name="uploadedBytes">The bytes of an upload; null for a pin by CID.</param>
-    public PlannedWrite PlanPin(string owner, Pin requested, long? uploadedBytes)
+    /// <param name="delta">The charge for an upload that shares blocks with other content of the user.</param>
+    public PlannedWrite PlanPin(string owner, Pin requested, long? uploadedBytes, DeltaCharge? delta = null)
     {
         // In this order, a request that is being committed is found in one of the two places.
         var pending = _quotas.FindPending(owner, requested.Cid);
@@ -50,7 +51,7 @@ public sealed class OwnedPinPlanner
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
         var keepsSource = source is not null && source.Cid != pin.Cid && !continues;
         var keeping = keepsSource ? _requests.PlanKeeping(source! with { Id = _requests.CreateId() }, request) : [];
-        return Plan(user, request, pin, existing, old, source, keeping);
+        return Plan(user, request, pin, existing, old, source, keeping, delta);
     }
 
     /// <summary>Plans a request of the Pinning Service API, alone or in place of another of the same user.</summary>
@@ -61,12 +62,14 @@ public sealed class OwnedPinPlanner
         return Plan(user, CreateRequest(owner, request.Id, pin, 0), pin, _state.Find(request.Cid), replaced, replaced, []);
     }
 
-    /// <summary>Plans a request that keeps content for a system record. It counts against the user's bytes, but not as a pin.</summary>
-    public PlannedWrite PlanHidden(string owner, PinningRequestId id, Pin requested, Cid parent)
+    /// <summary>Plans a request that keeps a version or a piece. It counts against the user's bytes, but not as a pin.</summary>
+    public PlannedWrite PlanHidden(
+        string owner, PinningRequestId id, Pin requested, Cid parent, long uploadedBytes = 0, DeltaCharge? delta = null)
     {
         var user = GetUser(owner);
         var pin = Check(user, requested);
-        var write = Plan(user, CreateRequest(owner, id, pin, 0) with { Parent = parent }, pin, _state.Find(pin.Cid), null, null, []);
+        var request = CreateRequest(owner, id, pin, uploadedBytes) with { Parent = parent };
+        var write = Plan(user, request, pin, _state.Find(pin.Cid), null, null, [], delta);
         return write with { Charge = write.Charge! with { Growth = write.Charge.Growth with { Pins = 0 } } };
     }
 
@@ -132,9 +135,11 @@ public sealed class OwnedPinPlanner
     /// <param name="replaced">The request that it rewrites or replaces; null if there is none.</param>
     /// <param name="oldVersion">The request for the version that it follows; null if there is none.</param>
     /// <param name="further">Operations that keep the source of an update.</param>
+    /// <param name="delta">The charge for content that shares blocks with other content; null if it shares none.</param>
     private PlannedWrite Plan(
         User user, PinningRequest request, Pin pin, Pin? existing, PinningRequest? replaced, PinningRequest? oldVersion,
-        StateOperation[] further)
+        StateOperation[] further,
+        DeltaCharge? delta = null)
     {
         if (existing is { Type: not PinType.Data })
             throw new ClusterException(ClusterErrorKind.Denied, "this CID cannot be pinned as a whole: ask an administrator");
@@ -142,12 +147,17 @@ public sealed class OwnedPinPlanner
         // What the user keeps already is paid for. The new request carries its size on, for peers that see only this one.
         var paid = MayHaveRequests(request.Cid, existing) ? _state.Owners.GetCharge(user.Name, request.Cid) : default;
         var same = replaced?.HeldCid == request.Cid ? replaced : null;
-        var addedBytes = Math.Max(0, request.Size - Math.Max(paid.Bytes, same?.Size ?? 0));
+        var addedBytes = Math.Max(0, request.Size - Math.Max(paid.WholeBytes, same?.Size ?? 0));
+        var isUploadedInPart = paid.UploadedBytes > 0 && paid.UploadedBytes < paid.WholeBytes;
         request = request with
         {
             Size = Math.Max(request.Size, Math.Max(paid.UploadedBytes, same?.Size ?? 0)),
-            RetainedSize = same?.RetainedSize ?? 0,
+            RetainedSize = isUploadedInPart ? paid.WholeBytes : same?.RetainedSize ?? 0,
+            Lineage = paid.Lineage ?? same?.Lineage,
         };
+        var isNewContent = paid.Requests == 0 && same is null;
+        if (isNewContent && delta is not null)
+            (request, addedBytes) = (request with { RetainedSize = delta.EstimatedBytes, Lineage = delta.Lineage }, delta.Growth);
 
         var write = _requests.Plan(request, pin, existing, oldVersion is null ? null : _state.Find(oldVersion.HeldCid));
         var ended = replaced?.Id == request.Id ? null : replaced;
@@ -156,7 +166,7 @@ public sealed class OwnedPinPlanner
         var growth = new OwnerUsage(replaced is null ? 1 : 0, addedBytes - GetFreedBytes(ended, request), Hidden: isVersion ? 1 : 0);
         return new PlannedWrite(request.ToOwnedPin(write.Pin), [.. write.Operations, .. further, .. ending])
         {
-            Charge = new QuotaCharge(user, request, ended?.Id, growth, IsNewContent: paid.Requests == 0 && same is null),
+            Charge = new QuotaCharge(user, request, ended?.Id, growth, isNewContent),
         };
     }
 

@@ -30,7 +30,7 @@ internal sealed class QuotaGuard(PinStore state)
             return null;
         var more = growth.Bytes > 0 ? $", and this needs {SizeText.Format(growth.Bytes)}" : "";
         var text = $"{user.Name} uses {SizeText.Format(usage.Bytes)} of {SizeText.Format(user.MaxBytes)}{pending}{more}";
-        return CreateError(text, AdviseOnBytes(user, usage));
+        return CreateError(text, AdviseOnPieces(user) + AdviseOnBytes(user, usage));
     }
 
     /// <summary>
@@ -96,6 +96,15 @@ internal sealed class QuotaGuard(PinStore state)
     private string AdviseOnBytes(User user, OwnerUsage usage) => state.Sites.Current.Sites.Any(site => site.Owner == user.Name)
         ? $"drop old versions with 'sites drop', {(usage.Pins > 0 ? "remove pins, " : "")}or ask an administrator for more"
         : Denials.BytesAdvice;
+
+    /// <summary>No list shows the pieces of an interrupted upload, so their owner would not think of them.</summary>
+    private string AdviseOnPieces(User user)
+    {
+        using var snapshot = state.CreateSnapshot();
+        return snapshot.Requests.ListPieces(user.Name).Sum(UploadPiece.GetSize) is > 0 and var bytes
+            ? $"free the {SizeText.Format(bytes)} of unfinished uploads with 'add --discard', "
+            : string.Empty;
+    }
 
     private bool Exists(PinningRequestId id)
     {

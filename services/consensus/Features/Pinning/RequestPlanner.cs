@@ -53,6 +53,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         var holders = old?.Allocations?.Except(old.LeavingPeers).ToArray() ?? [];
         var followsOld = requested.Allocations is not { Count: > 0 } && holders.Length >= request.Replication.Minimum;
         var isOwned = request.Owner.Length > 0;
+        var metadata = UploadPiece.RemoveFalseMark(request);
         var content = requested with
         {
             Allocations = followsOld ? [.. holders.Take(request.Replication.Maximum)] : requested.Allocations,
@@ -63,7 +64,7 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
                 Name = request.Name,
                 Origins = request.Origins,
                 ShardSize = requested.Options.ShardSize,
-                Metadata = isOwned ? RequestedContent.MarkMetered(request.Meta, request.Cid) : request.Meta,
+                Metadata = isOwned ? RequestedContent.MarkMetered(metadata, request.Cid) : metadata,
 
                 // Trackers keep an old version that an unfinished pin names, and no quota would count that.
                 PinUpdate = isOwned ? default : old?.Cid ?? default,

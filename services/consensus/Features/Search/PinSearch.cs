@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Search;
 using Cluster.Pinset.SystemRecords;
@@ -48,7 +49,8 @@ public sealed class PinSearch(
         return page;
     }
 
-    private bool Matches(Pin pin) => _query.Matches(pin) && _omitted?.Contains(pin) != true;
+    private bool Matches(Pin pin) =>
+        _query.Matches(pin) && _omitted?.Contains(pin) != true && (HasOwner || !UploadPiece.IsPiece(pin.Options.Metadata));
 
     private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
 
@@ -187,7 +189,7 @@ public sealed class PinSearch(
             NextPageToken = isBackward ? back : onward,
             PreviousPageToken = isBackward ? onward : back,
             SearchedCount = _searched,
-            TotalCount = HasOwner ? snapshot.Owned.GetUsage(request.Owner).Pins : (long)snapshot.Totals.Count,
+            TotalCount = HasOwner ? snapshot.Owned.GetUsage(request.Owner).Pins : snapshot.CountListedPins(),
         };
     }
 }

@@ -28,7 +28,12 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
             VersionCount = versions.Length,
             IpnsName = names.GetIpnsName(site),
             NameStatus = names.GetStatus(site),
-            Upload = new() { Name = SitePublisher.GetPinName(site), Ttl = SitePublisher.UploadTtl.ToDuration() },
+            Upload = new()
+            {
+                Name = SitePublisher.GetPinName(site),
+                Ttl = SitePublisher.UploadTtl.ToDuration(),
+                Base = VersionRule.FindBase(versions)?.Cid.ToString() ?? string.Empty,
+            },
             Conflicts = { SiteSettingsRule.ListConflicts(catalog, site) },
         };
     }

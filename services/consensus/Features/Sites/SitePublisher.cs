@@ -25,6 +25,10 @@ internal sealed class SitePublisher(
     /// <summary>Returns the name of the pins of a site. An upload has it too, because the pin keeps the name that it got first.</summary>
     public static string GetPinName(Site site) => $"site {site.Name}";
 
+    /// <summary>Returns whether a pin has the options that clients are told to give the upload of a site's next version.</summary>
+    public static bool IsUpload(Site site, PinOptions options, DateTimeOffset now) =>
+        options.Name == GetPinName(site) && options.IsExpired(GoTime.FromDateTimeOffset(now + MaxUploadTtl));
+
     /// <summary>Adds a waiting version for a client.</summary>
     public Task<Publication> PublishAsync(PinScope scope, string name, VersionDraft draft, CancellationToken cancellationToken) =>
         sites.ChangeAsync(() => AddAsync(scope, GetPublishable(scope, name), draft), cancellationToken);
@@ -166,7 +170,7 @@ internal sealed class SitePublisher(
         var factors = SiteSettingsRule.GetFactors(site, planner.DefaultReplication);
         var pin = Pin.WithOptions(version.Cid, new PinOptions { Name = GetPinName(site), Replication = factors });
         if (site.Owner.Length > 0)
-            return pins.Owned.PlanHidden(site.Owner, version.Id, pin, site.RecordCid);
+            return PlanOwnedRequest(site, version, pin);
         var request = new PinningRequest
         {
             Id = version.Id,
@@ -176,6 +180,19 @@ internal sealed class SitePublisher(
             Parent = site.RecordCid,
         };
         return pins.Requests.Plan(request, pin, state.Find(version.Cid), oldVersion: null);
+    }
+
+    /// <summary>An owner's upload has its charge already. An administrator's has none, but its pin names the base.</summary>
+    private PlannedWrite PlanOwnedRequest(Site site, SiteVersion version, Pin pin)
+    {
+        var uploaded = state.Find(version.Cid) is { } shown ? ClaimRule.GetOwn(shown) : null;
+        if (RequestedContent.FindBase(uploaded?.Options.Metadata) is not { } parent || GetCharge(parent.Cid).Requests == 0)
+            return pins.Owned.PlanHidden(site.Owner, version.Id, pin, site.RecordCid);
+        var estimate = GetCharge(parent.Cid).WholeBytes + parent.AddedBytes;
+        var charge = new DeltaCharge(estimate, SharedCharge.Derive([parent], GetCharge), parent.AddedBytes);
+        return pins.Owned.PlanHidden(site.Owner, version.Id, pin, site.RecordCid, parent.AddedBytes, charge);
+
+        ContentCharge GetCharge(Cid content) => state.Owners.GetCharge(site.Owner, content);
     }
 
     /// <summary>Plans the end of the caller's own claim if it is short-lived. An upload never shortens an earlier claim.</summary>

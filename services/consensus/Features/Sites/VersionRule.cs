@@ -71,6 +71,15 @@ internal static class VersionRule
             ? versions.FirstOrDefault(version => version.Number == number)
             : versions.FirstOrDefault(version => version.Id.ToString() == text);
 
+    /// <summary>
+    /// Returns the version that the next upload builds on; null if there is none. After a rollback that is still the newest content,
+    /// because the next version usually corrects it.
+    /// </summary>
+    public static SiteVersion? FindBase(IReadOnlyList<SiteVersion> versions) =>
+        versions.FirstOrDefault(static version => version is { IsLive: true, RestoredNumber: 0 })
+        ?? versions.FirstOrDefault(static version => version.IsLive)
+        ?? versions.FirstOrDefault(static version => version.Failure is null);
+
     /// <summary>Returns the newest live version whose content is not that of the served one; null if there is none.</summary>
     public static SiteVersion? FindPrevious(IReadOnlyList<SiteVersion> versions)
     {

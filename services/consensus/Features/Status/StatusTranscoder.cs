@@ -1,4 +1,5 @@
 using Cluster.Consensus.RawMessages;
+using Cluster.Contracts;
 using Cluster.Model;
 using Google.Protobuf;
 using V1 = Cluster.Contracts.V1;
@@ -22,7 +23,7 @@ internal sealed class StatusTranscoder : IDisposable
         var fields = new ProtobufReader(page);
         while (fields.Next())
         {
-            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber)
+            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber && !PieceStatus.IsPiece(fields.Content))
                 TranscodeItem(fields.Content, batch);
         }
     }

@@ -38,7 +38,8 @@ internal sealed class FetchJudge(StateSnapshot snapshot, User user)
                     failed.Add(request with { Failure = reason });
             }
 
-            used -= failed.Count > before ? bytes : 0;
+            if (failed.Count > before)
+                used -= Math.Max(0, bytes - snapshot.Owned.GetCharge(user.Name, same.Key).SharedBytes);
         }
 
         return failed;

@@ -40,8 +40,9 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
     /// <param name="now">The current time.</param>
     public string? FindFailure(PinningRequest request, long size, User user, long usedBytes, DateTimeOffset now)
     {
-        // An upload is on its peers before their trackers know it. Only what it links beyond its own blocks is fetched.
-        if (HasCopy || (request.Size > 0 && Bytes <= request.Size))
+        // An upload is on its peers before their trackers know it. Only what it links beyond its own blocks and its base
+        // is fetched.
+        if (HasCopy || (request.Size > 0 && Bytes <= Math.Max(request.Size, request.RetainedSize)))
             return null;
         if (IsOverQuota(user, usedBytes) && (IsCertain || Bytes > 0))
             return $"{Denials.QuotaExceeded}the content does not fit into the {SizeText.Format(user.MaxBytes)} of {user.Name}";

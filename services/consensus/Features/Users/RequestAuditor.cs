@@ -41,7 +41,10 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         null => SizeQueue.Unmeasured,
         { HasCopy: false } => present,
         { Bytes: > 0 } => SizeQueue.None,
-        _ => request.Size > 0 ? SizeQueue.None : SizeQueue.Unmeasured,
+
+        // The gateway has counted a whole upload. Only holders that may have to move their copies need its size too.
+        _ when request.Size > 0 && request.Size >= request.RetainedSize && request.Replication.IsAllPeers => SizeQueue.None,
+        _ => SizeQueue.Unmeasured,
     };
 
     private PinningRequest[] ReadPage(SizeQueue queue, PinningRequestId after, int size = PageSize)

@@ -18,6 +18,8 @@ internal sealed class BlockAllocator(PinOperations operations, PinPlanner planne
         var response = new V1.BlockAllocateResponse { ReplicationFactorMin = planner.GetMinCopies(pin) };
         if (remainingBytes is { } bytes)
             response.RemainingBytes = bytes;
+        if (request.Preferred.Count > 0 && pin.Options.UserAllocations is not { Count: > 0 })
+            pin = pin with { Options = pin.Options with { UserAllocations = [.. request.Preferred.Select(IdentifierMapper.ToPeerId)] } };
         var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).ToArray();
         var size = Math.Min(request.Size, remainingBytes ?? long.MaxValue);
         foreach (var peer in planner.PlanBlocks(pin, membership.ReachablePeers, excluded, size))

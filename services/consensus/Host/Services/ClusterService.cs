@@ -169,7 +169,7 @@ public class ClusterService(
         }
 
         using var snapshot = consensus.State.CreateSnapshot();
-        var filter = new PinFilter { Types = StateService.TypesOf(request.Types_) };
+        var filter = new PinFilter { Types = StateService.TypesOf(request.Types_), OmitsPieces = true };
         await PinRecordStreamer.WriteAsync(snapshot, filter, (message, _) => { }, responseStream, context.CancellationToken);
     }
 

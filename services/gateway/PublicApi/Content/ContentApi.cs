@@ -80,6 +80,13 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         return new() { Url = ContentRoutes.GetLinkUrl(target, secret), ExpireTime = expires.ToTimestamp(), Info = info };
     }
 
+    public override async Task ListKnownBlocks(
+        ListKnownBlocksRequest request, IServerStreamWriter<KnownBlocks> responseStream, ServerCallContext context)
+    {
+        await context.GetRequest().BeginListAsync();
+        await new KnownBlockWriter(new(peer, logger)).WriteAsync(request, responseStream, context.CancellationToken);
+    }
+
     private static AddParameters ToParameters(AddOptions options)
     {
         if (options.Pin is { Direct: true })

@@ -23,8 +23,8 @@ internal sealed class SimBlock(Cid cid, ByteString bytes)
     public long Size { get; init; } = Content.BlockBytes;
 }
 
-/// <summary>A file of two blocks. Versions of one file share the leaf. A list of shards is its own leaf.</summary>
-internal sealed class Content(string name, SimBlock root, SimBlock leaf)
+/// <summary>A file, usually of two blocks. Versions of one file share the leaf. A list of shards is its own leaf.</summary>
+internal sealed class Content(string name, SimBlock root, SimBlock leaf, params SimBlock[] moreLeaves)
 {
     /// <summary>The usual size of a block.</summary>
     public const int BlockBytes = 8 << 20;
@@ -33,7 +33,7 @@ internal sealed class Content(string name, SimBlock root, SimBlock leaf)
 
     public SimBlock Leaf => leaf;
 
-    public SimBlock[] Blocks { get; } = root == leaf ? [root] : [root, leaf];
+    public SimBlock[] Blocks { get; } = root == leaf ? [root] : [root, leaf, .. moreLeaves];
 
     /// <summary>Whether a direct pin keeps less than a recursive one. Otherwise the simulated daemons treat both alike.</summary>
     public bool HasMoreThanRoot => root != leaf;

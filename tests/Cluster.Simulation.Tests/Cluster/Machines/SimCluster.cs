@@ -19,7 +19,8 @@ internal sealed class SimCluster : IDisposable
     /// <param name="folder">Receives the databases.</param>
     /// <param name="trace">Receives the whole history and the logs of the peers, if it is not null.</param>
     /// <param name="settings">Replaces the settings that the seed chooses, if it is not null.</param>
-    public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null)
+    /// <param name="more">Further contents, which a scenario of its own uses.</param>
+    public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null, IEnumerable<Content>? more = null)
     {
         (Folder, _trace, Random) = (folder, trace, new Random(seed));
         Scheduler = new Scheduler(Random);
@@ -55,7 +56,7 @@ internal sealed class SimCluster : IDisposable
                     HasSite ? SiteOracle.CreateRoot(each.Number, each.Leaf) : new($"root {seed} {each.Number}"),
                     each.Leaf)),
         ];
-        AllContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct()];
+        AllContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct(), .. more ?? []];
         Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
         Graces = new GraceOracle(this);

@@ -22,7 +22,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private ulong _unpins;
 
     /// <summary>Returns the services of the connector.</summary>
-    public object[] CreateServices() => [this, new Verifier(this), new Healer(this)];
+    public object[] CreateServices() => [this, new Verifier(this), new Healer(this), new Lister(this)];
 
     /// <summary>Reports that the IPFS daemon has stopped or started.</summary>
     public void OnHealthChanged()
@@ -180,6 +180,18 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     {
         public override Task<VerifyContentResponse> VerifyContent(VerifyContentRequest request, ServerCallContext context) =>
             connector.VerifyAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken);
+    }
+
+    private sealed class Lister(SimConnector connector) : BlockListService.BlockListServiceBase
+    {
+        /// <summary>Like the real connector, it reads no leaf.</summary>
+        public override Task ListBlocks(BlockListRequest request, IServerStreamWriter<BlockList> responseStream, ServerCallContext context)
+        {
+            var content = connector._cluster.FindContent(request.Root);
+            return connector.OpenRepo().HasWhole(content.Root)
+                ? responseStream.WriteAsync(new() { Cids = { content.Blocks.Select(block => block.Cid.ToByteString()) } })
+                : throw new RpcException(new Status(StatusCode.NotFound, "the root is missing"));
+        }
     }
 
     private sealed class Healer(SimConnector connector) : HealingService.HealingServiceBase

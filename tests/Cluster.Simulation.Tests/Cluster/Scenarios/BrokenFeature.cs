@@ -11,6 +11,8 @@ using Grpc.Core;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
 using Pin = Cluster.Model.Pin;
+using PinningRequest = Cluster.Model.PinningService.PinningRequest;
+using PinningRequestId = Cluster.Model.PinningService.PinningRequestId;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -54,6 +56,9 @@ public enum BrokenFeature
 
     /// <summary>An upload that fills a peer fails, however much removed content the peer keeps.</summary>
     UploadsGetNoRoom,
+
+    /// <summary>The commit of a delta pins only the root, so an unpin of the base takes blocks that the root still needs.</summary>
+    DeltasForgetBase,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>
@@ -77,6 +82,7 @@ internal static class BrokenFeatureRegistration
                 .Wrap<ICopyCensus>(inner => new BrokenShards.RootlessCensus(inner)),
             BrokenFeature.EndsGraceInVain =>
                 services.Wrap<GraceService.GraceServiceClient>(inner => new OptimisticGraceClient(inner)),
+            BrokenFeature.DeltasForgetBase => services.ChangeConsensusOf<PinOperations>(ForgetBases),
             _ => services,
         };
     }
@@ -86,6 +92,20 @@ internal static class BrokenFeatureRegistration
         if (arguments is [IReadOnlyList<StateOperation> operations, ..])
             arguments[0] = operations.Select(each => each.Kind == StateOperationKind.Hold ? StateOperation.Put(each.Pin!) : each).ToArray();
         return method.Invoke(inner, arguments);
+    }
+
+    private static object? ForgetBases(IConsensus inner, MethodInfo method, object?[]? arguments)
+    {
+        if (arguments is [IReadOnlyList<StateOperation> operations, ..])
+        {
+            arguments[0] = operations.Where(each => each.Pin is null || !KeepsBase(each.Pin)).Select(each =>
+                each.Pin is { } pin ? each with { Pin = pin with { Options = pin.Options with { PinUpdate = default } } } : each).ToArray();
+        }
+
+        return method.Invoke(inner, arguments);
+
+        static bool KeepsBase(Pin entry) =>
+            PinningRequest.TryFromPin(entry, out var request) && PinningRequestId.IsEntry(request!.Parent.Bytes);
     }
 
     // Without holds the product falls back to the rule that it has beside an older Raft member.

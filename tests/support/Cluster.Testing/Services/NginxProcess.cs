@@ -12,12 +12,13 @@ public sealed class NginxProcess : IAsyncDisposable
     private readonly PortReservation _ports = PortReservation.Take();
     private readonly Process _process;
 
-    private NginxProcess(int upstream)
+    private NginxProcess(int[] upstreams)
     {
         var page = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs", "share", "nginx.md"));
         var documented = page.Split("```")[1]["nginx".Length..]
             .Replace(":8094", $":{DocumentedPort}", StringComparison.Ordinal)
-            .Replace(":9094", $":{upstream}", StringComparison.Ordinal);
+            .Replace("127.0.0.1:9094", "peers", StringComparison.Ordinal);
+        var (upstream, servers) = (upstreams[0], string.Concat(upstreams.Select(static port => $"server 127.0.0.1:{port} max_fails=0; ")));
         File.WriteAllText(Path.Combine(_folder, "nginx.conf"), $$"""
             daemon off; master_process off; pid pid; error_log error.log;
             events {}
@@ -27,6 +28,7 @@ public sealed class NginxProcess : IAsyncDisposable
                 client_max_body_size 0;
                 server { listen 127.0.0.1:{{BarePort}}; location / { proxy_pass http://127.0.0.1:{{upstream}}; } }
                 server { listen 127.0.0.1:{{Http11Port}}; proxy_http_version 1.1; location / { proxy_pass http://127.0.0.1:{{upstream}}; } }
+                upstream peers { {{servers}} }
                 {{documented}}
             }
             """);
@@ -42,10 +44,10 @@ public sealed class NginxProcess : IAsyncDisposable
     /// <summary>Port with the configuration of docs/share/nginx.md.</summary>
     public int DocumentedPort => _ports.First + 2;
 
-    /// <summary>Starts nginx in front of a port of 127.0.0.1.</summary>
-    public static async Task<NginxProcess> StartAsync(int upstream)
+    /// <summary>Starts nginx in front of ports of 127.0.0.1. Only the documented port uses more than the first, in turn.</summary>
+    public static async Task<NginxProcess> StartAsync(params int[] upstreams)
     {
-        var nginx = new NginxProcess(upstream);
+        var nginx = new NginxProcess(upstreams);
 
         // nginx writes this file after it has opened its ports.
         await Eventually.HoldsAsync(() => nginx._process.HasExited || File.Exists(Path.Combine(nginx._folder, "pid")));

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Storage;
 using Ipld;
@@ -12,6 +13,19 @@ namespace Cluster.Pinset.SystemRecords;
 /// <param name="Bytes">The bytes that count against the quota.</param>
 public readonly record struct ContentCharge(long Requests, long UploadedBytes, long Bytes)
 {
+    private const int PlainRowBytes = 24;
+
+    /// <summary>The contents with which this one shares its charge; null if there are none.</summary>
+    public Lineage? Lineage { get; init; }
+
+    /// <summary>The bytes that do not count, because the user pays for them with an ancestor.</summary>
+    public long SharedBytes { get; init; }
+
+    /// <summary>The size of the content, as far as it is known.</summary>
+    public long WholeBytes => Bytes + SharedBytes;
+
+    public long Generation => Lineage?.Generation ?? 0;
+
     internal static ContentCharge Read(Database database, byte generation, Cid content, string owner, Snapshot? snapshot = null)
     {
         using var row = database.Get(GetKey(new KeyBuilder(), generation, content, owner), snapshot);
@@ -21,20 +35,27 @@ public readonly record struct ContentCharge(long Requests, long UploadedBytes, l
     internal static ContentCharge Parse(ReadOnlySpan<byte> row) => new(
         BinaryPrimitives.ReadInt64LittleEndian(row),
         BinaryPrimitives.ReadInt64LittleEndian(row[8..]),
-        BinaryPrimitives.ReadInt64LittleEndian(row[16..]));
+        BinaryPrimitives.ReadInt64LittleEndian(row[16..]))
+    {
+        SharedBytes = row.Length > PlainRowBytes ? BinaryPrimitives.ReadInt64LittleEndian(row[PlainRowBytes..]) : 0,
+        Lineage = row.Length > PlainRowBytes ? Lineage.Parse(Encoding.ASCII.GetString(row[(PlainRowBytes + sizeof(long))..])) : null,
+    };
 
     internal static ReadOnlySpan<byte> GetKey(KeyBuilder key, byte generation, Cid content, string owner) =>
         key.BeginCharges(generation, content).Add(Encoding.UTF8.GetBytes(owner)).Span;
 
     internal void Write(WriteBatch batch, ReadOnlySpan<byte> key)
     {
-        Span<byte> row = stackalloc byte[24];
+        Span<byte> row = stackalloc byte[PlainRowBytes + sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(row, Requests);
         BinaryPrimitives.WriteInt64LittleEndian(row[8..], UploadedBytes);
         BinaryPrimitives.WriteInt64LittleEndian(row[16..], Bytes);
+        BinaryPrimitives.WriteInt64LittleEndian(row[PlainRowBytes..], SharedBytes);
         if (Requests == 0)
             batch.Delete(key);
+        else if (Lineage is null)
+            batch.Put(key, row[..PlainRowBytes]);
         else
-            batch.Put(key, row);
+            batch.Put(key, [.. row, .. Encoding.ASCII.GetBytes(Lineage.ToString())]);
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Claims;
 using Cluster.Pinset.Keys;
@@ -22,7 +21,7 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
 
     private readonly KeyBuilder _key = new();
     private readonly Dictionary<string, OwnerUsage> _usage = [];
-    private readonly Dictionary<(Cid Content, string Owner), (ContentCharge Before, ContentCharge After)> _charges = [];
+    private readonly ChargeWriter _charges = new(database, batch, generation);
 
     /// <summary>Builds the index from the stored requests and their tallies.</summary>
     public static void Rebuild(Database database, byte generation)
@@ -97,25 +96,14 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
         if (tally.Count == 0 || tally.IsSizeFinal || size <= (isFinal ? 0 : tally.Size))
             return;
         (tally with { Size = size, IsSizeFinal = isFinal }).Write(batch, generation, content.Bytes);
-        var prefix = _key.BeginCharges(generation, content).Span.ToArray();
-        using var rows = database.CreateCursor(CursorRange.Prefix(prefix));
-        while (rows.MoveNext())
-        {
-            var charge = ContentCharge.Parse(rows.Value);
-            var bytes = Math.Max(size, isFinal ? charge.UploadedBytes : charge.Bytes);
-            _charges[(content, Encoding.UTF8.GetString(rows.Key[prefix.Length..]))] = (charge, charge with { Bytes = bytes });
-        }
+        _charges.Measure(content, size, isFinal);
     }
 
     /// <summary>Adds the charges and the totals to the batch.</summary>
     public void Finish()
     {
-        foreach (var ((content, owner), (before, after)) in _charges)
-        {
-            after.Write(batch, ContentCharge.GetKey(_key, generation, content, owner));
-            _usage[owner] = GetUsage(owner).Add(0, (after.Requests > 0 ? after.Bytes : 0) - before.Bytes);
-        }
-
+        foreach (var (owner, bytes) in _charges.Finish())
+            _usage[owner] = GetUsage(owner).Add(0, bytes);
         foreach (var (owner, usage) in _usage)
             usage.Write(batch, generation, owner);
     }
@@ -136,8 +124,10 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
     {
         var isReplaced = PinningRequestId.IsEntry(request.Parent.Bytes);
         _usage[request.Owner] = GetUsage(request.Owner).Add(request.IsHidden ? 0 : change, 0, isReplaced ? change : 0);
-        if (request.Failure.Length == 0)
-            Charge(request, change, isNewContent);
+        if (request.Failure.Length == 0 && change > 0)
+            _charges.Add(request, getTally(request.Cid), isNewContent);
+        else if (request.Failure.Length == 0)
+            _charges.Remove(request);
         if (!request.ExpireAt.IsZero)
             Write(_key.BeginExpiry(generation).AddTime(request.ExpireAt.UnixSeconds).AddId(request.Id).Span, change);
         if (request.IsHidden)
@@ -149,22 +139,6 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
             if (index.AddKey(index.BeginOwned(_key, generation, request.Owner), pin) is { } key)
                 Write(key.AddId(request.Id).Span, change);
         }
-    }
-
-    private void Charge(PinningRequest request, int change, bool isNewContent)
-    {
-        if (!_charges.TryGetValue((request.Cid, request.Owner), out var charge) && !isNewContent)
-            charge.Before = charge.After = ContentCharge.Read(database, generation, request.Cid, request.Owner);
-        var after = charge.After with { Requests = charge.After.Requests + change };
-        if (change > 0)
-        {
-            var tally = getTally(request.Cid);
-            var known = tally.IsSizeFinal ? tally.Size : Math.Max(tally.Size, request.RetainedSize);
-            var uploaded = Math.Max(after.UploadedBytes, request.Size);
-            after = after with { UploadedBytes = uploaded, Bytes = Math.Max(after.Bytes, Math.Max(uploaded, known)) };
-        }
-
-        _charges[(request.Cid, request.Owner)] = (charge.Before, after);
     }
 
     private void Write(ReadOnlySpan<byte> key, int change)

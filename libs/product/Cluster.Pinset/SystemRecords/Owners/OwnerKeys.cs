@@ -25,6 +25,10 @@ internal static class OwnerKeys
     internal static KeyBuilder BeginCharges(this KeyBuilder key, byte generation, Cid content) =>
         key.Begin(generation, Kind).Add((byte)'c').AddContent(content.Bytes);
 
+    /// <summary>owner, length of an ancestor's CID (2 bytes), that CID, CID of a content that has it in its lineage → nothing.</summary>
+    internal static KeyBuilder BeginDescendants(this KeyBuilder key, byte generation, string owner) =>
+        key.Begin(generation, Kind).Add((byte)'d').AddName(Encoding.UTF8.GetBytes(owner));
+
     /// <summary>kind of an index of pins, owner, key in that index, request ID → nothing.</summary>
     internal static KeyBuilder BeginOrder(this KeyBuilder key, byte generation, byte index, string owner) =>
         key.Begin(generation, Kind).Add((byte)'i').Add(index).AddName(Encoding.UTF8.GetBytes(owner));

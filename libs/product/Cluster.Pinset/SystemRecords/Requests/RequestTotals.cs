@@ -10,9 +10,10 @@ namespace Cluster.Pinset.SystemRecords;
 /// <param name="Unpinned">Requests whose content is not pinned.</param>
 public readonly record struct RequestTotals(long Requests, long Contents, long Unpinned)
 {
-    // Versions that keep no index of owners write the three numbers without the last byte, and those without tallies write 2.
+    // Versions that keep no index of owners write the three numbers without the last byte. Those without tallies write 2, and
+    // those without shared charges 3.
     private const int Size = 25;
-    private const byte OwnerIndexVersion = 3;
+    private const byte OwnerIndexVersion = 4;
 
     internal static bool IsFromOlderVersion(Database database, byte generation) =>
         database.GetBytes([(byte)(StateKeys.Generation0 + generation), RequestKeys.Totals]) is { } row

@@ -4,6 +4,7 @@ using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Journal;
 using Cluster.Storage;
 using Ipld;
@@ -80,8 +81,11 @@ internal sealed class HealingObserver(
         foreach (var healing in healings)
         {
             var message = new Event { Type = EventTypes.PinHealed, Peer = peer.ToString(), PeerName = name, Reason = healing.Damage };
-            if (Cid.TryFromBytes(healing.Cid.Span, out var cid, out _) && consensus.State.Find(cid) is { } pin)
+            if (Cid.TryFromBytes(healing.Cid.Span, out var cid, out _) && consensus.State.Find(cid) is { } pin
+                && !UploadPiece.IsPiece(pin.Options.Metadata))
+            {
                 yield return message.WithPin(pin).ToEntry();
+            }
         }
     }
 }

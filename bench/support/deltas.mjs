@@ -1,0 +1,138 @@
+// The measurements of bench/deltas: node deltas.mjs FOLDER FILES MIB
+import { execFile, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+
+const [work, files, mebibytes] = process.argv.slice(2);
+const [PEER, RSYNC, ROUNDS] = [27100, 27190, 3];
+const run = promisify(execFile);
+const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
+
+const add = (port, ...options) =>
+  run(`${process.env.CLUSTER_OUT}/ipfs-cluster-ctl`, [
+    ...`--host http://127.0.0.1:${port} add -Q --cid-version 1 --rmin 2 --rmax 2`.split(' '),
+    ...options,
+  ]);
+const rsync = (port) => run('rsync', ['-r', '--checksum', `${work}/site/`, `rsync://127.0.0.1:${port}/copy/`]);
+
+/** Passes connections to a port at a limited rate, and counts the bytes of both directions. `inspect` sees each chunk first. */
+async function openLink(target, bitsPerSecond, inspect = () => {}) {
+  const link = { bytes: 0 };
+  async function* carry(source) {
+    let due = 0;
+    for await (const chunk of source) {
+      inspect(chunk);
+      link.bytes += chunk.length;
+      due = Math.max(due, performance.now() - 5) + (chunk.length * 8000) / bitsPerSecond;
+      if (due > performance.now()) await sleep(due - performance.now());
+      yield chunk;
+    }
+  }
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+    const peer = connect({ port: target, host: '127.0.0.1', allowHalfOpen: true, noDelay: true });
+    // A broken connection fails the command, which reports it.
+    Promise.allSettled([pipeline(client, carry, peer), pipeline(peer, carry, client)]);
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return Object.assign(link, { port: server.address().port });
+}
+
+async function time(command) {
+  const start = performance.now();
+  await command();
+  return (performance.now() - start) / 1000;
+}
+
+function report(name, unit, value, ...baselines) {
+  const ratios = baselines.map(([label, baseline, aim]) => `${(value / baseline).toPrecision(2)} of ${label} (aim ${aim})`);
+  console.log(`${name.padEnd(40)} ${value.toFixed(2).padStart(8)} ${unit.padEnd(3)} ${ratios.join(', ')}`);
+}
+
+/** Changes one line before each run of a command, and returns the medians of its time and its bytes. */
+async function measureChange(target, bitsPerSecond, rounds, command) {
+  const [seconds, kilobytes] = [[], []];
+  for (let round = 0; round < rounds; round++) {
+    appendFileSync(`${work}/site/0/0.html`, 'one more line\n');
+    const link = bitsPerSecond ? await openLink(target, bitsPerSecond) : { port: target, bytes: 0 };
+    seconds.push(await time(() => command(link.port)));
+    kilobytes.push(link.bytes / 1000);
+  }
+  return { seconds: median(seconds), kilobytes: median(kilobytes) };
+}
+
+async function compareChange(bitsPerSecond, rounds) {
+  const addSite = (port, ...options) => add(port, '-r', '--name', 'site', ...options, `${work}/site`);
+  const full = await measureChange(PEER, bitsPerSecond, rounds, addSite);
+  const delta = await measureChange(PEER, bitsPerSecond, ROUNDS, (port) => addSite(port, '--base', 'site'));
+  const synced = await measureChange(RSYNC, bitsPerSecond, ROUNDS, rsync);
+  return (name, field, unit, aims) =>
+    report(name, unit, delta[field], ['a full add', full[field], aims[0]], ['rsync', synced[field], aims[1]]);
+}
+
+async function measureSite() {
+  for (let file = 0; file < files; file++) {
+    mkdirSync(`${work}/site/${Math.floor(file / 100)}`, { recursive: true });
+    writeFileSync(`${work}/site/${Math.floor(file / 100)}/${file}.html`, randomBytes(3600).toString('hex'));
+  }
+  await add(PEER, '-r', `${work}/site`);
+  await rsync(RSYNC);
+  (await compareChange(0, ROUNDS))(`One line in ${files} files`, 'seconds', 's', [0.6, 20]);
+  const slow = await compareChange(20e6, 1);
+  slow('The same at 20 Mbit/s', 'seconds', 's', [0.1, 10]);
+  slow('The same, bytes both ways', 'kilobytes', 'kB', [0.01, 1.2]);
+}
+
+/** Times the add of a new large file, and frees its blocks afterwards. */
+async function timeLargeAdd(options, prepare = () => {}) {
+  writeFileSync(`${work}/image`, '');
+  for (let written = 0; written < mebibytes; written++) appendFileSync(`${work}/image`, randomBytes(1 << 20));
+  await prepare();
+  await run('sync');
+  let cid = '';
+  const seconds = await time(async () => {
+    cid = (await add(PEER, ...options, `${work}/image`)).stdout.trim();
+  });
+  for (const command of [`pin rm --wait ${cid}`, 'ipfs gc'])
+    await run(`${process.env.CLUSTER_OUT}/ipfs-cluster-ctl`, `--host http://127.0.0.1:${PEER} ${command}`.split(' '), { maxBuffer: 1e9 });
+  return seconds;
+}
+
+/** Kills an add when all its whole pieces have been sent. */
+async function interrupt() {
+  const link = await openLink(PEER, Number.POSITIVE_INFINITY, (chunk) => {
+    if (chunk.subarray(0, 1000).includes('format=delta')) adding.child.kill('SIGKILL');
+  });
+  const adding = add(link.port, '--resume', `${work}/image`);
+  const [{ reason }] = await Promise.allSettled([adding]);
+  if (reason?.signal !== 'SIGKILL') throw reason ?? new Error('the add was not interrupted');
+}
+
+async function measureLargeFile() {
+  const [full, pieces, resumed] = [[], [], []];
+  for (let round = 0; round < ROUNDS; round++) {
+    full.push(await timeLargeAdd([]));
+    pieces.push(await timeLargeAdd(['--resume']));
+    resumed.push(await timeLargeAdd(['--resume'], interrupt));
+  }
+  report(`A first add of ${mebibytes} MiB in pieces`, 's', median(pieces), ['a full add', median(full), 1.25]);
+  const done = Math.round(100 - (100 * (mebibytes % 256)) / mebibytes);
+  report(`Resuming at ${done} %`, 's', median(resumed), ['a full add', median(full), 0.5]);
+}
+
+mkdirSync(`${work}/copy`);
+const identity = process.getuid() === 0 ? 'uid = 0\ngid = 0\n' : '';
+writeFileSync(`${work}/rsyncd.conf`, `use chroot = no\nreverse lookup = no\n${identity}[copy]\npath = ${work}/copy\nread only = no\n`);
+const daemon = spawn('rsync', ['--daemon', '--no-detach', '--address=127.0.0.1', `--port=${RSYNC}`, `--config=${work}/rsyncd.conf`], {
+  stdio: 'ignore',
+});
+try {
+  if (files > 0) await measureSite();
+  if (mebibytes > 0) await measureLargeFile();
+} finally {
+  daemon.kill();
+}

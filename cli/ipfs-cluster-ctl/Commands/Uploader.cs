@@ -1,0 +1,132 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Cluster.CommandLine;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.RestClient;
+using Ipld;
+
+namespace Cluster.Ctl.Commands;
+
+/// <summary>Sends the content of <c>add</c> and <c>sites publish</c>: only its new blocks where that helps, and otherwise all.</summary>
+internal sealed class Uploader(Invocation invocation, CtlContext context, UploadSources sources, GoQuery parameters, AddProgress? progress)
+{
+    private const int UsualChunkBytes = 256 << 10;
+
+    private long _sentBytes;
+    private DeltaResult? _delta;
+
+    public static Option Full { get; } = Option.Boolean("Send everything in one request, even what the cluster has", "full");
+
+    /// <inheritdoc cref="DeltaOptions.Base"/>
+    public Cid Base { get; init; }
+
+    /// <inheritdoc cref="DeltaOptions.BaseName"/>
+    public string BaseName { get; init; } = string.Empty;
+
+    /// <summary>Whether the user has asked for pieces.</summary>
+    public bool Resumes { get; init; }
+
+    /// <inheritdoc cref="DeltaOptions.ListsEntries"/>
+    public bool ListsEntries { get; init; }
+
+    private bool IsDeltaWanted => Base.IsDefined || BaseName.Length > 0 || Resumes;
+
+    /// <summary>Uploads the content, and returns its files and directories with the root at the end.</summary>
+    public async IAsyncEnumerable<AddedOutput> SendAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        _delta = await TrySendDeltaAsync(cancellationToken);
+        var entries = _delta?.Entries.ToAsyncEnumerable()
+            ?? context.Client.AddAsync(parameters, new(sources.PartsAsync(cancellationToken)) { Progress = Report }, cancellationToken);
+        await foreach (var added in entries.WithCancellation(cancellationToken))
+            yield return added;
+    }
+
+    /// <summary>Says how much was sent, if the upload had a base or has continued an earlier one.</summary>
+    public Task ReportAsync()
+    {
+        var (sent, total) = _delta is null ? (_sentBytes, _sentBytes) : (_delta.SentBytes, _delta.TotalBytes);
+        return !context.Json && (IsDeltaWanted || sent < total)
+            ? invocation.Error.WriteAsync($"sent {SizeText.Format(sent)} of {SizeText.Format(total)}\n")
+            : Task.CompletedTask;
+    }
+
+    private void Report(long bytes)
+    {
+        _sentBytes = bytes;
+        progress?.Report(bytes);
+    }
+
+    private async Task<DeltaResult?> TrySendDeltaAsync(CancellationToken cancellationToken)
+    {
+        // A CAR file may be one part of a DAG, which would show only after all its pieces have been sent.
+        var mayNeedPieces = !context.IsPeerLocal && parameters.Get("format") != "car";
+        if (invocation.Boolean("full") || !(IsDeltaWanted || mayNeedPieces))
+            return null;
+        if (FindObstacle() is { } obstacle)
+        {
+            if (IsDeltaWanted)
+                await NoteAsync($"sending everything, because {obstacle}");
+            return null;
+        }
+
+        var isLarge = mayNeedPieces && sources.TotalBytes() >= DeltaOptions.PieceBytes;
+        return IsDeltaWanted || isLarge ? await SendDeltaAsync(wantsPieces: Resumes || isLarge, cancellationToken) : null;
+    }
+
+    /// <summary>Returns the reason why the content can only be sent whole; null if there is none.</summary>
+    private string? FindObstacle()
+    {
+        if (Array.Find(["shard", "local", "no-pin"], name => parameters.Get(name) == "true") is { } option)
+            return $"--{option} works only with a whole upload";
+        if (sources.LocalPaths is null)
+            return "standard input, pipes and URLs cannot be read twice";
+        if (parameters.Get("format") is not ("" or "unixfs" or "car"))
+            return "only the peer may know this --format";
+
+        // Finding this out during the upload would waste the pieces.
+        var chunkBytes = parameters.Get("chunker").Split('-') is ["size", var text]
+            && int.TryParse(text, CultureInfo.InvariantCulture, out var size) && size > 0 ? size : UsualChunkBytes;
+        return sources.EstimateBlocks(chunkBytes) > DeltaFormat.MaxBlocks ? "the content has about a million blocks or more" : null;
+    }
+
+    private async Task<DeltaResult?> SendDeltaAsync(bool wantsPieces, CancellationToken cancellationToken)
+    {
+        var options = new DeltaOptions
+        {
+            Parameters = parameters,
+            ReadParts = sources.PartsAsync,
+            Source = string.Join('\0', sources.LocalPaths!.Prepend(Environment.MachineName)),
+            Base = Base,
+            BaseName = BaseName,
+            WantsPieces = wantsPieces,
+            KeepsPiecesAtQuota = Resumes,
+            ListsEntries = ListsEntries,
+            Progress = progress is null ? null : progress.Report,
+            NoteAsync = NoteAsync,
+        };
+        var uploader = new DeltaUploader(context.Client, options, context.Clock);
+        try
+        {
+            return await uploader.UploadAsync(cancellationToken);
+        }
+        catch (Exception error) when (error is ClusterApiException or CommandException or OperationCanceledException)
+        {
+            if (uploader.HasPieces)
+            {
+                await NoteAsync("the cluster keeps what was sent for seven days. Run the same command again to continue. "
+                    + "To start afresh, run \"add --discard\" first, or add --full.");
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>A script may read both outputs as one JSON document.</summary>
+    private async Task NoteAsync(string text)
+    {
+        progress?.Clear();
+        if (!context.Json)
+            await invocation.NoteAsync(text);
+    }
+}

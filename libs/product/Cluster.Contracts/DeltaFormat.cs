@@ -1,0 +1,33 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Ipld;
+
+namespace Cluster.Contracts;
+
+/// <summary>The limits and the fingerprints of uploads that leave out known blocks.</summary>
+public static class DeltaFormat
+{
+    /// <summary>The most blocks of such an upload, and the most that are listed of its base.</summary>
+    public const int MaxBlocks = 1_000_000;
+
+    /// <summary>The most leaves of a piece. The node that links them stays below 1 MiB.</summary>
+    public const int MaxPieceLeaves = 8192;
+
+    /// <summary>The longest CID that is listed or put into a piece. Only a CID with inline content is longer.</summary>
+    public const int MaxCidBytes = 96;
+
+    /// <summary>The size of a fingerprint in a list, where it is big-endian.</summary>
+    public const int FingerprintBytes = sizeof(ulong);
+
+    /// <summary>Returns whether a piece may have a block, which it may if the block has no links.</summary>
+    public static bool FitsInPiece(IpldBlock block) =>
+        block.Cid.Bytes.Length <= MaxCidBytes && BlockLinks.Read(block.Cid.Codec, block.Data.Span) is [];
+
+    /// <summary>Returns the fingerprint of a block. A collision costs only a refusal, because the peer compares whole CIDs.</summary>
+    public static ulong GetFingerprint(Cid block)
+    {
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(block.ToV1().Bytes, hash);
+        return BinaryPrimitives.ReadUInt64BigEndian(hash);
+    }
+}

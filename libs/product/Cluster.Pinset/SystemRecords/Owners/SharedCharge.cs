@@ -1,0 +1,44 @@
+using Cluster.Model.PinningService;
+using Ipld;
+
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>The rule by which an owner pays only once for the blocks that a content shares with its ancestors. No I/O.</summary>
+/// <remarks>
+/// A content may rely only on ancestors of a lower generation. Every chain of ancestors therefore ends in a content that is charged whole,
+/// and the sum of the charges never falls below the bytes of the distinct blocks.
+/// </remarks>
+public static class SharedCharge
+{
+    /// <summary>Returns the bytes that a content costs: the least that it adds to a kept ancestor, or else its whole size.</summary>
+    /// <param name="wholeBytes">The size of the content.</param>
+    /// <param name="lineage">Its ancestors, if it has any.</param>
+    /// <param name="getCharge">Returns the owner's charge for another content.</param>
+    public static long GetCost(long wholeBytes, Lineage? lineage, Func<Cid, ContentCharge> getCharge)
+    {
+        var cost = wholeBytes;
+        foreach (var (cid, addedBytes) in lineage?.Ancestors ?? [])
+        {
+            if (addedBytes < cost && getCharge(cid) is { Requests: > 0 } kept && kept.Generation < lineage!.Generation)
+                cost = addedBytes;
+        }
+
+        return cost;
+    }
+
+    /// <summary>Returns the lineage of a new content, which inherits the kept ancestors of its parents; null without parents.</summary>
+    public static Lineage? Derive(IReadOnlyList<Ancestor> parents, Func<Cid, ContentCharge> getCharge)
+    {
+        if (parents.Count == 0)
+            return null;
+        var inherited = parents.SelectMany(parent => (getCharge(parent.Cid).Lineage?.Ancestors ?? [])
+            .Where(ancestor => getCharge(ancestor.Cid).Requests > 0)
+            .Select(ancestor => ancestor with { AddedBytes = ancestor.AddedBytes + parent.AddedBytes }));
+        return new(parents.Max(parent => getCharge(parent.Cid).Generation) + 1, [.. parents.Concat(inherited).Take(Lineage.MaxAncestors)]);
+    }
+
+    /// <summary>Returns the lineage that counts if two peers have each given one to a content. All peers choose the same.</summary>
+    public static Lineage? Choose(Lineage? first, Lineage? second) => first is null || second is null
+        ? first ?? second
+        : string.CompareOrdinal(first.ToString(), second.ToString()) <= 0 ? first : second;
+}

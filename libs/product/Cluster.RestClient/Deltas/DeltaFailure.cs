@@ -1,0 +1,44 @@
+using Cluster.Contracts;
+
+namespace Cluster.RestClient;
+
+/// <summary>Decides what a client does after a request of a delta has failed. No I/O.</summary>
+internal static class DeltaFailure
+{
+    private const int MaxRepetitions = 3;
+
+    /// <summary>Returns whether the list of known blocks is out of date, or the contacted peer lags behind it.</summary>
+    public static bool IsStale(ClusterApiException error) => error.Cause is ErrorCause.BlocksMissing or ErrorCause.NotPinned;
+
+    /// <summary>Returns the time after which a failed request is sent again; null if it is not.</summary>
+    /// <param name="error">The failure.</param>
+    /// <param name="repetitions">How often the request has been repeated already.</param>
+    public static TimeSpan? GetDelay(ClusterApiException error, int repetitions) =>
+        repetitions < (IsTransient(error) ? MaxRepetitions : error.Cause == ErrorCause.BlocksMissing ? 1 : 0)
+            ? TimeSpan.FromSeconds(2 << repetitions)
+            : null;
+
+    /// <summary>
+    /// Returns whether an ordinary add follows. That is so in any doubt, unless the peer cannot be reached, or the add would give up
+    /// pieces that a later run can use.
+    /// </summary>
+    public static bool NeedsFullUpload(ClusterApiException error, bool hasPieces, bool keepsPiecesAtQuota) => error.Cause switch
+    {
+        ErrorCause.BlocksMissing or ErrorCause.NotPinned or ErrorCause.CopyNotHealed => true,
+        ErrorCause.QuotaExceeded => !(hasPieces && keepsPiecesAtQuota),
+        ErrorCause.Forbidden or ErrorCause.CidDenied => false,
+        _ => IsUnsupported(error) || !(hasPieces || IsOutage(error)),
+    };
+
+    /// <summary>Returns whether a peer takes no deltas. An older one lacks the method, and rejects the format as an option.</summary>
+    public static bool IsUnsupported(ClusterApiException error) =>
+        error.Cause is ErrorCause.FullUploadNeeded or ErrorCause.UnknownMethod or ErrorCause.InvalidAddOption
+        || error is { Cause: ErrorCause.Unspecified, Error.Code: 400 or 404 };
+
+    private static bool IsOutage(ClusterApiException error) => error.Error.Code is 0 or 429 or 502 or 503 or 504;
+
+    private static bool IsTransient(ClusterApiException error) =>
+        error.Failure is RequestFailure.None or RequestFailure.NotConnected or RequestFailure.UnknownHost
+        && (IsOutage(error) || error is { Cause: ErrorCause.Unspecified, Error.Code: 500 }
+            || error.Cause is ErrorCause.ServiceRestarting or ErrorCause.ShuttingDown or ErrorCause.UploadTruncated);
+}

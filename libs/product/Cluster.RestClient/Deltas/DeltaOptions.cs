@@ -1,0 +1,44 @@
+using Cluster.Model;
+using Ipld;
+
+namespace Cluster.RestClient;
+
+/// <summary>The settings of a <see cref="DeltaUploader"/>.</summary>
+public sealed record DeltaOptions
+{
+    /// <summary>The bytes of new leaves that are sent as one piece.</summary>
+    public const long PieceBytes = 256 << 20;
+
+    /// <summary>The query that an ordinary add of the same content would have.</summary>
+    public required GoQuery Parameters { get; init; }
+
+    /// <summary>Reads the content from its start. It is called again if the known blocks have changed during the upload.</summary>
+    public required Func<CancellationToken, IAsyncEnumerable<UploadPart>> ReadParts { get; init; }
+
+    /// <summary>Identifies the content on the client, such as by the machine and the paths, so that a later run finds its pieces.</summary>
+    public required string Source { get; init; }
+
+    /// <summary>The earlier version; undefined if there is none, or if it is named.</summary>
+    public Cid Base { get; init; }
+
+    /// <summary>The name of the earlier version's pin; empty if there is none.</summary>
+    public string BaseName { get; init; } = string.Empty;
+
+    /// <summary>Whether the content goes in pieces even without a base. Otherwise an ordinary add is cheaper.</summary>
+    public bool WantsPieces { get; init; }
+
+    /// <summary>
+    /// Whether the upload fails at the quota and keeps its pieces. Otherwise it gives way to an ordinary add, which needs no quota for
+    /// content that the user keeps already.
+    /// </summary>
+    public bool KeepsPiecesAtQuota { get; init; }
+
+    /// <summary>Whether the result has every file and directory, or only the root.</summary>
+    public bool ListsEntries { get; init; }
+
+    /// <summary>Receives the bytes that have been sent or were found to be known. It is called from several threads.</summary>
+    public Action<long>? Progress { get; init; }
+
+    /// <summary>Receives sentences for the user about repeated requests, and about the reason why more is sent.</summary>
+    public required Func<string, Task> NoteAsync { get; init; }
+}

@@ -1,0 +1,119 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Model;
+using Libp2p;
+
+namespace Cluster.RestClient;
+
+/// <summary>Sends the requests of one delta, and repeats those that break off. It sends one request at a time.</summary>
+internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, TimeProvider timeProvider)
+{
+    /// <summary>Enough for a base and for the pieces of the largest upload.</summary>
+    private const int MaxKnownBlocks = 2 * DeltaFormat.MaxBlocks;
+
+    private readonly string _key = CreateKey(options);
+    private string _base = string.Empty;
+
+    /// <summary>Whether the last list had blocks of a base.</summary>
+    public bool HasBase => _base.Length > 0;
+
+    /// <summary>Whether the cluster keeps pieces of this upload, as far as the client knows.</summary>
+    public bool HasPieces { get; private set; }
+
+    /// <summary>Whether a list has succeeded, which shows that the address and the credentials are right.</summary>
+    public bool HasListed { get; private set; }
+
+    /// <summary>The bytes of the blocks in the requests that have succeeded.</summary>
+    public long SentBytes { get; private set; }
+
+    /// <summary>Returns the fingerprints of the blocks that need not be sent.</summary>
+    public async Task<HashSet<ulong>> ListAsync(CancellationToken cancellationToken)
+    {
+        var named = options.Base.IsDefined ? options.Base.ToString() : string.Empty;
+        var request = new ListKnownBlocksRequest { Base = named, BaseName = options.BaseName, Upload = _key };
+        try
+        {
+            return await RepeatAsync(() => ReadListAsync(request, cancellationToken), cancellationToken);
+        }
+        catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned)
+        {
+            return await RepeatAsync(() => ReadListAsync(new() { Upload = _key }, cancellationToken), cancellationToken);
+        }
+    }
+
+    public async Task SendPieceAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken)
+    {
+        await SendAsync("piece", upload, bytes, cancellationToken);
+        HasPieces = true;
+    }
+
+    public Task<IReadOnlyList<PeerId>?> SendRootAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken) =>
+        SendAsync("delta", upload, bytes, cancellationToken);
+
+    public async Task DiscardPiecesAsync(CancellationToken cancellationToken)
+    {
+        await client.CallAsync<DiscardPiecesResponse>(new DiscardPiecesRequest { Upload = _key }, cancellationToken);
+        HasPieces = false;
+    }
+
+    private static string CreateKey(DeltaOptions options)
+    {
+        var text = string.Join('\0', LocalImport.LeafParameters.Select(options.Parameters.Get).Prepend(options.Source));
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+
+    private static void AddFingerprints(HashSet<ulong> known, ReadOnlySpan<byte> list)
+    {
+        for (; list.Length >= DeltaFormat.FingerprintBytes && known.Count < MaxKnownBlocks; list = list[DeltaFormat.FingerprintBytes..])
+            known.Add(BinaryPrimitives.ReadUInt64BigEndian(list));
+    }
+
+    private async Task<HashSet<ulong>> ReadListAsync(ListKnownBlocksRequest request, CancellationToken cancellationToken)
+    {
+        var known = new HashSet<ulong>();
+        _base = string.Empty;
+        await foreach (var page in client.CallStreamAsync<KnownBlocks>(request, cancellationToken))
+        {
+            if (page.Base.Length > 0)
+                _base = page.Base;
+            else
+                HasPieces = true;
+            AddFingerprints(known, page.Fingerprints.Span);
+        }
+
+        HasListed = true;
+        return known;
+    }
+
+    private async Task<IReadOnlyList<PeerId>?> SendAsync(
+        string format, MultipartUpload upload, long bytes, CancellationToken cancellationToken)
+    {
+        var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("base", _base).Set("upload", _key);
+        var peers = await RepeatAsync(() => client.AddPartAsync(query, upload, cancellationToken), cancellationToken);
+        SentBytes += bytes;
+        return peers;
+    }
+
+    private async Task<T> RepeatAsync<T>(Func<Task<T>> send, CancellationToken cancellationToken)
+    {
+        for (var repetitions = 0; ; repetitions++)
+        {
+            try
+            {
+                return await send();
+            }
+            catch (ClusterApiException error) when (MayRepeat(error) && DeltaFailure.GetDelay(error, repetitions) is { } delay)
+            {
+                var reason = error.Error.Code == 0 ? "the connection to the peer broke" : $"a request failed with {error.Error.Code}";
+                await options.NoteAsync($"{reason}; trying again in {delay.TotalSeconds} seconds");
+                await Task.Delay(delay, timeProvider, cancellationToken);
+            }
+        }
+    }
+
+    /// <summary>A wrong address is reported at once.</summary>
+    private bool MayRepeat(ClusterApiException error) => HasListed || error.Failure == RequestFailure.None;
+}

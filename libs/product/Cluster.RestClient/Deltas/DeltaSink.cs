@@ -1,0 +1,77 @@
+using Cluster.Contracts;
+using Ipld;
+using Libp2p;
+
+namespace Cluster.RestClient;
+
+/// <summary>
+/// Drops the blocks that the cluster has, and sends the new leaves in pieces. One piece is filled while the one before it is sent. The
+/// blocks with links wait for the last request, because they would make a piece incomplete. Not thread-safe.
+/// </summary>
+internal sealed class DeltaSink(HashSet<ulong> known, DeltaRequests requests, Action<long>? progress) : IBlockSink, IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly HashSet<Cid> _seen = [];
+    private readonly CarSpool _nodes = new();
+    private CarSpool _leaves = new();
+    private CarSpool _piece = new();
+    private Task _sending = Task.CompletedTask;
+    private long _doneBytes;
+
+    /// <summary>The bytes of the distinct blocks.</summary>
+    public long TotalBytes { get; private set; }
+
+    public async ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
+    {
+        if (_sending.IsCompleted)
+            await _sending;
+        if (_seen.Count >= DeltaFormat.MaxBlocks)
+            throw new FullUploadException($"the content has more than {DeltaFormat.MaxBlocks} blocks");
+        var isFirst = _seen.Add(block.Cid);
+        TotalBytes += isFirst ? block.Data.Length : 0;
+        if (!isFirst || known.Contains(DeltaFormat.GetFingerprint(block.Cid)))
+        {
+            Advance(block.Data.Length);
+            return;
+        }
+
+        await (DeltaFormat.FitsInPiece(block) ? _leaves : _nodes).AddAsync(block, cancellationToken);
+        if (_leaves.Bytes < DeltaOptions.PieceBytes && _leaves.Count < DeltaFormat.MaxPieceLeaves)
+            return;
+        await _sending.WaitAsync(cancellationToken);
+        (_piece, _leaves) = (_leaves, _piece);
+        _leaves.Clear();
+        _sending = Task.Run(() => requests.SendPieceAsync(CreateUpload(_piece.LastCid, _piece), _piece.Bytes, _stopping.Token));
+    }
+
+    /// <summary>Sends the remaining blocks with the root, and returns the peers that have received them.</summary>
+    public async Task<IReadOnlyList<PeerId>?> FinishAsync(Cid root, CancellationToken cancellationToken)
+    {
+        await _sending.WaitAsync(cancellationToken);
+
+        // A CAR file needs a block, even if the cluster has all of the content.
+        if (_leaves.Count + _nodes.Count == 0)
+            await _leaves.AddAsync(new(CidPrefix.V1.Sum(Multicodec.Raw, []), default, 0), cancellationToken);
+        return await requests.SendRootAsync(CreateUpload(root, _leaves, _nodes), _leaves.Bytes + _nodes.Bytes, cancellationToken);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // A piece is still being sent only if the upload has failed already, and the first error counts.
+        await _stopping.CancelAsync();
+        await _sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopping.Dispose();
+        _nodes.Dispose();
+        _leaves.Dispose();
+        _piece.Dispose();
+    }
+
+    private void Advance(long bytes) => progress?.Invoke(Interlocked.Add(ref _doneBytes, bytes));
+
+    private MultipartUpload CreateUpload(Cid root, params CarSpool[] spools)
+    {
+        UploadPart[] parts = [new("blocks.car", MultipartUpload.FileType, token => SpooledCar.OpenAsync(root, spools, token))];
+        long reported = 0;
+        return new(parts.ToAsyncEnumerable()) { Progress = sent => Advance(sent - Interlocked.Exchange(ref reported, sent)) };
+    }
+}

@@ -1,0 +1,93 @@
+using Cluster.Contracts;
+using Cluster.Model;
+
+namespace Cluster.RestClient;
+
+/// <summary>Adds content without sending the blocks that an earlier version or an interrupted run has. For one upload only.</summary>
+public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, TimeProvider timeProvider)
+{
+    private readonly DeltaRequests _requests = new(client, options, timeProvider);
+
+    /// <summary>Whether the cluster keeps pieces with which the same upload can continue after a failure.</summary>
+    public bool HasPieces => _requests.HasPieces;
+
+    /// <summary>Uploads the content, and returns when it has its minimum of copies.</summary>
+    /// <returns>Null if the caller must make an ordinary add instead.</returns>
+    /// <exception cref="ClusterApiException">The upload has failed, and an ordinary add would not help.</exception>
+    public async Task<DeltaResult?> UploadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await SendOrListAgainAsync(cancellationToken);
+        }
+        catch (FullUploadException error)
+        {
+            await GiveUpAsync(error.Message, cancellationToken);
+        }
+        catch (ClusterApiException error) when (DeltaFailure.NeedsFullUpload(error, HasPieces, options.KeepsPiecesAtQuota))
+        {
+            await GiveUpAsync(Explain(error), cancellationToken);
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the reason for sending everything; null if the ordinary add will most likely report the same error.</summary>
+    private static string? Explain(ClusterApiException error) => error.Cause switch
+    {
+        ErrorCause.TooFewCopies => "the peers could not complete the content from its base",
+        ErrorCause.CopyNotHealed => "a copy of this content is damaged",
+        ErrorCause.FullUploadNeeded => error.Message,
+        ErrorCause.QuotaExceeded => "only the whole content can show whether it fits the quota",
+        _ when DeltaFailure.IsStale(error) => "the cluster lacks blocks that were left out",
+        _ when DeltaFailure.IsUnsupported(error) => "the peer takes only whole uploads",
+        _ => null,
+    };
+
+    private async Task<DeltaResult?> SendOrListAgainAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await SendAsync(cancellationToken);
+        }
+        catch (ClusterApiException error) when (DeltaFailure.IsStale(error))
+        {
+            return await SendAsync(cancellationToken);
+        }
+    }
+
+    private async Task<DeltaResult?> SendAsync(CancellationToken cancellationToken)
+    {
+        var known = await _requests.ListAsync(cancellationToken);
+        if (!_requests.HasBase && (options.Base.IsDefined || options.BaseName.Length > 0))
+        {
+            var named = options.Base.IsDefined ? $"{options.Base}" : $"named \"{options.BaseName}\"";
+            await options.NoteAsync($"you have no pin {named} with a whole and reachable copy, so the upload has no base");
+        }
+
+        if (known.Count == 0 && !options.WantsPieces && !HasPieces)
+            return null;
+        var import = new LocalImport(options);
+        await using var sink = new DeltaSink(known, _requests, options.Progress);
+        var peers = await sink.FinishAsync(await import.RunAsync(sink, cancellationToken), cancellationToken);
+        var entries = import.Entries.Select(entry =>
+            new AddedOutput { Name = entry.Name, Cid = entry.Cid, Bytes = entry.Bytes, Size = entry.Size, Allocations = peers });
+        return new(entries, _requests.SentBytes, sink.TotalBytes);
+    }
+
+    /// <summary>Removes the pieces, which would take the quota that the ordinary add needs.</summary>
+    private async Task GiveUpAsync(string? reason, CancellationToken cancellationToken)
+    {
+        if (reason is not null)
+            await options.NoteAsync($"sending everything, because {reason}");
+        try
+        {
+            if (HasPieces)
+                await _requests.DiscardPiecesAsync(cancellationToken);
+        }
+        catch (ClusterApiException error)
+        {
+            await options.NoteAsync($"the pieces that were sent stay for seven days, because removing them failed: {error.Message}");
+        }
+    }
+}

@@ -1,0 +1,20 @@
+using Cluster.Connector.Reading;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Grpc.Core;
+using KuboRpc;
+
+namespace Cluster.Connector.Services;
+
+/// <summary>The contract <c>BlockListService</c>.</summary>
+public sealed class BlockListApiService(KuboClient kubo, IHostApplicationLifetime application) : BlockListService.BlockListServiceBase
+{
+    /// <inheritdoc/>
+    public override Task ListBlocks(BlockListRequest request, IServerStreamWriter<BlockList> responseStream, ServerCallContext context) =>
+        GrpcErrors.MapAsync(context, application, async ended =>
+        {
+            await foreach (var page in new BlockLister(kubo).ListAsync(request.Root.ToCid(), request.LinksOnlyLeaves, ended))
+                await responseStream.WriteAsync(new() { Cids = { page.Select(static cid => cid.ToByteString()) } }, ended);
+            return true;
+        });
+}

@@ -1,0 +1,56 @@
+using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Serving;
+using Cluster.Contracts;
+using Cluster.Pinset;
+using Grpc.Core;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Deltas;
+
+/// <summary>The contract <c>DeltaService</c>.</summary>
+internal sealed class DeltaApiService(
+    PinStore state, DeltaPlanner planner, DeltaCommitter committer, PieceStore pieces, ContentLocator locator, IPeerCalls calls)
+    : V1.DeltaService.DeltaServiceBase
+{
+    public override Task<V1.DeltaPlan> PlanDelta(V1.PlanDeltaRequest request, ServerCallContext context) =>
+        planner.PlanAsync(context.GetScope(), request, context.CancellationToken);
+
+    public override async Task ListHeldBlocks(
+        V1.BlockListRequest request, IServerStreamWriter<V1.BlockList> responseStream, ServerCallContext context)
+    {
+        var holders = await locator.ChooseHoldersAsync(state.Find(request.Root.ToCid()), context.CancellationToken);
+        var reason = "none is online";
+        foreach (var holder in holders.Where(static holder => holder is { Allocated: true, Offline: false }))
+        {
+            if (await ListAsync(holder, request, responseStream, context.CancellationToken) is not { } error)
+                return;
+            reason = error.Message;
+        }
+
+        throw new ClusterException(ClusterErrorKind.Unavailable, ErrorCause.NoCopyAvailable, $"no holder lists the blocks: {reason}");
+    }
+
+    public override async Task<V1.Empty> CommitPiece(V1.CommitPieceRequest request, ServerCallContext context)
+    {
+        var pin = DeltaCommitter.ReadPin(request.Pin);
+        await pieces.AddAsync(context.GetScope(), request.Upload, pin, request.Size, context.CancellationToken);
+        return new();
+    }
+
+    public override async Task<V1.Pin> CommitDelta(V1.CommitDeltaRequest request, ServerCallContext context) =>
+        (await committer.CommitAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
+
+    /// <summary>Passes on the list of one holder. Returns null if it was complete.</summary>
+    private async Task<PeerError?> ListAsync(
+        V1.ContentHolder holder, V1.BlockListRequest request, IServerStreamWriter<V1.BlockList> output, CancellationToken cancellationToken)
+    {
+        await foreach (var page in calls.StreamAsync(holder.Peer.ToPeerId(), BlockListHandler.Method, request, cancellationToken))
+        {
+            if (!page.Succeeded)
+                return page.Error;
+            await output.WriteAsync(page.Value, cancellationToken);
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,32 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Hosting.Workers;
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+
+namespace Cluster.Consensus.Deltas;
+
+/// <summary>Removes the pieces of abandoned uploads when the time of a majority has passed their expiry.</summary>
+internal sealed class PieceExpirer(PinStore state, RemovalGate gate, TimeProvider timeProvider) : IWorker
+{
+    private const int PageSize = 256;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
+
+    public string Name => "piece-expiry";
+
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
+    {
+        if (ListExpired(timeProvider.GetUtcNow()).Length == 0 || await gate.TryGetPermitAsync(cancellationToken) is not { } permit)
+            return Pace.After(Interval);
+        var expired = ListExpired(permit.Time.ToDateTimeOffset());
+        return expired.Length > 0 && await permit.TryCommitAsync(RequestPlanner.PlanRemoval(expired), cancellationToken)
+            ? Pace.Busy
+            : Pace.After(Interval);
+    }
+
+    private PinningRequest[] ListExpired(DateTimeOffset now)
+    {
+        using var snapshot = state.CreateSnapshot();
+        return [.. snapshot.Requests.ListPieces().Where(piece => UploadPiece.GetExpiry(piece) < now).Take(PageSize)];
+    }
+}

@@ -1,0 +1,101 @@
+using System.Runtime.CompilerServices;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.PublicApi.Operations;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+using Microsoft.Extensions.Logging;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Gateway.Adder;
+
+/// <summary>Makes the calls to consensus that concern the base and the pieces of the current caller's upload. Thread-safe.</summary>
+internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
+{
+    private readonly DeltaService.DeltaServiceClient _deltas = new(peer.Consensus);
+
+    /// <exception cref="RpcException">The caller does not keep the base, or must send everything.</exception>
+    public async Task<DeltaPlan> PlanAsync(PlanDeltaRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await peer.SendAsync(_deltas.PlanDeltaAsync, request, cancellationToken);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            const string Text = "a service of this peer runs an older release: only a whole upload is possible";
+            throw new Status(StatusCode.FailedPrecondition, Text).ToException(ErrorCause.FullUploadNeeded);
+        }
+    }
+
+    /// <summary>Plans an upload that has all its blocks. Returns null if its base cannot be used, which it does not need.</summary>
+    public async Task<DeltaPlan?> FindBaseAsync(Cid named, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await PlanAsync(new() { Base = named.ToByteString() }, cancellationToken);
+        }
+        catch (RpcException error) when (error.GetCause() is ErrorCause.NotPinned or ErrorCause.FullUploadNeeded)
+        {
+            GatewayLog.BaseUnusable(logger, named, error.Status.Detail);
+            return null;
+        }
+    }
+
+    /// <summary>Lists the blocks of the pieces of a plan, and then those of its base.</summary>
+    public IAsyncEnumerable<(ByteString Source, Cid[] Blocks)> ListAsync(DeltaPlan plan, CancellationToken cancellationToken) =>
+        plan.Pieces.Append(plan.Base).Where(static source => !source.IsEmpty).ToAsyncEnumerable()
+            .SelectMany(source => ListAsync(source, isPiece: source != plan.Base, cancellationToken).Select(page => (source, page)));
+
+    /// <summary>Lists the blocks of a base or a piece. If no holder can, the list ends early, and the rest must be sent.</summary>
+    public async IAsyncEnumerable<Cid[]> ListAsync(
+        ByteString source, bool isPiece, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var request = new BlockListRequest { Root = source, LinksOnlyLeaves = isPiece };
+        await using var pages = peer.ReadAsync(_deltas.ListHeldBlocks, request, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        while (await MoveNextAsync(pages, source.ToCid()))
+            yield return [.. pages.Current.Cids.Select(static cid => cid.ToCid())];
+    }
+
+    public Task CommitAsync(CommitPieceRequest request, CancellationToken cancellationToken) =>
+        peer.SendAsync(_deltas.CommitPieceAsync, request, cancellationToken);
+
+    /// <summary>Commits a root. Content that was pinned already keeps its holders, so the request's pin gets those.</summary>
+    public async Task CommitAsync(CommitDeltaRequest request, CancellationToken cancellationToken)
+    {
+        var committed = await peer.SendAsync(_deltas.CommitDeltaAsync, request, cancellationToken);
+        if (committed.Allocations.Count == 0)
+            return;
+        request.Pin.Allocations.Clear();
+        request.Pin.Allocations.Add(committed.Allocations);
+    }
+
+    /// <summary>Removes the pieces of an upload that has succeeded, which a failure here does not change.</summary>
+    public async Task DiscardPiecesAsync(string upload, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var uploads = new Api.UploadService.UploadServiceClient(peer.Consensus);
+            await peer.SendAsync(uploads.DiscardPiecesAsync, new Api.DiscardPiecesRequest { Upload = upload }, cancellationToken);
+        }
+        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
+        {
+            GatewayLog.PiecesLeft(logger, error.Status.Detail);
+        }
+    }
+
+    private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<BlockList> pages, Cid source)
+    {
+        try
+        {
+            return await pages.MoveNextAsync();
+        }
+        catch (RpcException error) when (error.GetCause() == ErrorCause.NoCopyAvailable)
+        {
+            GatewayLog.BaseUnusable(logger, source, error.Status.Detail);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Clients;
+using Ipld;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Gateway.Adder;
+
+/// <summary>Sends the blocks of a piece or a delta to the peers that hold the earlier pieces or the base.</summary>
+internal abstract class PartialDagService(ServiceClients peer, AddParameters parameters, ILogger logger)
+    : ClusterDagService(peer, parameters, logger)
+{
+    private BlockStreamer? _destinations;
+
+    /// <summary>The base and the pieces, once the first block has arrived.</summary>
+    protected DeltaPlan Plan { get; private set; } = new();
+
+    /// <summary>The streams to the peers. The importer rejects a CAR file without blocks, so they are open at its end.</summary>
+    protected BlockStreamer Destinations => _destinations ?? throw new InvalidOperationException("no block has arrived");
+
+    protected long ReceivedBytes { get; private set; }
+
+    public override ValueTask DisposeAsync()
+    {
+        Meter?.Release();
+        return _destinations?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
+
+    /// <summary>Counts a block and sends it.</summary>
+    protected async ValueTask SendAsync(IpldBlock block, CancellationToken cancellationToken)
+    {
+        if (_destinations is null)
+        {
+            var request = new PlanDeltaRequest { Base = Parameters.Base.ToByteString(), Upload = Parameters.UploadKey };
+            if (Parameters.Delta == DeltaPart.Root)
+                request.Root = Roots[0].ToByteString();
+            Plan = await Sources.PlanAsync(request, cancellationToken);
+            PreferredPeers = Plan.PreferredPeers;
+
+            // The caller has not shown yet that it has the root, so whether others keep that must make no difference.
+            _destinations = await AllocateAsync(default, cancellationToken);
+        }
+
+        ReceivedBytes += block.Data.Length;
+        Meter?.Add(0, block.Data.Length);
+        await PutAsync(_destinations, block, cancellationToken);
+    }
+}

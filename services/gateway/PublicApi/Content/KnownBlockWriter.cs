@@ -1,0 +1,33 @@
+using System.Buffers.Binary;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Gateway.Adder;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Gateway.PublicApi.Content;
+
+/// <summary>Answers <c>ListKnownBlocks</c> with the fingerprints of a base and of the caller's pieces.</summary>
+internal sealed class KnownBlockWriter(DeltaSources sources)
+{
+    public async Task WriteAsync(
+        ListKnownBlocksRequest request, IServerStreamWriter<KnownBlocks> output, CancellationToken cancellationToken)
+    {
+        var named = request.Base.Length > 0 ? ApiFields.ParseCid(request.Base, "base") : ByteString.Empty;
+        var plan = await sources.PlanAsync(new() { Base = named, BaseName = request.BaseName, Upload = request.Upload }, cancellationToken);
+        await foreach (var (source, blocks) in sources.ListAsync(plan, cancellationToken).Where(static page => page.Blocks.Length > 0))
+        {
+            var message = new KnownBlocks { Base = source == plan.Base ? ApiFields.FormatCid(source) : "", Fingerprints = Encode(blocks) };
+            await output.WriteAsync(message, cancellationToken);
+        }
+    }
+
+    private static ByteString Encode(Cid[] blocks)
+    {
+        var bytes = new byte[blocks.Length * DeltaFormat.FingerprintBytes];
+        foreach (var (index, block) in blocks.Index())
+            BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(index * DeltaFormat.FingerprintBytes), DeltaFormat.GetFingerprint(block));
+        return UnsafeByteOperations.UnsafeWrap(bytes);
+    }
+}

@@ -1,0 +1,172 @@
+using Cluster.EndToEnd.Tests.Clusters;
+using Cluster.EndToEnd.Tests.Content;
+using Cluster.EndToEnd.Tests.Upgrades;
+using Cluster.EndToEnd.Tests.Users;
+using static Cluster.EndToEnd.Tests.Content.IpfsContent;
+using static Cluster.EndToEnd.Tests.Deltas.BalancedCluster;
+
+namespace Cluster.EndToEnd.Tests.Deltas;
+
+/// <summary>Uploads with a base and a piece, while processes are killed, blocks are lost, or a peer is older.</summary>
+[Trait("Category", "Long")]
+public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixture released)
+    : IClassFixture<BalancedCluster>, IClassFixture<ReleasedProgramsFixture>
+{
+    private const int ChunkBytes = 256 << 10;
+    private const string Add = "add -Q --cid-version 1 --rmin 2 --rmax 2";
+
+    private IReadOnlyList<ClusterMember> Members => peers.Cluster.Members;
+
+    [NginxFact]
+    public Task A_client_that_is_killed_at_any_step_finishes_when_it_runs_again() =>
+        BreakEachStepAsync("client", (client, _) => KillAsync(client), mustSucceed: _ => false);
+
+    [NginxFact]
+    public Task An_upload_survives_the_kill_of_the_gateways_at_any_step() => BreakEachStepAsync(
+        "gateway",
+        (_, _) =>
+        {
+            foreach (var member in Members)
+                ProcessTable.Signal(member.Peer.Services()["cluster-gateway"], ProcessTable.SigKill);
+            return Task.CompletedTask;
+        },
+        mustSucceed: _ => true);
+
+    [NginxFact]
+    public Task An_upload_survives_the_kill_of_a_holder_or_can_be_continued() => BreakEachStepAsync(
+        "holder",
+        (_, holder) => Task.WhenAll(holder.Ipfs.KillAsync(), holder.Peer.KillDaemonAsync()),
+        mustSucceed: step => step != UploadStep.AfterRoot);
+
+    [NginxFact]
+    public async Task A_block_that_the_base_has_lost_everywhere_is_sent_again()
+    {
+        var first = peers.Write("lost", CreateFile());
+        var earlier = await peers.RunAsync(peers.AdminKey, $"{Add} lost");
+        var leaf = await Members[0].Ipfs.AddFileAsync(first[..ChunkBytes], "only-hash=true&cid-version=1");
+        foreach (var file in Members.Select(member => member.Ipfs.GetBlockFile(leaf)).Where(File.Exists))
+            File.Delete(file);
+
+        // Kubo would not store a block that its cache still lists.
+        await Task.WhenAll(Members.Select(member => member.Ipfs.RestartAsync()));
+        await RestartAsync();
+        var second = peers.Write("lost", [.. first, 1]);
+        var output = await peers.RunAsync(peers.AdminKey, $"{Add} --base {earlier} lost");
+
+        Assert.InRange(await peers.CountCopiesAsync(ReadCid(output), second), 2, 3);
+    }
+
+    [NginxFact]
+    public async Task With_an_older_peer_behind_the_balancer_everything_is_sent()
+    {
+        var bytes = peers.Write("older", CreateFile());
+        var earlier = await peers.RunAsync(peers.AdminKey, $"{Add} older");
+        await ReplaceAsync(released.Service);
+        foreach (var port in Members.Select(member => member.Peer.RestPort).Append(peers.Port))
+        {
+            bytes = peers.Write("older", [.. bytes, 1]);
+            var output = await peers.RunAsync(peers.AdminKey, $"{Add} --resume --base {earlier} older", port);
+            Assert.Contains("sending everything", output);
+            Assert.Equal(2, await peers.CountCopiesAsync(ReadCid(output), bytes));
+        }
+
+        await ReplaceAsync(PublishedPrograms.Service);
+
+        async Task ReplaceAsync(string program)
+        {
+            await Members[2].Peer.StopDaemonAsync();
+            Members[2].Peer.Program = program;
+            await RestartAsync();
+        }
+    }
+
+    [NginxFact]
+    public async Task Ten_versions_of_72_MB_fit_a_quota_of_200_MB_also_from_CAR_files()
+    {
+        var key = await peers.AddUserAsync("--max-bytes 200MB designer");
+        await peers.RunAsync(peers.AdminKey, "sites add --owner designer --rmin 2 --rmax 2 shop");
+        var (video, root) = (peers.Write("shop/video", CreateFile(72_000_000)), "");
+        for (var version = 1; version <= 10; version++)
+        {
+            peers.Write("shop/index.html", CreateFile(100));
+            var arguments = version == 10 ? $"--car {await PackAsync()} shop" : "shop shop";
+            var output = await peers.RunAsync(key, $"sites publish {arguments}");
+            Assert.True(version == 1 || ReadSent(output) < 1000, output);
+            root = ReadCid(output);
+        }
+
+        await peers.ExpectUsageAsync("designer", video.Length, video.Length + 30_000);
+        Assert.Equal(2, await peers.CountCopiesAsync($"{root}/video", video));
+
+        async Task<string> PackAsync()
+        {
+            var cid = await peers.RunAsync(peers.AdminKey, "add -r -Q --cid-version 1 --local --no-pin shop", Members[0].Peer.RestPort);
+            using var car = await Members[0].Peer.Http.PostAsync(new Uri(Members[0].Ipfs.ApiUri, $"dag/export?arg={cid}"), null);
+            peers.Write("shop.car", await car.Content.ReadAsByteArrayAsync());
+            return "shop.car";
+        }
+    }
+
+    [NginxFact]
+    public async Task A_base_and_a_piece_work_in_Raft_mode_for_a_user_and_an_administrator()
+    {
+        await using var raft = await RaftPeers.StartAsync(2);
+        var admin = await raft[0].AddUserAsync("", "--role admin root");
+        foreach (var key in (string[])[admin, await raft[0].AddUserAsync(admin, "--max-bytes 300MB anna")])
+        {
+            var first = peers.Write("raft", CreateFile(40 * ChunkBytes));
+            var earlier = await peers.RunAsync(key, "add -Q raft", raft[0].RestPort);
+            var second = peers.Write("raft", [.. first, .. CreateFile(1025 * ChunkBytes)]);
+            var output = await peers.RunAsync(key, $"add -Q --base {earlier} raft", raft[1].RestPort);
+
+            Assert.Contains("sent 269 MB of 279 MB", output);
+            await peers.RunAsync(key, $"get -o {ReadCid(output)} {ReadCid(output)}", raft[0].RestPort);
+            Assert.True((await File.ReadAllBytesAsync(Path.Combine(peers.Folder, ReadCid(output)))).AsSpan().SequenceEqual(second));
+        }
+    }
+
+    /// <summary>Whenever the command succeeds, the file must have its copies. If it fails, running it again must succeed.</summary>
+    private async Task BreakEachStepAsync(
+        string name, Func<System.Diagnostics.Process, ClusterMember, Task> kill, Func<UploadStep, bool> mustSucceed)
+    {
+        var key = await peers.AddUserAsync(name);
+        foreach (var step in Enum.GetValues<UploadStep>())
+        {
+            var first = peers.Write(name, CreateFile(4 * ChunkBytes));
+            var earlier = await peers.RunAsync(key, $"{Add} {name}");
+            await peers.Cluster.SamePinsetAsync(TimeSpan.FromMinutes(1));
+            var holderId = (await Members[0].Peer.AllocationsAsync(earlier))[0];
+            var second = peers.Write(name, [.. first, .. CreateFile(1030 * ChunkBytes)]);
+            var command = $"{Add} --name {name}-{step} --base {earlier} {name}";
+
+            var (code, output) = await peers.RunWithFaultAsync(key, command, step, async client =>
+            {
+                if (step == UploadStep.AfterRoot)
+                    await Eventually.HoldsAsync(() => IsCommittedAsync($"{name}-{step}"));
+                await kill(client, Members.Single(member => member.Id == holderId));
+            });
+            Assert.True(code == 0 || !mustSucceed(step), $"{step}: {output}\n{peers.Cluster.Logs()}");
+            if (code == 0 && step < UploadStep.AfterRoot)
+                Assert.InRange(await peers.CountCopiesAsync(ReadCid(output), second), 2, 3);
+
+            await RestartAsync();
+            output = code == 0 ? output : await peers.RunAsync(key, command);
+            Assert.True(code == 0 || step != UploadStep.BeforeRoot || ReadSent(output) < 2_000_000, output);
+            await peers.RunAsync(key, $"pin rm --no-status {earlier}");
+            Assert.InRange(await peers.CountCopiesAsync(ReadCid(output), second), 2, 3);
+            await peers.RunAsync(key, $"pin rm --no-status {ReadCid(output)}");
+            await peers.ExpectUsageAsync(name, 0, 0);
+        }
+    }
+
+    private async Task<bool> IsCommittedAsync(string name) =>
+        (await Members[0].Peer.LinesAsync("allocations")).Any(pin => (string?)pin["name"] == name);
+
+    private async Task RestartAsync()
+    {
+        await Task.WhenAll(Members.Where(member => !member.Ipfs.IsRunning).Select(member => member.Ipfs.RestartAsync()));
+        await Task.WhenAll(Members.Where(member => !member.Peer.Runs).Select(member => member.Peer.StartDaemonAsync()));
+        await peers.Cluster.ConnectDaemonsAsync();
+        await peers.Cluster.WaitUntilCompleteAsync();
+    }
+}
