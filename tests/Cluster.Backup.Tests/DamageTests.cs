@@ -97,6 +97,25 @@ public sealed class DamageTests : IDisposable
         await _location.AssertRestoresAsync(_cluster);
     }
 
+    [Theory]
+    [InlineData(ProblemKind.Failed, 1, 0, 0)]
+    [InlineData(ProblemKind.Pending, 0, 1, 0)]
+    [InlineData(ProblemKind.Removed, 0, 0, 1)]
+    public async Task An_unsaved_pin_verifies_only_after_a_later_run_has_saved_it(ProblemKind kind, long failed, long pending, long removed)
+    {
+        using var location = new TestLocation();
+        var cluster = new FakeCluster { Fails = _ => kind };
+        cluster.Pin(cluster.AddLeaf("late"));
+        await location.CreateAsync(cluster);
+
+        var before = Assert.Single((await location.VerifyAsync()).Backups);
+        Assert.Equal((0, failed, pending, removed), (before.Saved, before.Failed, before.Pending, before.Removed));
+
+        cluster.Fails = _ => null;
+        await location.CreateAsync(cluster);
+        Assert.Equal([1, 1], (await location.VerifyAsync()).Backups.Select(backup => backup.Saved));
+    }
+
     [Fact]
     public async Task A_damaged_list_is_reported_and_written_again()
     {

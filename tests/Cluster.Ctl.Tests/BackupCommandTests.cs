@@ -37,6 +37,18 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Matches(@"^bafk\w+ +pending +pending$", pins[^1]);
     }
 
+    [Theory]
+    [InlineData("backup verify", "11 pins, 10 with all blocks, 1 pending and not saved")]
+    [InlineData("backup verify --read-data", "11 pins, 10 intact, 1 pending and not saved")]
+    [InlineData("--enc=json backup verify", "\"pins\":11,\"saved\":10,\"failed\":0,\"pending\":1,\"removed\":0}")]
+    public async Task Verify_counts_a_pending_pin_neither_as_intact_nor_as_a_failure(string command, string ending)
+    {
+        var result = await RunAsync([.. command.Split(' '), _location]);
+
+        Assert.Equal(0, result.Exit);
+        Assert.EndsWith(ending + "\n", result.Output);
+    }
+
     [Fact]
     public async Task Lost_content_is_named_with_exit_code_3_and_stops_a_prune()
     {
@@ -48,7 +60,7 @@ public sealed class BackupCommandTests : IDisposable
 
         Assert.Equal(3, verified.Exit);
         Assert.Matches(@"^Qm\w+ failed: in \S+, the backup lacks the block Qm\w+\n", verified.Output);
-        Assert.EndsWith("11 pins, 10 with missing content\n", verified.Output);
+        Assert.EndsWith("11 pins, 10 with missing content, 1 pending and not saved\n", verified.Output);
         Assert.Equal(3, (await RunAsync("backup", "prune", "--keep", "1", _location)).Exit);
     }
 

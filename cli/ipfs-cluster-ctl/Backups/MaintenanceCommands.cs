@@ -13,10 +13,16 @@ internal static class MaintenanceCommands
         var result = repairs
             ? await BackupVerifier.RepairAsync(session.Context, session.Id, cancellationToken)
             : await BackupVerifier.VerifyAsync(session.Context, session.Id, readsData, cancellationToken);
-        foreach (var (id, pins, failed) in result.Backups)
+        foreach (var backup in result.Backups)
         {
-            var verdict = failed > 0 ? $"{failed} with missing content" : readsData ? "all content is intact" : "no block is missing";
-            session.Print($"{id}: {HumanReadable.Count(pins, "pin")}, {verdict}", ("id", id), ("pins", pins), ("failed", failed));
+            session.Print(
+                $"{backup.Id}: {HumanReadable.Count(backup.Pins, "pin")}, {Describe(backup, readsData)}",
+                ("id", backup.Id),
+                ("pins", backup.Pins),
+                ("saved", backup.Saved),
+                ("failed", backup.Failed),
+                ("pending", backup.Pending),
+                ("removed", backup.Removed));
         }
 
         if (result.IsSound)
@@ -47,5 +53,19 @@ internal static class MaintenanceCommands
             ("kept", result.Kept),
             ("deleted_packs", result.DeletedPacks),
             ("freed_bytes", result.FreedBytes));
+    }
+
+    private static string Describe(VerifiedBackup backup, bool readsData)
+    {
+        if (backup is { Failed: 0, Pending: 0, Removed: 0 })
+            return readsData ? "all content is intact" : "no block is missing";
+        (long Count, string Words)[] parts =
+        [
+            (backup.Saved, readsData ? "intact" : "with all blocks"),
+            (backup.Failed, "with missing content"),
+            (backup.Pending, "pending and not saved"),
+            (backup.Removed, "removed and not saved"),
+        ];
+        return string.Join(", ", parts.Where(static part => part.Count > 0).Select(static part => $"{part.Count} {part.Words}"));
     }
 }

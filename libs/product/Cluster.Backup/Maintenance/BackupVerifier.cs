@@ -9,8 +9,17 @@ public sealed record VerifyResult(IReadOnlyList<VerifiedBackup> Backups, int Dam
     public bool IsSound => DamagedFiles == 0 && Backups.All(static backup => backup.Failed == 0);
 }
 
-/// <summary>A backup with the number of its pins whose content it lacks. If its lists are unreadable, all unchecked pins count.</summary>
-public sealed record VerifiedBackup(string Id, long Pins, long Failed);
+/// <summary>The counts of the pins of a checked backup.</summary>
+/// <param name="Id">The backup.</param>
+/// <param name="Pins">All its pins.</param>
+/// <param name="Failed">The pins that lack content which they should have. If the lists are unreadable, all unchecked pins count.</param>
+/// <param name="Pending">The pins that lack content because the cluster never had it.</param>
+/// <param name="Removed">The pins that lack content because they were removed while the backup ran.</param>
+public sealed record VerifiedBackup(string Id, long Pins, long Failed, long Pending, long Removed)
+{
+    /// <summary>The pins that have all their blocks.</summary>
+    public long Saved => Math.Max(0, Pins - Failed - Pending - Removed);
+}
 
 /// <summary>Checks that a location has the content of its backups. It reads the store itself and never a cached copy.</summary>
 public static class BackupVerifier
@@ -75,7 +84,7 @@ public static class BackupVerifier
     internal static async Task<VerifiedBackup> WalkAsync(
         BackupContext context, DagWalker walker, StoredBackup backup, bool includesUnsaved, CancellationToken cancellationToken)
     {
-        long done = 0, failed = 0;
+        long done = 0, failed = 0, pending = 0, removed = 0;
         try
         {
             await foreach (var (entry, unsaved) in ListReader.ReadAsync(context.Store, backup.Manifest, cancellationToken))
@@ -83,7 +92,10 @@ public static class BackupVerifier
                 if (!entry.IsNewPin)
                     continue;
                 var isExpected = unsaved is null || (includesUnsaved && unsaved.Kind == ProblemKind.Failed);
-                if (await walker.FindFaultAsync(entry.Content, cancellationToken) is { } fault && isExpected)
+                var fault = await walker.FindFaultAsync(entry.Content, cancellationToken);
+                pending += fault is not null && unsaved?.Kind == ProblemKind.Pending ? 1 : 0;
+                removed += fault is not null && unsaved?.Kind == ProblemKind.Removed ? 1 : 0;
+                if (fault is not null && isExpected)
                 {
                     failed++;
                     var reason = unsaved is null ? fault : $"it could not be saved: {unsaved.Reason}";
@@ -101,7 +113,7 @@ public static class BackupVerifier
             failed += Math.Max(1, backup.Manifest.Pins - done);
         }
 
-        return new(backup.Id, backup.Manifest.Pins, failed);
+        return new(backup.Id, backup.Manifest.Pins, failed, pending, removed);
     }
 
     private static async Task<bool> ExistsAsync(IBackupStore store, StoredBackup backup, CancellationToken cancellationToken) =>
