@@ -153,7 +153,7 @@ internal sealed class BackupSession : IDisposable
                 _bar.Report(progress.Done, progress.Total, progress.Bytes > 0 ? progress.Bytes : -1);
                 break;
             case BackupStage.ReadingPinset:
-                _bar.ReportText($"reading the pinset: {HumanReadable.Count(progress.Done, "pin")}");
+                _bar.ReportText($"reading the pinset: {HumanReadable.Count((long)progress.Done, "pin")}");
                 break;
             default:
                 var what = progress.Stage == BackupStage.ReadingIndex ? "the index" : "packs";

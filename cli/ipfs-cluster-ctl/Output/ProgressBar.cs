@@ -9,7 +9,7 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
 
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
 
-    private (long At, long Pins, long Bytes)? _first;
+    private (long At, double Pins, long Bytes)? _first;
     private long _shownAt;
     private int _shownLength;
 
@@ -18,15 +18,15 @@ internal sealed class ProgressBar(TextWriter terminal, TimeProvider timeProvider
         new(context.Json || Console.IsErrorRedirected ? TextWriter.Null : invocation.Error, context.Clock);
 
     /// <summary>Updates the line. Share and time left follow the bytes, or the pins while the total of bytes is unknown (0).</summary>
-    public void Report(long pins, long totalPins, long bytes = -1, long totalBytes = 0, string? stage = null)
+    public void Report(double pins, long totalPins, long bytes = -1, long totalBytes = 0, string? stage = null)
     {
         var now = timeProvider.GetTimestamp();
         var first = _first ??= (now, pins, bytes);
         if (_shownLength > 0 && timeProvider.GetElapsedTime(_shownAt, now) < MinInterval)
             return;
         var (done, total, start) = totalBytes > 0 ? (bytes, totalBytes, first.Bytes) : (pins, totalPins, first.Pins);
-        var share = total > 0 ? Math.Clamp((double)done / total, 0, 1) : 0;
-        var line = $" [{new string('=', (int)(share * Width)),-Width}] {pins}/{totalPins} pins";
+        var share = total > 0 ? Math.Clamp(done / total, 0, 1) : 0;
+        var line = $" [{new string('=', (int)(share * Width)),-Width}] {(long)pins}/{totalPins} pins";
         if (bytes != -1)
             line += ", " + FormatBytes(bytes);
         if (totalBytes > 0)

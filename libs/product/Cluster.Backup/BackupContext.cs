@@ -24,7 +24,7 @@ public sealed record BackupContext(IBackupStore Store, string CacheDirectory, Ti
 }
 
 /// <summary>The progress of an operation. A total of 0 is unknown.</summary>
-public readonly record struct BackupProgress(BackupStage Stage, long Done, long Total = 0, long Bytes = 0);
+public readonly record struct BackupProgress(BackupStage Stage, double Done, long Total = 0, long Bytes = 0);
 
 public enum BackupStage
 {
@@ -34,7 +34,7 @@ public enum BackupStage
     /// <summary>Counts the pins that the cluster has sent.</summary>
     ReadingPinset,
 
-    /// <summary>Counts pins, and the bytes that were transferred.</summary>
+    /// <summary>Counts pins, and the bytes that were transferred. A pin that is partly transferred counts as a fraction.</summary>
     WalkingPins,
 
     /// <summary>Counts packs that were hashed or rewritten.</summary>

@@ -16,6 +16,7 @@ public sealed class BackupCreator
     private readonly long _pins;
     private readonly Dictionary<ProblemKind, long> _problems = [];
     private long _done;
+    private double _reported;
 
     private BackupCreator(BackupContext context, IBackupSource source, Archive archive, PackWriter packs, long pins)
     {
@@ -124,6 +125,8 @@ public sealed class BackupCreator
                 var problem = pin.Problem ?? new(pin.Cid, ProblemKind.Failed, fault);
                 _problems[problem.Kind] = _problems.GetValueOrDefault(problem.Kind) + 1;
                 _context.ReportProblem(problem);
+                _done++;
+                ReportProgress();
                 await unsaved.AddAsync(ListReader.FormatProblem(problem), cancellationToken);
             }
         }
@@ -140,7 +143,12 @@ public sealed class BackupCreator
         return fault;
     }
 
-    private void ReportProgress() => _context.ReportProgress(new(BackupStage.WalkingPins, _done, _pins, _packs.AddedBytes));
+    private void ReportProgress()
+    {
+        // Fetched pins are counted again when they are checked, and the bar should not move back meanwhile.
+        _reported = Math.Clamp(_done + _fetcher.Progress, _reported, _pins);
+        _context.ReportProgress(new(BackupStage.WalkingPins, _reported, _pins, _packs.AddedBytes));
+    }
 
     private async Task<string> CommitAsync(LockedStore store, Manifest manifest, CancellationToken cancellationToken)
     {

@@ -38,9 +38,12 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
     /// <summary>Forgetting visited blocks only repeats some work, and keeps the memory bounded.</summary>
     private const int MaxVisited = 100_000;
 
-    private readonly Stack<(IncompletePin Pin, Cid Cid)> _open = new();
-    private readonly List<(IncompletePin Pin, Cid Cid)> _wanted = [];
+    private readonly Stack<OpenBlock> _open = new();
+    private readonly List<OpenBlock> _wanted = [];
     private readonly HashSet<(IncompletePin? Pin, bool IsRecursive, UInt128 Key)> _visited = [];
+
+    /// <summary>The progress of the running fetch, in pins and their fractions; 0 if none is running.</summary>
+    public double Progress { get; private set; }
 
     /// <param name="pins">The pins.</param>
     /// <param name="asksForEachPin">Whether a shared block is requested for each of its pins, whose holders may differ.</param>
@@ -49,19 +52,21 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
     {
         _visited.Clear();
         foreach (var pin in pins.Reverse())
-            _open.Push((pin, pin.Content.Root));
+            _open.Push(new(pin, pin.Content.Root, Share: 1));
         while (_open.Count > 0)
         {
             while (_wanted.Count < BatchSize && _open.TryPop(out var next))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                if (!next.Pin.IsGivenUp)
-                    await VisitAsync(next.Pin, next.Cid, asksForEachPin ? next.Pin : null, cancellationToken);
+                if (!next.Pin.IsGivenUp && await VisitAsync(next, asksForEachPin ? next.Pin : null, cancellationToken))
+                    Progress += next.Share;
             }
 
             if (_wanted.Count > 0)
                 await RequestAsync(asksForEachPin, cancellationToken);
         }
+
+        Progress = 0;
     }
 
     private static Block? Check(IncompletePin pin, Cid cid, FetchedBlock fetched)
@@ -85,28 +90,32 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
         return null;
     }
 
-    private async ValueTask VisitAsync(IncompletePin pin, Cid cid, IncompletePin? scope, CancellationToken cancellationToken)
+    /// <summary>Queues a missing block, or the links of a stored one. Returns true if there was nothing to queue.</summary>
+    private async ValueTask<bool> VisitAsync(OpenBlock open, IncompletePin? scope, CancellationToken cancellationToken)
     {
+        var (pin, cid, share) = open;
         var key = IndexRow.GetKey(cid);
         var block = Block.GetInline(cid);
         var found = block is null ? archive.Index.Find(key) : null;
         if (found is { } stored && (!stored.Row.HasLinks || stored.Mark == Mark.Whole || !pin.Content.IsRecursive))
-            return;
+            return true;
         if (_visited.Count == MaxVisited)
             _visited.Clear();
         if (!_visited.Add((scope, pin.Content.IsRecursive, key)))
-            return;
+            return true;
         if (found is { } node)
             block = await archive.ReadNodeAsync(node.Row, cancellationToken);
         if (block is null)
         {
-            _wanted.Add((pin, cid));
+            _wanted.Add(open);
+            return false;
         }
-        else if (pin.Content.IsRecursive && block.Value.Links is { } links)
-        {
-            for (var i = links.Count - 1; i >= 0; i--)
-                _open.Push((pin, links[i]));
-        }
+
+        if (!pin.Content.IsRecursive || !block.Value.HasLinks)
+            return true;
+        foreach (var link in block.Value.Divide(share).Reverse())
+            _open.Push(new(pin, link.Cid, link.Share));
+        return false;
     }
 
     private async Task RequestAsync(bool asksForEachPin, CancellationToken cancellationToken)
@@ -117,12 +126,13 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
         {
             if ((uint)fetched.Index >= requests.Count)
                 throw new BackupException("the peer has sent a block that was not requested. Try another peer with --host");
-            var (pin, cid) = _wanted[fetched.Index];
+            var (pin, cid, share) = _wanted[fetched.Index];
             if (Check(pin, cid, fetched) is not { } block)
                 continue;
             if (added.Add(cid.ToV1()))
                 await writer.AddAsync(block, cancellationToken);
             nodes[fetched.Index] = block.HasLinks && pin.Content.IsRecursive;
+            Progress += nodes[fetched.Index] ? 0 : share;
             reportProgress();
         }
 
@@ -137,4 +147,7 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
 
         _wanted.Clear();
     }
+
+    /// <summary>A block that has yet to be handled, and the fraction of its pin that it and the blocks below it make up.</summary>
+    private readonly record struct OpenBlock(IncompletePin Pin, Cid Cid, double Share);
 }

@@ -49,6 +49,20 @@ internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadO
         }
     }
 
+    /// <summary>
+    /// Divides the block's share of a pin among its links, for the display of progress. Only dag-pb says how large each linked DAG is, so
+    /// the links of other codecs get equal parts.
+    /// </summary>
+    public IEnumerable<(Cid Cid, double Share)> Divide(double share)
+    {
+        var links = Links ?? [];
+        if (Cid.Codec != Multicodec.DagPb || links.Count < 2)
+            return links.Select(link => (link, share / links.Count));
+        var sizes = DagPbNode.Decode(Data.Span).Links.Select(static link => Math.Max(1.0, link.Size)).ToArray();
+        var total = sizes.Sum();
+        return links.Select((link, position) => (link, share * sizes[position] / total));
+    }
+
     // Most dag-pb blocks are leaves, and decoding would copy them.
     private static bool HasOnlyData(ReadOnlySpan<byte> node) =>
         node is [0x0a, .. var rest] && Varint.TryRead(rest, out var length, out var used, out _) && length == (ulong)(rest.Length - used);

@@ -153,16 +153,21 @@ public sealed class BackupRestorer
     {
         foreach (var (item, fault) in pins)
         {
-            var (open, sent) = (new Stack<Cid>(), new HashSet<Cid>());
+            var (open, sent, fraction) = (new Stack<(Cid Cid, double Share)>(), new HashSet<Cid>(), 0.0);
             yield return new PinPart.Start(item.Lines);
             if (fault is null && !item.Entry.IsSharded)
-                open.Push(item.Entry.Cid);
-            while (open.TryPop(out var cid))
+                open.Push((item.Entry.Cid, 1));
+            while (open.TryPop(out var next))
             {
+                var (cid, share) = next;
                 if (sent.Count == MaxSent)
                     sent.Clear();
                 if (!sent.Add(cid))
+                {
+                    fraction += share;
                     continue;
+                }
+
                 var inline = Block.GetInline(cid);
                 if ((inline ?? await _blocks.ReadAsync(cid, cancellationToken)) is not { } block)
                 {
@@ -170,12 +175,14 @@ public sealed class BackupRestorer
                     break;
                 }
 
-                foreach (var link in item.Entry.Content.IsRecursive ? block.Links!.Reverse() : [])
+                var isLeaf = !item.Entry.Content.IsRecursive || !block.HasLinks;
+                foreach (var link in isLeaf ? [] : block.Divide(share).Reverse())
                     open.Push(link);
+                fraction += isLeaf ? share : 0;
                 if (inline is null)
                     yield return new PinPart.Content(cid, block.Data);
                 _bytes += block.Data.Length;
-                _context.ReportProgress(new(BackupStage.WalkingPins, _done, _total, _bytes));
+                _context.ReportProgress(new(BackupStage.WalkingPins, _done + Math.Min(fraction, 1), _total, _bytes));
             }
 
             _context.ReportProgress(new(BackupStage.WalkingPins, ++_done, _total, _bytes));
