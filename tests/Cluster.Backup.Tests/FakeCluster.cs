@@ -25,6 +25,9 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
     /// <summary>Returns the result for a pin that is not restored as usual.</summary>
     public Func<Pin, ItemOutcome?> Refuses { get; set; } = static _ => null;
 
+    /// <summary>Returns the result of a scrub, before or after the pin was sent.</summary>
+    public Func<Cid, bool, CopyCheck> Checks { get; set; } = static (_, _) => new();
+
     /// <summary>The blocks that each restored pin has got.</summary>
     public Dictionary<Cid, List<Cid>> Received { get; } = [];
 
@@ -162,6 +165,9 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
             Received[pin.Entries[0].Cid] = pin.Blocks;
         return [.. pins.Select(pin => pin.Abandoned is { } reason ? new(ItemOutcome.Failed, reason) : Commit(pin.Entries, validateOnly))];
     }
+
+    public Task<CopyCheck> CheckCopiesAsync(Cid pin, bool isRestored, CancellationToken cancellationToken) =>
+        Task.FromResult(Checks(pin, isRestored));
 
     private static Pin[] Parse(ReadOnlyMemory<byte> lines) =>
         [.. new LineSplitter().Split(lines).Select(line => ApiJsonReader.ReadPin(line))];

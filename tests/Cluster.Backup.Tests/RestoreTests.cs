@@ -58,6 +58,35 @@ public sealed class RestoreTests : IDisposable
         alone.AssertEquals(_target);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_named_pin_fails_if_a_copy_stays_damaged(bool isPresent)
+    {
+        await _location.CreateAsync(_cluster);
+        var file = _cluster.Entries[1].Cid;
+        var target = isPresent ? _cluster : _target;
+        target.Checks = (pin, isRestored) => pin == file && isRestored != isPresent ? new(Damage: "one: bad block") : new();
+
+        var summary = await _location.RestoreAsync(target, [file.ToV1()]);
+
+        Assert.Equal((0, 0, 1), (summary.Restored, summary.Present, summary.Failed));
+        Assert.Equal("a copy is still damaged on one: bad block", Assert.Single(_location.Problems).Reason);
+    }
+
+    [Fact]
+    public async Task Only_named_pins_are_scrubbed_and_an_unchecked_copy_is_reported()
+    {
+        await _location.CreateAsync(_cluster);
+        _target.Checks = (_, _) => new(Doubt: "one: it is down");
+
+        await _location.RestoreAsync(_target);
+        Assert.Empty(_location.Warnings);
+
+        await _location.RestoreAsync(_target, [_cluster.Entries[1].Cid]);
+        Assert.Contains("was not checked (one: it is down)", Assert.Single(_location.Warnings));
+    }
+
     [Fact]
     public async Task An_unknown_CID_or_ID_is_refused()
     {

@@ -4,11 +4,12 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.RestClient;
 using Google.Protobuf;
+using Ipld;
 
 namespace Cluster.Ctl.Backups;
 
 /// <summary>Restores into a cluster through the public API.</summary>
-internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions options) : IRestoreTarget
+internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions options, CopyChecker copies) : IRestoreTarget
 {
     /// <summary>Small blocks are copied into messages of about this size. A larger block is sent at once, without a copy.</summary>
     private const int MessageSize = 64 << 10;
@@ -27,6 +28,9 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
         var response = await client.SendFramesAsync<RestoreContentRequest, RestoreContentResponse>(requests, cancellationToken);
         return [.. response.Results.Select(Convert)];
     }
+
+    public Task<CopyCheck> CheckCopiesAsync(Cid pin, bool isRestored, CancellationToken cancellationToken) =>
+        copies.CheckAsync(pin, isRestored, cancellationToken);
 
     private static ItemResult Convert(RestoreResult result)
     {

@@ -55,7 +55,8 @@ internal static class BackupCommands
             {
                 Description = """
                     Chooses new holders for each pin, and never replaces what the cluster has.
-                    With CIDs it restores only those pins, even if they have expired.
+                    With CIDs it restores only those pins, even if they have expired. It scrubs
+                    them, and replaces damaged blocks with those of the backup.
 
                     Examples:
                       ipfs-cluster-ctl backup restore /mnt/backup

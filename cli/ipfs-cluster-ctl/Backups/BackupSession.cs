@@ -74,6 +74,9 @@ internal sealed class BackupSession : IDisposable
             Invocation.Output.Flush();
     }
 
+    /// <summary>Shows a text in place of the progress bar.</summary>
+    public void ShowText(string text) => _bar.ReportText(text);
+
     public void Note(string text)
     {
         _bar.Clear();

@@ -19,7 +19,7 @@ internal static class RestoreCommand
             await RequireEmptyClusterAsync(session.Ctl.Client, cancellationToken);
 
         var records = new RecordReport(session, options.Keys);
-        var target = new ApiRestoreTarget(session.Ctl.Client, options);
+        var target = new ApiRestoreTarget(session.Ctl.Client, options, new CopyChecker(session));
         var summary = await BackupRestorer.RunAsync(session.Context, backup, named, target, records.Add, cancellationToken);
         var pins = summary.Restored + summary.Present + summary.Skipped + summary.Pending + summary.Failed;
         if (options.User.Length > 0 && pins == 0 && (options.Named || records.Selected == 0))
@@ -29,20 +29,13 @@ internal static class RestoreCommand
         if (invocation.Boolean("webhooks"))
             failed += await CreateWebhooksAsync(session, backup.Manifest.Webhooks, cancellationToken);
         Print(session, backup.Id, summary, records.Restored);
-        if (options.Named && summary.Present > 0)
-        {
-            session.Note(
-                "nothing was sent for a pin that the cluster believes to have a good copy. If you cannot read it, run \"scrub CID\", "
-                + "which finds the damage, and restore it again.");
-        }
-
         if (records.SkippedKeys > 0)
             session.Note($"the backup has {HumanReadable.Count(records.SkippedKeys, "key")}, which only --keys restores.");
         if (summary.Failed + failed > 0)
         {
             throw BackupSession.CreateIncompleteError(
                 $"{HumanReadable.Count(summary.Failed, "pin")} and {HumanReadable.Count(failed, "record")} could not be restored. "
-                + "Run the command again with --merge, or with the --id of another backup");
+                + $"Run the command again{(options.Named ? "" : " with --merge")}, or with the --id of another backup");
         }
     }
 

@@ -42,7 +42,9 @@ internal static class ScrubCommand
             query.Cid = (await CidArgument.ResolveAsync(invocation, cid, cancellationToken)).ToString();
         if (invocation.Text("peer") is { Length: > 0 } name)
             query.Peer = (await PeerNames.ResolveAsync(context, name, cancellationToken)).ToString();
-        var peers = await WaitAsync(invocation, context, query, cancellationToken);
+        using var bar = ProgressBar.Create(invocation, context);
+        var peers = await WaitAsync(context, query, !invocation.Boolean("attach"), PollInterval, all => Show(bar, all), cancellationToken);
+        bar.Clear();
         if (context.Json)
         {
             foreach (var peer in peers)
@@ -60,19 +62,29 @@ internal static class ScrubCommand
             throw new CommandException("scrubbing", $"copies that stay damaged: {damaged}; peers that were not checked: {failed}");
     }
 
-    private static async Task<List<PeerScrub>> WaitAsync(
-        Invocation invocation, CtlContext context, GetScrubRequest query, CancellationToken cancellationToken)
+    private static void Show(ProgressBar bar, List<PeerScrub> peers)
     {
-        using var bar = ProgressBar.Create(invocation, context);
-        var peers = await RequestAsync(invocation.Boolean("attach") ? query : new StartScrubRequest { Cid = query.Cid, Peer = query.Peer });
+        var (copies, bytes) = (peers.Sum(peer => peer.Copies), peers.Sum(peer => peer.SizeBytes));
+        bar.Report(copies - peers.Sum(peer => peer.Remaining), copies, bytes - peers.Sum(peer => peer.RemainingBytes), bytes);
+    }
+
+    /// <summary>Starts a scrub or attaches to one, and returns the reports of the peers when all have finished or failed.</summary>
+    public static async Task<List<PeerScrub>> WaitAsync(
+        CtlContext context,
+        GetScrubRequest query,
+        bool starts,
+        TimeSpan pollInterval,
+        Action<List<PeerScrub>> reportProgress,
+        CancellationToken cancellationToken)
+    {
+        var peers = await RequestAsync(starts ? new StartScrubRequest { Cid = query.Cid, Peer = query.Peer } : query);
 
         // A peer that missed the start, or that leaves the peerset, must not appear to have finished.
         var started = peers.Where(peer => !HasFailed(peer) || peer.Remaining > 0).Select(peer => peer.Peer).ToHashSet();
         while (peers.Any(IsRunning))
         {
-            var (copies, bytes) = (peers.Sum(peer => peer.Copies), peers.Sum(peer => peer.SizeBytes));
-            bar.Report(copies - peers.Sum(peer => peer.Remaining), copies, bytes - peers.Sum(peer => peer.RemainingBytes), bytes);
-            await Task.Delay(PollInterval, context.Clock, cancellationToken);
+            reportProgress(peers);
+            await Task.Delay(pollInterval, context.Clock, cancellationToken);
             var latest = (await RequestAsync(query)).ToDictionary(peer => peer.Peer);
             started.IntersectWith(latest.Keys);
             peers = [.. peers.Select(peer => started.Contains(peer.Peer) ? latest[peer.Peer] : peer)];
@@ -88,12 +100,14 @@ internal static class ScrubCommand
 
     private static bool HasFailed(PeerScrub peer) => peer.Error.Length > 0;
 
-    private static bool IsUnchecked(PeerScrub peer) => HasFailed(peer) || peer.Remaining > 0;
+    public static string DescribeUnchecked(PeerScrub peer) => HasFailed(peer) ? peer.Error : "it is no longer among the peers";
+
+    public static bool IsUnchecked(PeerScrub peer) => HasFailed(peer) || peer.Remaining > 0;
 
     private static string Describe(PeerScrub peer)
     {
         if (IsUnchecked(peer))
-            return $"not checked: {(HasFailed(peer) ? peer.Error : "it is no longer among the peers")}";
+            return $"not checked: {DescribeUnchecked(peer)}";
         var damaged = peer.Damaged;
         var line = $"{peer.Copies} checked ({HumanReadable.Bytes((ulong)peer.SizeBytes)}), ";
         line += (peer.Healed, damaged) switch

@@ -58,6 +58,31 @@ public sealed class BackupFaultTests(ReleasedProgramsFixture released) : IClassF
         }
     }
 
+    [KuboTheory]
+    [InlineData(1000, "--name small")]
+    [InlineData(1000, "--name small", true)]
+    [InlineData(600_000, "--name large")]
+    [InlineData(1_500_000, "--shard --shard-size 600kB")]
+    public async Task A_named_restore_heals_damage_that_the_cluster_has_not_noticed(int length, string options, bool deletes = false)
+    {
+        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        var (contact, bytes) = (cluster.Members[0], IpfsContent.CreateFile(length));
+        var cid = await RunAsync(contact, $"add -Q --wait --rmin 2 --rmax 2 {options} {_folder.Write("file", bytes)}");
+        await RunAsync(contact, "backup create backup");
+        var block = await contact.Ipfs.AddFileAsync(bytes[..Math.Min(length, ChunkSize)], "only-hash=true");
+        var files = cluster.Members.Select(member => member.Ipfs.GetBlockFile(block)).ToList();
+        var good = await File.ReadAllBytesAsync(files[0]);
+        Action<string> damage = deletes ? File.Delete : static file => File.WriteAllText(file, "rotten");
+
+        files.ForEach(damage);
+        Assert.StartsWith("Restored 1 pin", await RunAsync(contact, $"backup restore backup {cid}"));
+        Assert.All(files, file => Assert.Equal(good, File.ReadAllBytes(file)));
+
+        damage(files[1]);
+        Assert.Contains("healed it without the backup", await RunAsync(contact, $"backup restore backup {cid}"));
+        Assert.Equal(good, await File.ReadAllBytesAsync(files[1]));
+    }
+
     [KuboFact]
     public async Task A_holder_of_the_last_release_sends_and_takes_blocks_and_hides_the_record()
     {

@@ -140,7 +140,7 @@ public sealed class DisasterTests : IDisposable
         Assert.DoesNotContain(_sharded, await ReadAsync("allocations?filter=all", _admin));
         await RunAsync($"backup restore backup {_sharded}");
         Assert.Equal(_files[_sharded], await _folder.GetAsync(_peer.RestPort, _admin, _sharded));
-        Assert.Contains("scrub CID", await RunAsync($"backup restore backup {_hers}"));
+        Assert.EndsWith("1 already there.", await RunAsync($"backup restore backup {_hers}"));
         Assert.Contains(_hers, await RunAsync($"events --last 1 ipfs://{_hers}"));
         await RunAsync("backup restore --merge backup");
     }

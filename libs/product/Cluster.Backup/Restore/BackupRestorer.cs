@@ -9,7 +9,8 @@ public sealed record RestoreSummary(long Restored, long Present, long Skipped, l
 
 /// <summary>
 /// Restores a backup in two passes. The first only asks the cluster what it lacks, so that nothing is written to a cluster that is too
-/// small, and a repeated restore sends only the rest.
+/// small, and a repeated restore sends only the rest. Named pins are scrubbed before and after they are sent, because the cluster
+/// counts a damaged copy as good until it has hashed it.
 /// </summary>
 public sealed class BackupRestorer
 {
@@ -21,6 +22,9 @@ public sealed class BackupRestorer
     private readonly BlockReader _blocks;
     private readonly Action<ItemResult> _reportRecord;
     private readonly BitArray _needed = new(0);
+
+    /// <summary>The last check of each named pin that has blocks of its own.</summary>
+    private readonly Dictionary<Cid, CopyCheck> _checks = [];
     private RestoreSummary _summary = new(0, 0, 0, 0, 0, 0, 0);
     private long _total;
     private long _done;
@@ -47,6 +51,12 @@ public sealed class BackupRestorer
         using var blocks = new BlockReader(context);
         var selected = named.Count == 0 ? null : await PinSelection.ResolveAsync(context.Store, backup, named, blocks, cancellationToken);
         var restorer = new BackupRestorer(context, target, blocks, reportRecord);
+        if (selected is not null)
+        {
+            await foreach (var item in ReadItems().Where(static item => item.Entry is { IsNewPin: true, IsSharded: false }))
+                restorer._checks[item.Entry.Cid] = await target.CheckCopiesAsync(item.Entry.Cid, isRestored: false, cancellationToken);
+        }
+
         await foreach (var batch in RestoreBatches.SplitAsync(ReadItems(), cancellationToken))
             await restorer.ValidateAsync(batch, cancellationToken);
 
@@ -137,6 +147,9 @@ public sealed class BackupRestorer
         var results = await _target.RestorePinsAsync(ReadPartsAsync(pins, cancellationToken), validateOnly: false, cancellationToken);
         foreach (var ((item, fault), result) in Pair(pins, results))
         {
+            if (fault is null && result.Outcome is ItemOutcome.Restored or ItemOutcome.Present && _checks.ContainsKey(item.Entry.Cid))
+                _checks[item.Entry.Cid] = await _target.CheckCopiesAsync(item.Entry.Cid, isRestored: true, cancellationToken);
+
             // The claims of a pin without content come back too, because the IPFS network or another backup may have its blocks.
             // If they are present, the cluster has asked for the pin because it has no copy, and it still has none.
             if (fault is null || result.Outcome is not (ItemOutcome.Restored or ItemOutcome.Present))
@@ -189,8 +202,23 @@ public sealed class BackupRestorer
         }
     }
 
+    /// <summary>Turns a success into a failure if a copy is still damaged, and reports what else the check has found.</summary>
+    private ItemResult ApplyCheck(Cid pin, ItemResult result)
+    {
+        if (result.Outcome is not (ItemOutcome.Restored or ItemOutcome.Present) || !_checks.TryGetValue(pin, out var check))
+            return result;
+        if (check.Damage is not null)
+            return new(ItemOutcome.Failed, $"a copy is still damaged on {check.Damage}");
+        if (check.Doubt is not null)
+            _context.Warn($"a copy of {pin} was not checked ({check.Doubt}). Run \"scrub {pin}\" later.");
+        if (check.HasHealed && result.Outcome == ItemOutcome.Present)
+            _context.Warn($"a copy of {pin} was damaged, and the cluster has healed it without the backup.");
+        return result;
+    }
+
     private void Count(RestoreItem item, ItemResult result)
     {
+        result = ApplyCheck(item.Entry.Cid, result);
         var weight = item.Entry.IsRepeated ? 0 : 1;
         switch (result.Outcome)
         {

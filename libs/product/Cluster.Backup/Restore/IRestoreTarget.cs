@@ -11,7 +11,19 @@ public interface IRestoreTarget
     /// <summary>Restores up to 1,000 pins, and returns one result for each.</summary>
     Task<IReadOnlyList<ItemResult>> RestorePinsAsync(
         IAsyncEnumerable<PinPart> parts, bool validateOnly, CancellationToken cancellationToken);
+
+    /// <summary>Has the holders of a pin hash their copies and heal each other, and waits for the result.</summary>
+    /// <param name="pin">The pin, which need not be in the pinset.</param>
+    /// <param name="isRestored">Whether the pin was just restored, so that its holders may need a moment to learn of it.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<CopyCheck> CheckCopiesAsync(Cid pin, bool isRestored, CancellationToken cancellationToken);
 }
+
+/// <summary>The result of hashing the copies of a pin.</summary>
+/// <param name="Damage">The damage that is left in a copy; null if none was found.</param>
+/// <param name="Doubt">The reason why a copy was not hashed; null if all were.</param>
+/// <param name="HasHealed">Whether a damaged copy was healed.</param>
+public sealed record CopyCheck(string? Damage = null, string? Doubt = null, bool HasHealed = false);
 
 /// <summary>A part of the stream that restores pins.</summary>
 public abstract record PinPart
