@@ -1,7 +1,10 @@
 # A daily backup and a monthly verification. To turn them on, add this file to the resources in kustomization.yaml.
 #
 # They read the optional secret ipfs-cluster-backup as variables. For S3, put BACKUP_LOCATION=s3://BUCKET/PREFIX and the AWS_... variables
-# into it. If the cluster has keys instead of the password in the secret ipfs-cluster, add CLUSTER_API_KEY.
+# into it.
+#
+# The backup logs in with the password in the secret ipfs-cluster. If that has none or several, put an administrator's CLUSTER_API_KEY into
+# the secret ipfs-cluster-backup, and delete the "env" of the container "create", because the command rejects a key beside a password.
 apiVersion: v1
 kind: ConfigMap
 metadata:
