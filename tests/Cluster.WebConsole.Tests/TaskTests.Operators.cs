@@ -9,12 +9,14 @@ public sealed partial class TaskTests
     public async Task The_overview_says_that_all_pins_have_their_copies(InputDevice device)
     {
         await fixture.Cluster.StoreAsync("report");
+        await Peer.CallAsync("BackupService/RecordBackup", new { id = "nightly", startTime = DateTime.UtcNow.AddHours(-5) });
         await BeginAsync(device, "");
 
         await Tab.SeeAsync("All pins are fully replicated");
         await Tab.SeeAsync("All 3 peers are online, and no copies have failed.");
         await Expect(Tab.Fact("Healthy")).ToContainTextAsync("1 ");
         await Expect(Tab.Fact("Oldest integrity check")).ToContainTextAsync("ago");
+        await Expect(Tab.Fact("Last complete backup")).ToContainTextAsync("5 h");
         await Expect(Tab.Fact("Room for new content")).ToContainTextAsync("with 2 copies");
         await Expect(Tab.Page.Locator("canvas")).ToHaveCountAsync(4);
         await AuditOnceAsync();
