@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Cluster.Backup.Tests;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Serving;
 
@@ -50,6 +51,60 @@ public sealed class WindowsClientTests : IAsyncLifetime
         await RunAsync("linux sites add --host docs.example.org docs");
         Assert.Contains(" is live: ", await RunAsync(@"windows sites publish docs '.\site'"));
         await RunAsync("linux sites publish docs site 2>&1 | grep 'no version was added'");
+    }
+
+    [ProgramFact("wine", "wineserver", "ipfs")]
+    public async Task The_Windows_client_shares_a_backup_location_with_the_one_for_Linux()
+    {
+        _client = RepositoryPaths.FromVariable("CLUSTER_WINDOWS_CLIENT") ?? await PublishAsync();
+        await using var cluster = await LocalCluster.StartAsync(1);
+        _url = $"http://127.0.0.1:{cluster.Members[0].Peer.RestPort}";
+        await RunAsync("head -c 40M /dev/urandom >kept && head -c 20M /dev/urandom >dropped");
+        var (kept, dropped) = (await RunAsync("linux add -Q --wait kept"), await RunAsync("linux add -Q --wait dropped"));
+
+        Assert.Contains("2 pins saved", await RunAsync(Backup("create")));
+        Assert.EndsWith("; 0 B were new.", await RunAsync("linux backup create --cache cache 'my disk/Grüße'"));
+        Assert.Equal(await RunAsync("linux backup ls 'my disk/Grüße'"), await RunAsync(Backup("ls")));
+        await RunAsync($"linux pin rm {dropped} && {Backup("create")}");
+        Assert.StartsWith("Removed 2 backups and kept 1", await RunAsync(Backup("prune --keep 1")));
+
+        await RunAsync("""printf rotten | dd of="$(ls -S my*/*/packs/*/* | sed -n 1p)" bs=1 seek=999 conv=notrunc""");
+        await RunAsync($"{Backup("verify --read-data")}; [ $? = 3 ]");
+        Assert.Contains("is replaced by what was still good", await RunAsync($"{Backup("verify --repair")} 2>&1; {Backup("create")}"));
+        Assert.EndsWith("1 pin, all content is intact", await RunAsync(Backup("verify --read-data")));
+
+        await using var fresh = await LocalCluster.StartAsync(1);
+        _url = $"http://127.0.0.1:{fresh.Members[0].Peer.RestPort}";
+        Assert.StartsWith("Restored 1 pin", await RunAsync(Backup("restore")));
+        await RunAsync($"linux cat {kept} | cmp - kept");
+        Assert.Empty(await RunAsync("find my*/*/{locks,tmp} prefix/drive_c/users/*/AppData/Local/ipfs-cluster-backup -type f"));
+
+        string Backup(string command) => $@"windows --host {_url} backup {command} '.\my disk\Grüße\'";
+    }
+
+    /// <summary>Both clients are trimmed, which could remove parts of the SDK that the tests of the library still have.</summary>
+    [ProgramFact("wine", "wineserver", "ipfs", "weed")]
+    public async Task Each_client_restores_from_a_backup_that_the_other_has_written_to_S3()
+    {
+        _client = RepositoryPaths.FromVariable("CLUSTER_WINDOWS_CLIENT") ?? await PublishAsync();
+        await using var cluster = await LocalCluster.StartAsync(1);
+        _url = $"http://127.0.0.1:{cluster.Members[0].Peer.RestPort}";
+        using var server = new SeaweedServer();
+        await server.StartAsync($"{_folder}/weed");
+        var windows = $"windows --host {_url}";
+
+        foreach (var (writer, reader) in new[] { (windows, "linux"), ("linux", windows) })
+        {
+            var cid = await RunAsync("head -c 1M /dev/urandom | linux add -Q --wait -");
+            await BackupAsync(writer, "create");
+            await RunAsync($"linux pin rm {cid}");
+            Assert.Contains("kept 1", await BackupAsync(writer, "prune --keep 1"));
+            Assert.EndsWith("all content is intact", await BackupAsync(reader, "verify --read-data"));
+            Assert.StartsWith("Restored 1 pin with 1.0 MB", await BackupAsync(reader, "restore --merge"));
+        }
+
+        Task<string> BackupAsync(string client, string command) =>
+            RunAsync($"{server.Variables} XDG_CACHE_HOME=$PWD/cache {client} backup {command} s3://backups/cluster");
     }
 
     private async Task SaveForbiddenNamesAsync()
