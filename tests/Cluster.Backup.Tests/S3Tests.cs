@@ -1,6 +1,5 @@
 using Amazon.Runtime;
 using Amazon.S3;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Backup.Tests;
 
