@@ -120,8 +120,11 @@ public sealed class KubernetesTests(KubernetesCluster kubernetes) : IClassFixtur
     {
         await kubernetes.UntilReadyAsync();
         Assert.Equal("0", await kubernetes.KubectlAsync("get", "pod", "ipfs-cluster-0", "-o", "jsonpath={.status.containerStatuses[0].restartCount}"));
+
+        // Another cluster on this machine may have a pod of the same name, so the process is found by the pod's control group.
+        var pod = await kubernetes.KubectlAsync("get", "pod", "ipfs-cluster-0", "-o", "jsonpath={.metadata.uid}");
         var (code, output, error) = await kubernetes.RunAsync(
-            "bash", "-c", "for monitor in $(pgrep -x cluster-monitor); do ! grep -qxz CLUSTER_PEERNAME=ipfs-cluster-0 /proc/$monitor/environ || kill -STOP $monitor; done");
+            "bash", "-c", $"kill -STOP $(for id in $(pgrep -x cluster-monitor); do grep -qs pod{pod} /proc/$id/cgroup && echo $id; done)");
         Assert.True(code == 0, output + error);
         await kubernetes.KubectlAsync("wait", "--timeout=4m", "--for=jsonpath={.status.containerStatuses[0].restartCount}=1", "pod/ipfs-cluster-0");
         await kubernetes.UntilReadyAsync();
