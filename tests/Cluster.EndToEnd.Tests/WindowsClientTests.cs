@@ -47,6 +47,7 @@ public sealed class WindowsClientTests : IAsyncLifetime
         Assert.Equal("141", await RunAsync($"windows cat {cid}/data.bin | head -c 0; echo ${{PIPESTATUS[0]}}"));
         await SaveForbiddenNamesAsync();
         await InterruptAsync();
+        await ManageAsync(cid);
 
         await RunAsync("linux sites add --host docs.example.org docs");
         Assert.Contains(" is live: ", await RunAsync(@"windows sites publish docs '.\site'"));
@@ -127,6 +128,26 @@ public sealed class WindowsClientTests : IAsyncLifetime
         await RunAsync(@"until [ -s events ]; do sleep 0.2; done | { cat; printf '\3'; } | script -qec '. ./watch' /dev/null");
 
         Assert.Equal("125", await RunAsync("cat code"));
+    }
+
+    /// <summary>Runs commands of each other group, because trimming the client can remove code that only one of them needs.</summary>
+    private async Task ManageAsync(string cid)
+    {
+        (string Change, string List, string Expected)[] changes =
+        [
+            ($"pin add --no-status --name Grüße {cid}", $"pin ls {cid}", "Grüße"),
+            ("users add --max-bytes 20GB alice", "users ls", "alice"),
+            ("keys create --label laptop alice", "keys ls alice", "laptop"),
+            ($"webhooks add --type pin.degraded alerts {_url}/hook", "webhooks ls", "alerts"),
+            ("sites add --host blog.example.org blog", "sites ls", "blog.example.org"),
+            ("deny add --reason ticket $(echo denied | linux add -Q -)", "deny ls", "ticket"),
+        ];
+        foreach (var (change, list, expected) in changes)
+            Assert.Contains(expected, await RunAsync($"windows {change} >&2 && windows {list}"));
+
+        foreach (var command in new[] { "version", "peers ls", $"--enc json pin ls {cid}", "rebalance plan", "completion bash" })
+            Assert.Equal(await RunAsync("linux " + command), (await RunAsync("windows " + command)).ReplaceLineEndings());
+        Assert.Contains("1 of 1 online", await RunAsync("windows health summary"));
     }
 
     private async Task<string> PublishAsync()
