@@ -68,8 +68,8 @@ public sealed class ArmTests(Containers containers)
         await machines.RunAsUserAsync("pi", ReleaseFixture.Walk("~/ipfs-cluster-ctl", "arm", peers: 2));
         await machines.RunAsUserAsync("one", ReleaseFixture.Walk("~/ipfs-cluster-ctl", "x64", peers: 2));
 
-        // The runtime in the single file needs the C++ library, which Debian's cross compiler brings.
-        const string Client = "qemu-aarch64 -L /usr/aarch64-linux-gnu /release/ipfs-cluster-ctl-*-linux-arm64";
-        Assert.Contains("| pi |", await machines.RunAsUserAsync("pi", Client + " id"));
+        // The single file needs the C++ library, which Debian's cross compiler brings, and OpenSSL, which the unpacked archive has.
+        const string Client = "qemu-aarch64 -L /usr/aarch64-linux-gnu -E LD_LIBRARY_PATH=$HOME /release/ipfs-cluster-ctl-*-linux-arm64";
+        await machines.RunAsUserAsync("pi", ReleaseFixture.Walk(Client, "file", peers: 2));
     }
 }
