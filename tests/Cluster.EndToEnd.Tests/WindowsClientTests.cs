@@ -52,6 +52,11 @@ public sealed class WindowsClientTests : IAsyncLifetime
         await RunAsync("linux sites add --host docs.example.org docs");
         Assert.Contains(" is live: ", await RunAsync(@"windows sites publish docs '.\site'"));
         await RunAsync("linux sites publish docs site 2>&1 | grep 'no version was added'");
+
+        // A change of this size passes through a temporary file.
+        await RunAsync("head -c 300000 /dev/urandom >site/more.bin");
+        Assert.Contains("sent 300 kB of 1.3 MB", await RunAsync(@"windows sites publish docs '.\site' 2>&1"));
+        await RunAsync("linux sites publish --full docs site 2>&1 | grep 'no version was added'");
     }
 
     [ProgramFact("wine", "wineserver", "ipfs")]

@@ -125,7 +125,12 @@ public sealed partial class ClusterClient
     /// <param name="upload">The body, whose parts can be read again for another endpoint.</param>
     /// <param name="cancel">Cancels the upload.</param>
     internal Task<IReadOnlyList<PeerId>?> AddPartAsync(GoQuery parameters, MultipartUpload upload, CancellationToken cancel) => ReadAsync(
-        new HttpRequest("POST", "/add?" + parameters) { Body = upload.WriteAsync, ContentType = upload.ContentType, IsBodyRepeatable = true },
+        new HttpRequest("POST", "/add?" + parameters)
+        {
+            Body = upload.WriteAsync,
+            ContentType = upload.ContentType,
+            IsBodyRepeatable = true,
+        },
         static json => ReadList(json, ApiJsonReader.ReadAddedOutput) is [var root]
             ? root.Allocations
             : throw new FormatException("the response does not name one root"),

@@ -47,7 +47,10 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
             if (step == AddStep.Fail)
             {
                 string reasons = string.Concat(missing.Select(Describe));
-                throw new AddException($"{goal.Describe(copies, root)}, which stays in the pinset{reasons}") { Cause = ErrorCause.TooFewCopies };
+                throw new AddException($"{goal.Describe(copies, root)}, which stays in the pinset{reasons}")
+                {
+                    Cause = ErrorCause.TooFewCopies,
+                };
             }
 
             await Task.Delay(interval, peer.Time, cancellationToken);

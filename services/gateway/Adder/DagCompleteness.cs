@@ -1,4 +1,3 @@
-using Cluster.Contracts;
 using Ipld;
 
 namespace Cluster.Gateway.Adder;

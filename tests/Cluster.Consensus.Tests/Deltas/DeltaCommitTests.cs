@@ -23,7 +23,8 @@ public sealed class DeltaCommitTests : IAsyncLifetime
 
     private PieceStore Pieces => _peer.Get<PieceStore>();
 
-    private PinOptions SiteUpload => new() { Name = "site docs", ExpireAt = GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddDays(1)) };
+    private PinOptions SiteUpload =>
+        TestPeer.Factors(2, 2) with { Name = "site docs", ExpireAt = GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddDays(1)) };
 
     public async Task InitializeAsync()
     {

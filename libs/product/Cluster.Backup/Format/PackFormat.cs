@@ -32,22 +32,7 @@ internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadO
     }
 
     /// <summary>Finds the links of a block whose codec <see cref="IsDecodable"/>.</summary>
-    public static Block Decode(Cid cid, ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            return new(cid, data, cid.Codec switch
-            {
-                Multicodec.DagPb when !HasOnlyData(data.Span) => [.. DagPbNode.Decode(data.Span).Links.Select(static link => link.Cid)],
-                Multicodec.DagCbor => DagCbor.Links(data.Span),
-                _ => [],
-            });
-        }
-        catch (Exception error) when (error is IpldDecodeException or CidFormatException)
-        {
-            return new(cid, data, null);
-        }
-    }
+    public static Block Decode(Cid cid, ReadOnlyMemory<byte> data) => new(cid, data, BlockLinks.Read(cid.Codec, data.Span));
 
     /// <summary>
     /// Divides the block's share of a pin among its links, for the display of progress. Only dag-pb says how large each linked DAG is, so
@@ -62,10 +47,6 @@ internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadO
         var total = sizes.Sum();
         return links.Select((link, position) => (link, share * sizes[position] / total));
     }
-
-    // Most dag-pb blocks are leaves, and decoding would copy them.
-    private static bool HasOnlyData(ReadOnlySpan<byte> node) =>
-        node is [0x0a, .. var rest] && Varint.TryRead(rest, out var length, out var used, out _) && length == (ulong)(rest.Length - used);
 }
 
 /// <summary>

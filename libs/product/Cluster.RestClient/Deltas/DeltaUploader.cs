@@ -40,7 +40,7 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
         ErrorCause.FullUploadNeeded => error.Message,
         ErrorCause.QuotaExceeded => "only the whole content can show whether it fits the quota",
         _ when DeltaFailure.IsStale(error) => "the cluster lacks blocks that were left out",
-        _ when DeltaFailure.IsUnsupported(error) => "the peer takes only whole uploads",
+        _ when DeltaFailure.IsUnsupported(error) => "the peer has rejected a partial upload",
         _ => null,
     };
 

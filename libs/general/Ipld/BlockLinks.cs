@@ -1,6 +1,4 @@
-using Ipld;
-
-namespace Cluster.Contracts;
+namespace Ipld;
 
 /// <summary>Reads the links of raw, dag-pb and dag-cbor blocks.</summary>
 public static class BlockLinks
