@@ -74,6 +74,8 @@ internal static class AddCommand
         var wrap = invocation.Boolean("wrap-with-directory") || paths.Count > 1;
         if (invocation.Text("format") == "car" && wrap)
             throw new CommandException(string.Empty, "--format car takes one file, and no --wrap-with-directory. Add each CAR by itself.");
+        if (invocation.Boolean("full") && invocation.Boolean("resume"))
+            throw new CommandException(string.Empty, "--full sends one request, which --resume cannot continue. Leave one of them out.");
         var isSharded = invocation.Boolean("shard");
         if (isSharded && invocation.Boolean("no-pin"))
             throw new CommandException(string.Empty, "--shard makes a pin of each shard, so it does not work with --no-pin.");

@@ -113,13 +113,18 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
         catch (Exception error) when (error is ClusterApiException or CommandException or OperationCanceledException)
         {
             if (uploader.HasPieces)
-            {
-                await NoteAsync("the cluster keeps what was sent for seven days. Run the same command again to continue. "
-                    + "To start afresh, run \"add --discard\" first, or add --full.");
-            }
-
+                await NoteAsync(AdviseOnPieces(error));
             throw;
         }
+    }
+
+    private string AdviseOnPieces(Exception error)
+    {
+        var condition = error.GetCause() == ErrorCause.QuotaExceeded
+            ? $"When your quota has room for all {SizeText.Format(sources.TotalBytes())}, run"
+            : "Run";
+        return $"the upload is unfinished, and the cluster keeps what was sent for seven days. {condition} the same command again to "
+            + "continue. \"add --discard\" removes all your unfinished uploads.";
     }
 
     /// <summary>A script may read both outputs as one JSON document.</summary>

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Deltas;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.Sites;
 using Cluster.Consensus.Tests.Users;
@@ -54,6 +55,28 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         await _peer.PromoteAsync();
         Assert.Equal(72 + 9, Usage);
         Assert.Equal(TestPeer.Cid(10), VersionRule.FindBase(_peer.GetVersions())!.Cid);
+    }
+
+    [Fact]
+    public async Task Dropping_the_version_before_some_previews_does_not_raise_the_charge()
+    {
+        await _peer.AddSiteAsync(Alice.Name);
+        await Alice.UploadAsync(_peer, 1, 72, SiteUpload);
+        var first = await _peer.PublishAsync(1, Alice.GetScope(), endsUpload: true);
+        for (var version = 2; version <= 4; version++)
+        {
+            await _peer.PromoteAsync();
+            var earlier = BitConverter.ToInt32(VersionRule.FindBase(_peer.GetVersions())!.Cid.Multihash.Digest);
+            await CommitAsync(Alice.GetScope(), version, size: 1, earlier, SiteUpload);
+            var draft = new VersionDraft(TestPeer.Cid(version)) { EndsUpload = true, IsPreview = version < 4 };
+            await _peer.PublishAsync(draft, Alice.GetScope());
+        }
+
+        await _peer.PromoteAsync();
+        await _peer.Get<SitePublisher>().DeleteAsync(Alice.GetScope(), "docs", $"{first.Id}", default);
+        await _peer.Get<RequestExpirer>().StepAsync(default);
+        Assert.Equal([2, 3, 4], _peer.GetPinned());
+        Assert.Equal(72 + 3, Usage);
     }
 
     [Fact]

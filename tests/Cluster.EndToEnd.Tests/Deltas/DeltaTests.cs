@@ -103,6 +103,21 @@ public sealed class DeltaTests(BalancedCluster peers) : IClassFixture<BalancedCl
     }
 
     [NginxFact]
+    public async Task A_delta_beyond_the_quota_is_sent_whole_only_if_its_true_size_fits()
+    {
+        var key = await peers.AddUserAsync("--max-bytes 1MB saver");
+        var first = peers.Write("log", CreateFile());
+        var add = $"add -Q --base {await peers.RunAsync(key, "add -Q log")} log";
+
+        peers.Write("log", [.. first, 1]);
+        var (code, output) = await peers.TryRunAsync(key, add);
+        Assert.True(code == 2 && output.Contains("quota exceeded") && !output.Contains("sending everything"), output);
+
+        var shorter = peers.Write("log", first[..300_000]);
+        Assert.Equal(3, await peers.CountCopiesAsync(ReadCid(await peers.RunAsync(key, add)), shorter));
+    }
+
+    [NginxFact]
     public async Task Naming_another_users_block_gets_the_same_response_as_naming_an_absent_one()
     {
         var (victim, key) = (await peers.AddUserAsync("victim"), await peers.AddUserAsync("prober"));

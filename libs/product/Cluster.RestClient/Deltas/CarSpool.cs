@@ -70,7 +70,8 @@ internal sealed class CarSpool : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new FullUploadException($"the temporary directory {Path.GetTempPath()} is full or cannot be written", error);
+            var variable = OperatingSystem.IsWindows() ? "TMP" : "TMPDIR";
+            throw new FullUploadException($"{Path.GetTempPath()} is missing, full or read-only. Set {variable} to another place.", error);
         }
 
         _length += _buffer.Length;

@@ -26,6 +26,9 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     /// <summary>Whether a list has succeeded, which shows that the address and the credentials are right.</summary>
     public bool HasListed { get; private set; }
 
+    /// <summary>Whether the last request has begun, in which the peer learns the root.</summary>
+    public bool HasSentRoot { get; private set; }
+
     /// <summary>The bytes of the blocks in the requests that have succeeded.</summary>
     public long SentBytes { get; private set; }
 
@@ -50,8 +53,11 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         HasPieces = true;
     }
 
-    public Task<IReadOnlyList<PeerId>?> SendRootAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken) =>
-        SendAsync("delta", upload, bytes, cancellationToken);
+    public Task<IReadOnlyList<PeerId>?> SendRootAsync(MultipartUpload upload, long bytes, CancellationToken cancellationToken)
+    {
+        HasSentRoot = true;
+        return SendAsync("delta", upload, bytes, cancellationToken);
+    }
 
     public async Task DiscardPiecesAsync(CancellationToken cancellationToken)
     {

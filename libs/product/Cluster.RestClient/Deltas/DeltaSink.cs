@@ -41,7 +41,8 @@ internal sealed class DeltaSink(HashSet<ulong> known, DeltaRequests requests, Ac
         await _sending.WaitAsync(cancellationToken);
         (_piece, _leaves) = (_leaves, _piece);
         _leaves.Clear();
-        _sending = Task.Run(() => requests.SendPieceAsync(CreateUpload(_piece.LastCid, _piece), _piece.Bytes, _stopping.Token));
+        _sending = Task.Run(
+            () => requests.SendPieceAsync(CreateUpload(_piece.LastCid, _piece), _piece.Bytes, _stopping.Token), cancellationToken);
     }
 
     /// <summary>Sends the remaining blocks with the root, and returns the peers that have received them.</summary>

@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Model;
+using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.RestClient;
 
@@ -7,6 +8,9 @@ namespace Cluster.RestClient;
 public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, TimeProvider timeProvider)
 {
     private readonly DeltaRequests _requests = new(client, options, timeProvider);
+
+    /// <summary>The bytes of the content, once all of it has been read; until then 0.</summary>
+    private long _totalBytes;
 
     /// <summary>Whether the cluster keeps pieces with which the same upload can continue after a failure.</summary>
     public bool HasPieces => _requests.HasPieces;
@@ -26,6 +30,8 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
         }
         catch (ClusterApiException error) when (DeltaFailure.NeedsFullUpload(error, HasPieces, options.KeepsPiecesAtQuota))
         {
+            if (error.Cause == ErrorCause.QuotaExceeded && !HasPieces && await ExceedsQuotaAsync(cancellationToken))
+                throw;
             await GiveUpAsync(Explain(error), cancellationToken);
         }
 
@@ -62,18 +68,25 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
         if (!_requests.HasBase && (options.Base.IsDefined || options.BaseName.Length > 0))
         {
             var named = options.Base.IsDefined ? $"{options.Base}" : $"named \"{options.BaseName}\"";
-            await options.NoteAsync($"you have no pin {named} with a whole and reachable copy, so the upload has no base");
+            await options.NoteAsync($"you have no pin {named} that can be a base, so all of the content counts as new");
         }
 
         if (known.Count == 0 && !options.WantsPieces && !HasPieces)
             return null;
         var import = new LocalImport(options);
         await using var sink = new DeltaSink(known, _requests, options.Progress);
-        var peers = await sink.FinishAsync(await import.RunAsync(sink, cancellationToken), cancellationToken);
+        var root = await import.RunAsync(sink, cancellationToken);
+        _totalBytes = sink.TotalBytes;
+        var peers = await sink.FinishAsync(root, cancellationToken);
         var entries = import.Entries.Select(entry =>
             new AddedOutput { Name = entry.Name, Cid = entry.Cid, Bytes = entry.Bytes, Size = entry.Size, Allocations = peers });
-        return new(entries, _requests.SentBytes, sink.TotalBytes);
+        return new(entries, _requests.SentBytes, _totalBytes);
     }
+
+    /// <summary>The peer rejects a delta by an estimate. Returns whether the true size of the content would not fit either.</summary>
+    private async Task<bool> ExceedsQuotaAsync(CancellationToken cancellationToken) => _requests.HasSentRoot
+        && (await client.CallAsync<Api.GetCallerResponse>(new Api.GetCallerRequest(), cancellationToken)).User is { Limits: not null } user
+        && user.UsedBytes + _totalBytes > user.Limits.MaxBytes;
 
     /// <summary>Removes the pieces, which would take the quota that the ordinary add needs.</summary>
     private async Task GiveUpAsync(string? reason, CancellationToken cancellationToken)

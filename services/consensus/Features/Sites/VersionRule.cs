@@ -72,12 +72,12 @@ internal static class VersionRule
             : versions.FirstOrDefault(version => version.Id.ToString() == text);
 
     /// <summary>
-    /// Returns the version that the next upload builds on; null if there is none. After a rollback that is still the newest content,
-    /// because the next version usually corrects it.
+    /// Returns the version that the next upload builds on; null if there is none. That is the newest content, even after a rollback and
+    /// even of a preview. Versions with one common base would each be charged whole when that is dropped, but those of a chain are not.
     /// </summary>
     public static SiteVersion? FindBase(IReadOnlyList<SiteVersion> versions) =>
-        versions.FirstOrDefault(static version => version is { IsLive: true, RestoredNumber: 0 })
-        ?? versions.FirstOrDefault(static version => version.IsLive)
+        versions.Where(static version => version is { IsReady: true, RestoredNumber: 0 }).Reverse()
+            .DistinctBy(static version => version.Cid).LastOrDefault()
         ?? versions.FirstOrDefault(static version => version.Failure is null);
 
     /// <summary>Returns the newest live version whose content is not that of the served one; null if there is none.</summary>
