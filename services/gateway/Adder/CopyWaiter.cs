@@ -12,6 +12,10 @@ namespace Cluster.Gateway.Adder;
 /// <param name="pinned">Destinations that have pinned the upload. Their trackers may not know that yet.</param>
 internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyList<ByteString> pinned)
 {
+    // A delta whose pin has failed once probably lacks a block, which only its sender can supply.
+    private const int DeltaAttempts = 1;
+    private const int UsualAttempts = 3;
+
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
@@ -27,6 +31,7 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
     {
         TimeSpan idle = TimeSpan.Zero;
         long? reached = null;
+        var firstAttempts = new Dictionary<ByteString, int>();
         long polled = peer.Time.GetTimestamp();
         for (TimeSpan interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.25 : interval)
         {
@@ -35,13 +40,16 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
             PinInfo[] others = [.. status.Peers.Where(info => allocations.Contains(info.Peer) && !pinned.Contains(info.Peer))];
             PinInfo[] missing = [.. others.Where(static info => info.Status != TrackerStatus.Pinned)];
             int copies = pinned.Count + others.Length - missing.Length;
-            int failed = missing.Count(HasFailed);
-            if (!missing.Any(static info => info.Status == TrackerStatus.Pinning))
+            foreach (PinInfo info in missing.Where(static info => info.Status == TrackerStatus.Pinning))
+                firstAttempts.TryAdd(info.Peer, info.AttemptCount);
+            PinInfo[] working = [.. missing.Where(info => !HasFailed(info, firstAttempts))];
+            int failed = missing.Length - working.Length;
+            if (!working.Any(static info => info.Status == TrackerStatus.Pinning))
                 idle += peer.Time.GetElapsedTime(polled);
             polled = peer.Time.GetTimestamp();
 
             AddStep step = goal.DecideAfterStatus(copies, allocations.Count - copies - failed, idle);
-            bool isAnyLagging = missing.Any(info => Anchored.Contains(info.Peer) && !HasFailed(info));
+            bool isAnyLagging = working.Any(info => Anchored.Contains(info.Peer));
             if (step == AddStep.Acknowledge && (!isAnyLagging || peer.Time.GetElapsedTime(reached ??= polled) >= BlockStreamer.LagTimeout))
                 return;
             if (step == AddStep.Fail)
@@ -57,8 +65,16 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
         }
     }
 
-    private static bool HasFailed(PinInfo info) => info.Status is TrackerStatus.PinError or TrackerStatus.ClusterError;
+    /// <summary>A tracker can begin its next attempt before the error is polled, so the number of attempts counts too.</summary>
+    private bool HasFailed(PinInfo info, Dictionary<ByteString, int> firstAttempts) =>
+        info.Status is TrackerStatus.PinError or TrackerStatus.ClusterError
+        || (firstAttempts.TryGetValue(info.Peer, out int first)
+            && info.AttemptCount - first >= (Anchored.Count > 0 ? DeltaAttempts : UsualAttempts));
 
-    private static string Describe(PinInfo info) =>
-        $"; {info.Peer.ToPeerId()}: {(info.Error.Length > 0 ? info.Error.ReplaceLineEndings(" ") : "has not started to pin")}";
+    private static string Describe(PinInfo info) => $"; {info.Peer.ToPeerId()}: " + info switch
+    {
+        { Error.Length: > 0 } => info.Error.ReplaceLineEndings(" "),
+        { Status: TrackerStatus.Pinning } => $"is at attempt {info.AttemptCount} of its pin",
+        _ => "has not started to pin",
+    };
 }

@@ -47,11 +47,9 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
         foreach (var file in Members.Select(member => member.Ipfs.GetBlockFile(leaf)).Where(File.Exists))
             File.Delete(file);
 
-        // Kubo would not store a block that its cache still lists.
-        await Task.WhenAll(Members.Select(member => member.Ipfs.RestartAsync()));
-        await RestartAsync();
         var second = peers.Write("lost", [.. first, 1]);
         var output = await peers.RunAsync(peers.AdminKey, $"{Add} --base {earlier} lost");
+        Assert.Contains("could not complete the content from its base", output);
 
         Assert.InRange(await peers.CountCopiesAsync(ReadCid(output), second), 2, 3);
     }
