@@ -118,6 +118,7 @@ async function measureLargeFile() {
     full.push(await timeLargeAdd([]));
     pieces.push(await timeLargeAdd(['--resume']));
     resumed.push(await timeLargeAdd(['--resume'], interrupt));
+    console.log(`  whole, in pieces, resumed: ${[full, pieces, resumed].map((times) => times[round].toFixed(1)).join(', ')} s`);
   }
   report(`A first add of ${mebibytes} MiB in pieces`, 's', median(pieces), ['a full add', median(full), 1.25]);
   const done = Math.round(100 - (100 * (mebibytes % 256)) / mebibytes);
