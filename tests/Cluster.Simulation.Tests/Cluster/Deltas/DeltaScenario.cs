@@ -195,8 +195,10 @@ internal sealed class DeltaScenario(SimCluster cluster, VersionSeries series)
                 if (_random.OneIn(3))
                     machine.Repo.CollectGarbage(fetching: []);
 
-                // An administrator's first version is charged only when it has been measured.
-                if (!_isAdministrator && machine.Replica is not null && GetUsage(machine) < GetKeptBytes(machine))
+                // An administrator's first version is charged only when it has been measured. In the middle of a merge, a peer can
+                // know a root before it knows all the pieces that pay for it.
+                var hasMerged = machine.Replica?.Includes(ClaimOracle.Beginning) == true;
+                if (!_isAdministrator && hasMerged && GetUsage(machine) < GetKeptBytes(machine))
                     cluster.Fail($"check 17: {machine} charges {GetUsage(machine)} bytes for {GetKeptBytes(machine)}");
             }
 
