@@ -61,6 +61,22 @@ internal static unsafe partial class Sodium
             Check(crypto_stream_salsa20_xor_ic(o, i, (ulong)input.Length, n, block, k));
     }
 
+    /// <summary>Encrypts with the cipher of RFC 8439, and appends the tag. .NET has this cipher only on some systems.</summary>
+    public static void ChaCha20Poly1305Encrypt(ReadOnlySpan<byte> key, ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> input, Span<byte> output)
+    {
+        Require(key.Length == 32 && nonce.Length == 12 && output.Length == input.Length + 16);
+        fixed (byte* k = key, n = nonce, i = input, o = output)
+            Check(crypto_aead_chacha20poly1305_ietf_encrypt(o, null, i, (ulong)input.Length, null, 0, null, n, k));
+    }
+
+    /// <summary>Returns false if the tag at the end of the input does not match.</summary>
+    public static bool ChaCha20Poly1305Decrypt(ReadOnlySpan<byte> key, ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> input, Span<byte> output)
+    {
+        Require(key.Length == 32 && nonce.Length == 12 && output.Length == input.Length - 16);
+        fixed (byte* k = key, n = nonce, i = input, o = output)
+            return crypto_aead_chacha20poly1305_ietf_decrypt(o, null, null, i, (ulong)input.Length, null, 0, n, k) == 0;
+    }
+
     private static void Require(bool condition)
     {
         if (!condition) throw new ArgumentException("A buffer for libsodium has the wrong size.");
@@ -94,4 +110,12 @@ internal static unsafe partial class Sodium
 
     [LibraryImport(Library)]
     private static partial int crypto_stream_salsa20_xor_ic(byte* c, byte* m, ulong mlen, byte* n, ulong ic, byte* k);
+
+    [LibraryImport(Library)]
+    private static partial int crypto_aead_chacha20poly1305_ietf_encrypt(
+        byte* c, ulong* clen, byte* m, ulong mlen, byte* ad, ulong adlen, byte* nsec, byte* npub, byte* k);
+
+    [LibraryImport(Library)]
+    private static partial int crypto_aead_chacha20poly1305_ietf_decrypt(
+        byte* m, ulong* mlen, byte* nsec, byte* c, ulong clen, byte* ad, ulong adlen, byte* npub, byte* k);
 }

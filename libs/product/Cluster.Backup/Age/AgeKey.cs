@@ -1,0 +1,64 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Cluster.Model;
+using Libp2p.Native;
+
+namespace Cluster.Backup;
+
+/// <summary>An X25519 identity of age, which decrypts the files that were encrypted for its recipient.</summary>
+public sealed class AgeKey
+{
+    /// <summary>The size of the largest key file.</summary>
+    public const int MaxFileSize = 64 * 1024;
+
+    internal const int Size = 32;
+
+    private const string SecretPrefix = "age-secret-key-";
+
+    private readonly byte[] _secret;
+
+    private AgeKey(byte[] secret)
+    {
+        _secret = secret;
+        Sodium.X25519Base(secret, PublicKey);
+    }
+
+    /// <summary>The public key as age prints it.</summary>
+    public string Recipient => Bech32.Encode("age", PublicKey);
+
+    internal byte[] PublicKey { get; } = new byte[Size];
+
+    public static AgeKey Generate() => new(RandomNumberGenerator.GetBytes(Size));
+
+    /// <summary>Reads a file that <c>age-keygen</c> has written, also after an editor has changed its encoding or line ends.</summary>
+    /// <exception cref="FormatException">The file does not hold exactly one key. The message never quotes the file.</exception>
+    public static AgeKey ParseFile(ReadOnlySpan<byte> content)
+    {
+        if (content.Length > MaxFileSize)
+            throw new FormatException($"it is larger than {MaxFileSize / 1024} KiB, so it is not a key file");
+        if (content.StartsWith(AgeHeader.VersionLine) || content.StartsWith("-----BEGIN AGE"u8))
+            throw new FormatException("it is itself encrypted: decrypt it with 'age -d' first");
+
+        var lines = TextFileDecoder.Decode(content).ToLowerInvariant()
+            .Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return Array.FindAll(lines, static line => line.StartsWith(SecretPrefix, StringComparison.Ordinal)) switch
+        {
+            [] => throw new FormatException("it has no line that begins with AGE-SECRET-KEY-1: name a file as 'age-keygen' writes it"),
+            [var line] => new(Bech32.Decode(SecretPrefix, line, Size)
+                ?? throw new FormatException("its key is incomplete or has a typing error: compare it with your other copy")),
+            _ => throw new FormatException("it has several keys: put the key of this backup into a file of its own"),
+        };
+    }
+
+    /// <summary>Returns the text of a key file, in the form of <c>age-keygen</c>.</summary>
+    public string ToFileText(DateTimeOffset created) => string.Create(CultureInfo.InvariantCulture,
+        $"# created: {created.UtcDateTime:s}Z\n# public key: {Recipient}\n{Bech32.Encode(SecretPrefix, _secret).ToUpperInvariant()}\n");
+
+    /// <summary>Returns the secret that this key shares with the owner of a public key.</summary>
+    /// <exception cref="InvalidDataException">The public key is a point of low order, for which the secret is known.</exception>
+    internal byte[] Agree(ReadOnlySpan<byte> publicKey)
+    {
+        var shared = new byte[Size];
+        return Sodium.X25519(_secret, publicKey, shared) ? shared : throw new InvalidDataException("its header has an invalid key");
+    }
+}
