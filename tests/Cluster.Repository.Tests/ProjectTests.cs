@@ -16,13 +16,26 @@ public sealed class ProjectTests
     [Fact]
     public void No_service_references_the_project_of_another()
     {
-        var references = Items(RepositoryFiles.In("services").Where(static path => path.EndsWith(".csproj", StringComparison.Ordinal)), "ProjectReference")
-            .Select(static item => (item.File, Target: Path.GetRelativePath(
-                RepositoryFiles.Root, Path.GetFullPath(item.Name.Replace('\\', '/'), Path.Combine(RepositoryFiles.Root, Path.GetDirectoryName(item.File)!)))))
-            .ToArray();
+        var references = ReferencesIn("services");
         Assert.NotEmpty(references);
         Assert.DoesNotContain(references, static r => r.Target.StartsWith("services/", StringComparison.Ordinal) && Service(r.Target) != Service(r.File));
     }
+
+    [Theory]
+    [InlineData("libs")]
+    [InlineData("libs/general")]
+    public void Libraries_reference_nothing_outside_their_folder(string folder)
+    {
+        var references = ReferencesIn(folder);
+        Assert.NotEmpty(references);
+        Assert.DoesNotContain(references, r => !r.Target.StartsWith(folder + "/", StringComparison.Ordinal));
+    }
+
+    private static (string File, string Target)[] ReferencesIn(string folder) =>
+        Items(RepositoryFiles.In(folder).Where(static path => path.EndsWith(".csproj", StringComparison.Ordinal)), "ProjectReference")
+            .Select(static item => (item.File, Target: Path.GetRelativePath(
+                RepositoryFiles.Root, Path.GetFullPath(item.Name.Replace('\\', '/'), Path.Combine(RepositoryFiles.Root, Path.GetDirectoryName(item.File)!)))))
+            .ToArray();
 
     private static string Service(string path) => path.Split('/')[1];
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Cluster.Model;
 using Ipld;
 using Libp2p;
 
@@ -39,11 +38,6 @@ public sealed class MapWriter
     public void Bool(string key, bool value)
     {
         if (value) Field(key).Bool(value);
-    }
-
-    public void Time(string key, GoTime value)
-    {
-        if (!value.IsZero) Field(key).Time(value);
     }
 
     public void Cid(string key, Cid value)

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text;
-using Cluster.Model;
 using Ipld;
 using Libp2p;
 
@@ -130,9 +129,9 @@ public ref struct MsgpackReader(ReadOnlySpan<byte> bytes)
     }
 
     /// <summary>A timestamp payload of 4, 8 or 12 bytes, bare or as the timestamp extension; nil is no time.</summary>
-    public GoTime Time()
+    public (long Seconds, long Nanoseconds)? Timestamp()
     {
-        if (TryNil()) return GoTime.Zero;
+        if (TryNil()) return null;
         var code = Peek();
         int length;
         if (code is 0xd6 or 0xd7 or 0xc7)
@@ -149,12 +148,12 @@ public ref struct MsgpackReader(ReadOnlySpan<byte> bytes)
         switch (length)
         {
             case 4:
-                return GoTime.FromUnix(BinaryPrimitives.ReadUInt32BigEndian(payload));
+                return (BinaryPrimitives.ReadUInt32BigEndian(payload), 0);
             case 8:
                 var packed = BinaryPrimitives.ReadUInt64BigEndian(payload);
-                return GoTime.FromUnix((long)(packed & 0x3_ffff_ffff), (long)(packed >> 34));
+                return ((long)(packed & 0x3_ffff_ffff), (long)(packed >> 34));
             case 12:
-                return GoTime.FromUnix(BinaryPrimitives.ReadInt64BigEndian(payload[4..]), BinaryPrimitives.ReadUInt32BigEndian(payload));
+                return (BinaryPrimitives.ReadInt64BigEndian(payload[4..]), BinaryPrimitives.ReadUInt32BigEndian(payload));
             default:
                 throw Error($"a time has 4, 8 or 12 bytes, not {length}");
         }

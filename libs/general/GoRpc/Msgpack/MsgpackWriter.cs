@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using Cluster.Model;
 using Ipld;
 using Libp2p;
 
@@ -111,16 +110,9 @@ public readonly struct MsgpackWriter(IBufferWriter<byte> output)
 
     public void Address(Multiaddr address) => Raw(address.Bytes);
 
-    /// <summary>Nil for no time; else a timestamp payload of 4, 8 or 12 bytes as a raw, without the extension's header.</summary>
-    public void Time(GoTime time)
+    /// <summary>A timestamp payload of 4, 8 or 12 bytes as a raw, without the extension's header.</summary>
+    public void Timestamp(long seconds, uint nanoseconds)
     {
-        if (time.IsZero)
-        {
-            Nil();
-            return;
-        }
-        var seconds = time.UnixSeconds;
-        var nanoseconds = (uint)time.Nanosecond;
         Span<byte> payload = stackalloc byte[12];
         if (seconds >> 34 == 0)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.RawMessages;
 using Cluster.Model;
 using GoRpc.Msgpack;

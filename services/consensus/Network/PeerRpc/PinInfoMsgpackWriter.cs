@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Cluster.Consensus.PeerRpc.Codecs;
 using Cluster.Consensus.RawMessages;
 using Cluster.Model;
 using GoRpc.Msgpack;
