@@ -76,7 +76,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         gate = new AccessGate(authentication, options.Keys, time);
         diagnostics = new DiagnosticListener("Cluster.Gateway.Http");
         diagnostics.Subscribe(new BadRequestObserver(), name => name == BadRequestObserver.EventName);
-        http2 = options.PrefersHttp2 ? new Http2Switch(Http2Switch.MaxContentStreams, time)
+        http2 = options.HasModernTls ? new Http2Switch(Http2Switch.MaxContentStreams, time)
             : options.Extension is null ? null : new Http2Switch(Http2Switch.MaxApiStreams, time);
         services = KestrelServerFactory.Build(Configure, options.RunsInline, http2 is null ? [streams] : [streams, http2.Transport], diagnostics, loggers);
         server = services.GetRequiredService<IServer>();

@@ -18,8 +18,11 @@ public sealed record ApiServerOptions
     /// <summary>The files of the certificate. If they are set, all endpoints accept TLS only.</summary>
     public TlsPaths? Tls { get; init; }
 
-    /// <summary>Whether a client that offers both versions of HTTP over TLS gets HTTP/2. The routes of v1.1.6 need HTTP/1.1.</summary>
-    public bool PrefersHttp2 { get; init; }
+    /// <summary>
+    /// Whether the listeners use TLS as a web server does today: they prefer HTTP/2 and offer <see cref="TlsSuites.Modern"/>. The routes of
+    /// v1.1.6 need HTTP/1.1, and keep its cipher suites.
+    /// </summary>
+    public bool HasModernTls { get; init; }
 
     /// <summary>Time limit for receiving a request; zero means none.</summary>
     public TimeSpan ReadTimeout { get; init; }

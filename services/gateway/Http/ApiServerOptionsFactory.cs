@@ -73,7 +73,7 @@ public static class ApiServerOptionsFactory
             Endpoints = await EndpointsOfAsync(section.ListenAddresses, cancellation).ConfigureAwait(false),
             Tls = ToPaths(section.Tls),
             // Kubo retrieves blocks only from servers that speak HTTP/2.
-            PrefersHttp2 = section.Tls is not null,
+            HasModernTls = section.Tls is not null,
             ReadHeaderTimeout = section.ReadHeaderTimeout.ToTimeSpan(),
             WriteTimeout = section.WriteTimeout.ToTimeSpan(),
             IdleTimeout = section.IdleTimeout.ToTimeSpan(),

@@ -1,4 +1,8 @@
 using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Cluster.Gateway.Http;
 using Cluster.Hosting.Tls;
 
@@ -62,6 +66,37 @@ public sealed class TlsListenerTests : IDisposable
         Assert.Equal("begun", await whole.Content.ReadAsStringAsync());
     }
 
+    [Theory]
+    [InlineData(TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, true, false)]
+    [InlineData(TlsCipherSuite.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256, true, false)]
+    [InlineData(TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, true, true)]
+    [InlineData(TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA, false, true)]
+    [InlineData(TlsCipherSuite.TLS_RSA_WITH_AES_256_GCM_SHA384, false, true)]
+    public async Task The_content_gateway_has_modern_suites_and_the_APIs_keep_theirs(TlsCipherSuite suite, bool forContent, bool forApis)
+    {
+        using var key = RSA.Create(2048);
+        using var certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        await File.WriteAllTextAsync(_certificate.KeyPath, key.ExportPkcs8PrivateKeyPem());
+        await File.WriteAllTextAsync(_certificate.CertificatePath, certificate.ExportCertificatePem());
+        await using var content = await StartContentServerAsync(request => request.AnswerTextAsync(200, "text/plain", "page"));
+        await using var api = await TestApiServer.StartAsync(options => options with { Tls = _certificate.Paths });
+        using var http = new HttpClient(new SocketsHttpHandler
+        {
+            SslOptions =
+            {
+                EnabledSslProtocols = SslProtocols.Tls12,
+                CipherSuitesPolicy = new([suite]),
+                RemoteCertificateValidationCallback = (_, sent, _, _) => certificate.Equals(sent),
+            },
+        });
+
+        Assert.Equal((forContent, forApis), (await AcceptsAsync(content), await AcceptsAsync(api)));
+
+        async Task<bool> AcceptsAsync(TestApiServer server) =>
+            await Record.ExceptionAsync(() => http.GetStringAsync(new Uri($"https://{server.Endpoint}/version"))) is null;
+    }
+
     private Task<TestApiServer> StartContentServerAsync(RequestHandler handler) => TestApiServer.StartAsync(options =>
-        options with { Tls = _certificate.Paths, PrefersHttp2 = true, RunsInline = true, Handler = handler });
+        options with { Tls = _certificate.Paths, HasModernTls = true, RunsInline = true, Handler = handler });
 }
