@@ -7,24 +7,35 @@ public sealed class RunScriptTests
     private static readonly TimeSpan limit = TimeSpan.FromSeconds(60);
 
     [Theory]
-    [InlineData("ipfs-cluster-ctl.dll", "--quick")]
-    [InlineData("ipfs-cluster-ctl", "")]
-    [InlineData("no-build", "--quick")]
-    public async Task A_run_keeps_the_kind_of_the_last_build(string program, string options)
+    [InlineData("true", false)]
+    [InlineData("touch libs/Old.cs; mkdir libs/obj; echo 1 >libs/obj/Generated.cs; echo 1 >README.md", false)]
+    [InlineData("echo 1 >libs/Old.cs", true)]
+    [InlineData("touch protos/new.proto", true)]
+    [InlineData("rm libs/Old.cs", true)]
+    [InlineData("rm -r out", true)]
+    public async Task A_run_builds_only_after_a_change_and_then_the_quick_way(string change, bool builds)
     {
         var folder = Directory.CreateTempSubdirectory("run-script-").FullName;
         try
         {
-            Directory.CreateDirectory(Path.Combine(folder, "out"));
-            await File.WriteAllTextAsync(Path.Combine(folder, "out", program), "");
-            File.Copy(Path.Combine(RepositoryFiles.Root, "run"), Path.Combine(folder, "run"));
-            // The run ends with a failed build.
-            await File.WriteAllTextAsync(Path.Combine(folder, "build"), "#!/bin/sh\necho \"options: $*\"\nexit 1\n");
-            File.SetUnixFileMode(Path.Combine(folder, "build"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
-
+            // The run ends with a failed build, or else at its first mkdir, before it starts a peer.
+            var script = $"""
+                set -e
+                cp -r "$0/run" "$0/scripts" .
+                mkdir -p app/bin cli console libs protos services out
+                touch Directory.Build.props libs/Old.cs out/ipfs-cluster-service
+                printf '#!/bin/sh\necho "options: $*"\nexit 1\n' >build
+                chmod +x build
+                source scripts/sources.sh
+                sum_sources >$built_sources
+                {change}
+                mkdir() (echo starts; kill $$)
+                export -f mkdir
+                env -u CLUSTER_OUT ./run
+                """;
             using var timeout = new CancellationTokenSource(limit);
-            using var run = Process.Start(new ProcessStartInfo("env", ["-u", "CLUSTER_OUT", "bash", Path.Combine(folder, "run")]) { RedirectStandardOutput = true })!;
-            Assert.Equal($"options: {options}\n", await run.StandardOutput.ReadToEndAsync(timeout.Token));
+            using var run = Process.Start(new ProcessStartInfo("bash", ["-c", script, RepositoryFiles.Root]) { WorkingDirectory = folder, RedirectStandardOutput = true })!;
+            Assert.Equal(builds ? "options: --quick" : "starts", (await run.StandardOutput.ReadToEndAsync(timeout.Token)).Trim());
             await run.WaitForExitAsync(timeout.Token);
         }
         finally
