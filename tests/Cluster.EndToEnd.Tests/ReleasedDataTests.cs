@@ -33,6 +33,7 @@ public sealed class ReleasedDataTests
                 peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", (string?)keys["admin"]);
             if (HasSites(folder))
                 peer.Variables["CLUSTER_CONTENT_LISTENMULTIADDRESS"] = $"/ip4/127.0.0.1/tcp/{ContentPort(peer)}";
+            await KeepPreviewsAliveAsync(peer, folder);
             await peer.StartDaemonAsync();
             Assert.Equal(await ExpectedAsync("allocations.jsonl"), await AnswerAsync(peer, "allocations"));
             await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
@@ -50,6 +51,60 @@ public sealed class ReleasedDataTests
         unpacked.Delete(recursive: true);
 
         Task<string[]> ExpectedAsync(string file) => File.ReadAllLinesAsync(Path.Combine(folder, file));
+    }
+
+    [KuboFact]
+    public async Task The_backup_of_a_released_version_restores_whole()
+    {
+        var folder = Released["ee916624-crdt"];
+        await using var ipfs = await IpfsDaemon.StartAsync();
+        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        await KeepPreviewsAliveAsync(peer, folder);
+        await peer.StartDaemonAsync();
+        await RunAsync("tar", "-xf", Path.Combine(folder, "backup.tar.xz"));
+
+        var listed = await RunAsync(PublishedPrograms.Ctl, "--enc", "json", "backup", "ls", "backup");
+        Assert.Empty(FindDifferences(await ReadIfRecordedAsync(folder, "backups.json"), JsonNode.Parse(listed)));
+        await RunAsync(PublishedPrograms.Ctl, "backup", "verify", "--read-data", "backup");
+        await RunAsync(PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "users", "add", "--role", "admin", "operator");
+        var key = (await RunAsync("sh", "-c", $"\"$0\" --host {peer.Rest} --enc json keys create operator 2>notes | jq -r .secret", PublishedPrograms.Ctl)).Trim();
+        await RunAsync("env", $"CLUSTER_API_KEY={key}", PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "backup", "restore", "backup");
+
+        peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", key);
+        var recorded = await File.ReadAllLinesAsync(Path.Combine(folder, "allocations.jsonl"));
+        Assert.Equal(recorded.Select(Describe).Order(), (await AnswerAsync(peer, "allocations")).Select(Describe).Order());
+        await AssertRequestsAsync(peer, Path.Combine(folder, "requests.json"));
+
+        // The IPFS daemon began empty and has no peers, so it can pin only what the backup has brought whole.
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(2),
+            async () => (await AnswerAsync(peer, "pins?filter=error,queued,pinning,unexpectedly_unpinned")).FirstOrDefault(), () => peer.Log);
+
+        static string Describe(string line)
+        {
+            var pin = JsonNode.Parse(line)!;
+            return $"{pin["cid"]} {pin["type"]} {pin["mode"]} {pin["name"]} {pin["expire_at"]} {pin["metadata"]}";
+        }
+
+        async Task<string> RunAsync(string program, params string[] arguments)
+        {
+            var (code, output) = await PublishedPrograms.RunAsync(program, arguments, peer.Folder);
+            Assert.True(code == 0, output);
+            return output;
+        }
+    }
+
+    /// <summary>If the data has a preview, sets the peer's clock to an hour after it was made, because previews and pieces expire.</summary>
+    private static async Task KeepPreviewsAliveAsync(PeerProcess peer, string folder)
+    {
+        var versions = (await ReadIfRecordedAsync(folder, "versions.json"))?["versions"]?.AsArray();
+        if (versions?.FirstOrDefault(static version => (bool?)version!["preview"] == true) is not { } preview)
+            return;
+        var library = Directory.GetDirectories("/usr/lib").Select(static path => $"{path}/faketime/libfaketimeMT.so.1").FirstOrDefault(File.Exists);
+        Assert.True(library is not null, "This test needs the Debian package libfaketime.");
+        peer.Variables["LD_PRELOAD"] = library;
+        peer.Variables["FAKETIME"] = $"{(((DateTimeOffset)preview["createTime"]!).AddHours(1) - DateTimeOffset.UtcNow).TotalSeconds:+0;-0}";
+        peer.Variables["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
+        peer.Variables["FAKETIME_FORCE_MONOTONIC_FIX"] = "0";
     }
 
     /// <summary>Compares the requests of the Pinning Service API, if the release recorded them.</summary>
