@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cluster.Ctl.Platform;
 using Cluster.Model;
+using DurableFiles;
 
 namespace Cluster.Ctl.Connections;
 
@@ -54,28 +55,17 @@ internal sealed record LoginFile(string Location)
     public void Write(Connection login)
     {
         PrivateFolder.Create(Path.GetDirectoryName(Location)!);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var temporary = $"{Location}.{Guid.NewGuid():N}";
-        try
+        using var content = new MemoryStream();
+        using (var json = new Utf8JsonWriter(content, new() { Indented = true }))
         {
-            using (var file = new FileStream(temporary, options))
-            using (var json = new Utf8JsonWriter(file, new() { Indented = true }))
-            {
-                json.WriteStartObject();
-                json.WriteString("url", login.Host);
-                json.WriteString("key", login.Key);
-                json.WriteBoolean("force_http", login.ForceHttp);
-                json.WriteBoolean("no_check_certificate", login.SkipCertificateCheck);
-                json.WriteEndObject();
-            }
+            json.WriteStartObject();
+            json.WriteString("url", login.Host);
+            json.WriteString("key", login.Key);
+            json.WriteBoolean("force_http", login.ForceHttp);
+            json.WriteBoolean("no_check_certificate", login.SkipCertificateCheck);
+            json.WriteEndObject();
+        }
 
-            File.Move(temporary, Location, overwrite: true);
-        }
-        finally
-        {
-            File.Delete(temporary);
-        }
+        AtomicFile.Write(Location, content.ToArray(), new() { TemporaryPath = $"{Location}.{Guid.NewGuid():N}" });
     }
 }

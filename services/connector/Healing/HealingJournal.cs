@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using DurableFiles;
 using Ipld;
 
 namespace Cluster.Connector.Healing;
@@ -17,16 +18,9 @@ internal sealed partial class HealingJournal(string folder, ILogger logger) : IH
     public void Add(SuspendedPin pin)
     {
         var draft = Path.Combine(Directory.CreateDirectory(folder).FullName, "draft");
-        using (var file = new FileStream(draft, FileMode.Create, FileAccess.Write, FileShare.Delete))
-        {
-            var stored = new StoredPin(FormatVersion, pin.Cid.ToString(), pin.IsDirect, pin.Name);
-            JsonSerializer.Serialize(file, stored, HealingJson.Default.StoredPin);
-            File.Move(draft, GetFile(pin));
-
-            // After the move, so that journalling file systems commit the name too.
-            file.Flush(flushToDisk: true);
-        }
-
+        var stored = new StoredPin(FormatVersion, pin.Cid.ToString(), pin.IsDirect, pin.Name);
+        var json = JsonSerializer.SerializeToUtf8Bytes(stored, HealingJson.Default.StoredPin);
+        AtomicFile.Write(GetFile(pin), json, new() { TemporaryPath = draft });
         _pins = [.. _pins, pin];
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using DurableFiles;
 
 namespace Cluster.Connector.Uploads;
 
@@ -64,8 +65,7 @@ internal sealed class UploadPinFolder(string path, ILogger logger) : IDisposable
     private void WriteFile(UploadPin entry)
     {
         var draft = Path.Combine(Directory.CreateDirectory(path).FullName, "draft");
-        File.WriteAllBytes(draft, UploadPinCodec.Encode(entry));
-        File.Move(draft, GetFile(entry), overwrite: true);
+        AtomicFile.Write(GetFile(entry), UploadPinCodec.Encode(entry), new() { TemporaryPath = draft, Syncs = false });
     }
 
     private void Change(UploadPin entry, Action change)

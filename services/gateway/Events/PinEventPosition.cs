@@ -1,4 +1,5 @@
 using System.Globalization;
+using DurableFiles;
 
 namespace Cluster.Gateway.Events;
 
@@ -24,11 +25,10 @@ internal sealed record PinEventPosition(ulong Sequence, string Epoch, string Cur
     }
 
     /// <summary>Replaces the file in one step.</summary>
-    public async Task WriteAsync(string path, IEnumerable<CloudEventMessage> rejected, CancellationToken cancellationToken)
+    public void Write(string path, IEnumerable<CloudEventMessage> rejected)
     {
         var first = string.Create(CultureInfo.InvariantCulture, $"{Sequence} {Epoch} {Cursor}");
         var lines = rejected.Select(message => $"{message.Subject} {message.Json}").Prepend(first);
-        await File.WriteAllLinesAsync(path + ".new", lines, cancellationToken);
-        File.Move(path + ".new", path, overwrite: true);
+        AtomicFile.WriteText(path, string.Join('\n', lines) + '\n', new() { Syncs = false });
     }
 }

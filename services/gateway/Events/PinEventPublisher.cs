@@ -70,7 +70,7 @@ internal sealed class PinEventPublisher(
                 next = watch.ResponseStream.MoveNext(cancellationToken);
             }
 
-            await position.WriteAsync(options.PositionPath, _outbox.Rejected, cancellationToken);
+            position.Write(options.PositionPath, _outbox.Rejected);
         }
     }
 

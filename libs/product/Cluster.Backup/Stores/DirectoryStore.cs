@@ -1,14 +1,11 @@
 using System.IO.Enumeration;
-using System.Runtime.InteropServices;
+using DurableFiles;
 
 namespace Cluster.Backup;
 
 /// <summary>Keeps backups in a directory. A file is written under a temporary name, synced and then renamed.</summary>
-public sealed partial class DirectoryStore(string path) : IBackupStore
+public sealed class DirectoryStore(string path) : IBackupStore
 {
-    private static readonly bool CanSyncFolders =
-        !OperatingSystem.IsWindows() && NativeLibrary.TryLoad("libc", typeof(DirectoryStore).Assembly, null, out _);
-
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
     public string Location => _root;
@@ -55,23 +52,7 @@ public sealed partial class DirectoryStore(string path) : IBackupStore
         var (target, temporary) = (Path.Combine(_root, name), Path.Combine(_root, FileNames.NewTemporary()));
         CreateFolder(Path.GetDirectoryName(temporary)!);
         CreateFolder(Path.GetDirectoryName(target)!);
-        try
-        {
-            using (var file = LocalFiles.CreatePrivate(temporary))
-            {
-                file.Write(content.Span);
-                file.Flush(flushToDisk: true);
-            }
-
-            cancellationToken.ThrowIfCancellationRequested();
-            File.Move(temporary, target, overwrite: true);
-        }
-        finally
-        {
-            File.Delete(temporary);
-        }
-
-        SyncFolder(Path.GetDirectoryName(target)!);
+        AtomicFile.Write(target, content.Span, new() { TemporaryPath = temporary }, cancellationToken);
         return Task.CompletedTask;
     }
 
@@ -85,7 +66,7 @@ public sealed partial class DirectoryStore(string path) : IBackupStore
 
             // A manifest that came back after a power cut would name content that prune has deleted since.
             if (FileNames.Classify(name) == FileKind.Manifest)
-                SyncFolder(Path.GetDirectoryName(target)!);
+                DirectorySync.Flush(Path.GetDirectoryName(target)!);
         }
 
         return Task.CompletedTask;
@@ -101,35 +82,8 @@ public sealed partial class DirectoryStore(string path) : IBackupStore
             return;
         CreateFolder(parent);
         LocalFiles.CreatePrivateFolder(folder);
-        SyncFolder(parent);
+        DirectorySync.Flush(parent);
     }
-
-    /// <summary>Makes the names in a folder durable. .NET cannot open a folder, and Windows keeps a journal of names by itself.</summary>
-    private static void SyncFolder(string folder)
-    {
-        const int ReadOnly = 0;
-        const int InputOutputError = 5;
-        if (!CanSyncFolders)
-            return;
-        var descriptor = Open(folder, ReadOnly);
-        if (descriptor < 0)
-            throw new IOException($"cannot open {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
-
-        // Some network file systems reject the call for folders. Only an error of the device means that something may be lost.
-        var error = Sync(descriptor) == 0 ? 0 : Marshal.GetLastPInvokeError();
-        _ = Close(descriptor);
-        if (error == InputOutputError)
-            throw new IOException($"cannot sync {folder}: {Marshal.GetPInvokeErrorMessage(error)}");
-    }
-
-    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    private static partial int Open(string path, int flags);
-
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int Sync(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    private static partial int Close(int descriptor);
 
     private StoredFile Describe(ref FileSystemEntry entry) => new(
         Path.GetRelativePath(_root, entry.ToFullPath()).Replace(Path.DirectorySeparatorChar, '/'), entry.Length, entry.LastWriteTimeUtc);

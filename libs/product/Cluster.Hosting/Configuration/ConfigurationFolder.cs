@@ -1,3 +1,5 @@
+using DurableFiles;
+
 namespace Cluster.Hosting.Configuration;
 
 /// <summary>The files of a configuration folder.</summary>
@@ -47,28 +49,8 @@ public sealed class ConfigurationFolder
     }
 
     /// <summary>Writes a file that only its owner may read, in one step: a crash leaves the old or the new text.</summary>
-    public static void WriteSecret(string path, string text) => Write(path, text, OwnerReadsAndWrites);
+    public static void WriteSecret(string path, string text) => AtomicFile.WriteText(path, text);
 
     /// <summary>Writes a file that all users may read.</summary>
-    public static void WritePublic(string path, string text) =>
-        Write(path, text, OwnerReadsAndWrites | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
-
-    private static void Write(string path, string text, UnixFileMode mode)
-    {
-        var temporary = path + ".new";
-        try
-        {
-            using var file = new FileStream(temporary, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = mode });
-            file.Write(System.Text.Encoding.UTF8.GetBytes(text));
-            file.Flush(flushToDisk: true);
-        }
-        catch (IOException) when (File.Exists(temporary))
-        {
-            // Half a file on a full disk is of no use.
-            File.Delete(temporary);
-            throw;
-        }
-
-        File.Move(temporary, path, overwrite: true);
-    }
+    public static void WritePublic(string path, string text) => AtomicFile.WriteText(path, text, new() { IsPublic = true });
 }

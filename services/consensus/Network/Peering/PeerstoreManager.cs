@@ -1,5 +1,6 @@
 using Cluster.Hosting.Workers;
 using Cluster.Model;
+using DurableFiles;
 using Libp2p;
 using Microsoft.Extensions.Logging;
 
@@ -182,11 +183,9 @@ public sealed class PeerstoreManager(Libp2pHost host, PeeringOptions settings, I
         var path = settings.Cluster.PeerstorePath;
         if (path.Length == 0)
             return;
-        var draft = path + ".new";
         try
         {
-            await File.WriteAllTextAsync(draft, text, cancellationToken);
-            File.Move(draft, path, overwrite: true);
+            await Task.Run(() => AtomicFile.WriteText(path, text, new() { IsPublic = true }), cancellationToken);
             _saved = text;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,0 +1,37 @@
+using System.Runtime.InteropServices;
+
+namespace DurableFiles;
+
+/// <summary>Syncs a directory. Until then, a power cut can undo the creation, the renaming or the deletion of a file in it.</summary>
+public static partial class DirectorySync
+{
+    private static readonly bool CanSyncFolders =
+        !OperatingSystem.IsWindows() && NativeLibrary.TryLoad("libc", typeof(DirectorySync).Assembly, null, out _);
+
+    /// <summary>Makes the names in a folder durable. .NET cannot open a folder, and Windows keeps a journal of names by itself.</summary>
+    public static void Flush(string folder)
+    {
+        const int ReadOnly = 0;
+        const int InputOutputError = 5;
+        if (!CanSyncFolders)
+            return;
+        var descriptor = Open(folder, ReadOnly);
+        if (descriptor < 0)
+            throw new IOException($"cannot open {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
+
+        // Some network file systems reject the call for folders. Only an error of the device means that something may be lost.
+        var error = Sync(descriptor) == 0 ? 0 : Marshal.GetLastPInvokeError();
+        _ = Close(descriptor);
+        if (error == InputOutputError)
+            throw new IOException($"cannot sync {folder}: {Marshal.GetPInvokeErrorMessage(error)}");
+    }
+
+    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int Open(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    private static partial int Sync(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "close")]
+    private static partial int Close(int descriptor);
+}
