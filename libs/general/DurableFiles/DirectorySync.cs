@@ -13,9 +13,14 @@ public static partial class DirectorySync
     {
         const int ReadOnly = 0;
         const int InputOutputError = 5;
+        const int PermissionDenied = 13;
         if (!CanSyncFolders)
             return;
         var descriptor = Open(folder, ReadOnly);
+
+        // A user may be allowed to enter a folder but not to list it, and then has no way to sync it.
+        if (descriptor < 0 && Marshal.GetLastPInvokeError() == PermissionDenied)
+            return;
         if (descriptor < 0)
             throw new IOException($"cannot open {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
 

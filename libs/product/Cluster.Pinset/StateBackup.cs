@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cluster.Storage;
+using DurableFiles;
 
 namespace Cluster.Pinset;
 
@@ -28,6 +29,7 @@ public sealed class StateBackup : IDisposable
         {
             backup.DeleteUnfinished();
             database.CreateCheckpoint(backup._unfinished);
+            DirectoryMark.Copy(backup._database, backup._unfinished);
             return backup;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

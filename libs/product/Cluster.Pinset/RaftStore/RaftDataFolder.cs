@@ -1,3 +1,5 @@
+using DurableFiles;
+
 namespace Cluster.Pinset.RaftStore;
 
 /// <summary>
@@ -56,7 +58,7 @@ public sealed class RaftDataFolder(string path)
     public string? PutAside(int backups)
     {
         var data = Directory.Exists(Root)
-            ? Directory.GetFileSystemEntries(Root).Where(static entry => Path.GetFileName(entry) != Tracker).ToArray()
+            ? Directory.GetFileSystemEntries(Root).Where(static entry => Path.GetFileName(entry) is not (Tracker or DirectoryMark.FileName)).ToArray()
             : [];
         if (data.Length == 0)
             return null;
@@ -84,6 +86,7 @@ public sealed class RaftDataFolder(string path)
             throw;
         }
 
+        DirectoryMark.Copy(Root, Backup(0));
         return Backup(0);
     }
 

@@ -4,6 +4,7 @@ using Cluster.Model.Configuration;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Storage;
 using Crdt;
+using DurableFiles;
 
 namespace Cluster.Pinset.Takeover;
 
@@ -108,6 +109,7 @@ public static class StateTakeover
                 count = store.Totals.Count;
             }
 
+            DirectoryMark.Copy(databaseFolder, unfinished);
             DeleteFolder(databaseFolder);
             Directory.Move(unfinished, databaseFolder);
             return count;
