@@ -40,7 +40,7 @@ public static class CtlProgram
             EventsCommand.Command,
             WebhookCommands.Group,
             SiteCommands.Group, DenyCommands.Group,
-            UserCommands.Group, KeyCommands.Group, LoginCommands.Login, LoginCommands.Logout,
+            UserCommands.Group, KeyCommands.Group, UploadCommands.Group, LoginCommands.Login, LoginCommands.Logout,
             new("commands", "Print every command, one a line")
             {
                 Arguments = " ",

@@ -46,9 +46,6 @@ internal static partial class GatewayLog
     [LoggerMessage(5095, LogLevel.Information, "an upload cannot build on {Cid}: {Reason}", EventName = "BaseUnusable")]
     public static partial void BaseUnusable(ILogger logger, Ipld.Cid cid, string reason);
 
-    [LoggerMessage(5096, LogLevel.Warning, "could not remove the pieces of an upload, which expire after seven days: {Reason}", EventName = "PiecesLeft")]
-    public static partial void PiecesLeft(ILogger logger, string reason);
-
     [LoggerMessage(5090, LogLevel.Warning, "shard {Cid} of a failed add stays pinned: {Reason}", EventName = "ShardLeft")]
     public static partial void ShardLeft(ILogger logger, Ipld.Cid cid, string reason);
 

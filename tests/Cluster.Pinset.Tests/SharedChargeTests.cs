@@ -19,6 +19,20 @@ public sealed class SharedChargeTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
+    public void An_ancestor_that_is_requested_again_saves_only_what_is_paid_for_it()
+    {
+        var first = Add(1, 600);
+        Add(2, 610, Derive(1, 10));
+        Remove(first);
+
+        var again = Add(1, size: 0);
+        Assert.Equal(610, GetCharge(StoreFixture.Cid(2)).Bytes);
+
+        _fixture.Store.Owners.Record(SizeQueue.Unmeasured, [(again, 600, SizeQueue.None)]);
+        Assert.Equal(10, GetCharge(StoreFixture.Cid(2)).Bytes);
+    }
+
+    [Fact]
     public void Dropping_a_version_moves_its_charge_to_the_next()
     {
         var (first, second, third) = (Add(1, 100), Add(2, 100, Derive(1, 5)), Add(3, 101, Derive(2, 7)));

@@ -26,13 +26,15 @@ internal static class SiteUploader
         var options = new Model.PinOptions
         {
             Name = site.Upload?.Name ?? $"site {site.Name}",
-            ExpireAt = GoTime.FromDateTimeOffset(context.Clock.GetUtcNow() + (site.Upload?.Ttl?.ToTimeSpan() ?? OlderPeersTtl)),
             Replication = await PinOptionArguments.CompleteFactorsAsync(
                 new(site.ReplicationMin, site.ReplicationMax), context, cancellationToken),
         };
         var parameters = PinOptionsQuery.ToValues(options)
             .Set("format", isCar ? "car" : "unixfs").Set("cid-version", "1").Set("raw-leaves", "true")
             .Set("recursive", "true").Set("hidden", "true").Set("stream-channels", "true");
+
+        // The peer computes the expiry, because the clock of this machine may be wrong.
+        parameters.Set("expire-in", $"{(long)(site.Upload?.Ttl?.ToTimeSpan() ?? OlderPeersTtl).TotalSeconds}s");
 
         // A whole upload names the base too, so that the owner is not charged twice for the blocks that it shares.
         if (Cid.TryParse(site.Upload?.Base, out var earlier, out _))

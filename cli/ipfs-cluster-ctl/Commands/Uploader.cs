@@ -108,7 +108,10 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
         var uploader = new DeltaUploader(context.Client, options, context.Clock);
         try
         {
-            return await uploader.UploadAsync(cancellationToken);
+            var result = await uploader.UploadAsync(cancellationToken);
+            if (uploader.DoubtedBase is { } doubted)
+                parameters.Set("base", doubted);
+            return result;
         }
         catch (Exception error) when (error is ClusterApiException or CommandException or OperationCanceledException)
         {

@@ -6,7 +6,7 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace Cluster.Ctl.Output;
 
-/// <summary>Users and keys as tables.</summary>
+/// <summary>Users, their keys and their unfinished uploads as tables.</summary>
 internal static class UserOutput
 {
     public static string Format(IEnumerable<User> users) =>
@@ -14,6 +14,18 @@ internal static class UserOutput
 
     public static string Format(IEnumerable<Key> keys, DateTimeOffset now) =>
         FormatTable([["ID", "USER", "CREATED", "EXPIRES", "LABEL"], .. keys.Select(key => GetCells(key, now))]);
+
+    public static string Format(IEnumerable<PendingUpload> uploads) =>
+        FormatTable([["ID", "USER", "PIECES", "BYTES", "UPDATED"], .. uploads.Select(GetCells)]);
+
+    private static string[] GetCells(PendingUpload upload) =>
+    [
+        TerminalText.Escape(upload.Id),
+        upload.Owner.Length > 0 ? TerminalText.Escape(upload.Owner) : "-",
+        $"{upload.PieceCount}",
+        FormatBytes(upload.SizeBytes),
+        FormatTime(upload.UpdateTime),
+    ];
 
     private static string[] GetCells(User user) =>
     [

@@ -104,6 +104,13 @@ public sealed class PinStore
         }
     }
 
+    /// <inheritdoc cref="StateSnapshot.CountListedPins"/>
+    public long CountListedPins()
+    {
+        using var snapshot = CreateSnapshot();
+        return snapshot.CountListedPins();
+    }
+
     internal PinStoreOptions Options => _options;
 
     internal Lock WriteLock { get; } = new();

@@ -38,6 +38,9 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
     /// <summary>The peers that have most of the blocks already.</summary>
     protected IEnumerable<ByteString> PreferredPeers { get; set; } = [];
 
+    /// <summary>Whether the upload names a base that the caller keeps, even a damaged one.</summary>
+    protected bool HasBase { get; set; }
+
     /// <summary>The meter of a user with the role <c>pin</c>, once the peers are allocated.</summary>
     protected UploadMeter? Meter { get; private set; }
 
@@ -92,7 +95,8 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
 
     /// <summary>Commits the pins of a finished upload, and waits for their copies.</summary>
     protected Task CommitAsync(BlockStreamer upload, IReadOnlyList<Pin> pins, bool isLocal, bool isWhole, CancellationToken cancellationToken) =>
-        new UploadCommitter(peer, upload, CreateGoal(isLocal, isWhole), GetSizes()).CommitAsync(pins, cancellationToken);
+        new UploadCommitter(peer, upload, CreateGoal(isLocal, isWhole), GetSizes()) { Sources = HasBase && isWhole ? new() : null }
+            .CommitAsync(pins, cancellationToken);
 
     /// <summary>Commits the pin of an upload that has a base or pieces, and waits for its copies.</summary>
     /// <param name="upload">The finished upload.</param>
@@ -105,6 +109,7 @@ internal abstract class ClusterDagService(ServiceClients peer, AddParameters par
         var committer = new UploadCommitter(peer, upload, goal with { CanWait = goal.CanWait || isAnchored }, [])
         {
             IsAnchored = isAnchored,
+            Sources = new() { Upload = request.Upload, Base = request.Base },
             Write = (_, token) => Sources.CommitAsync(request, token),
         };
         return committer.CommitAsync([request.Pin], cancellationToken);
@@ -203,7 +208,7 @@ internal sealed class SingleDagService(ServiceClients peer, AddParameters parame
     private async ValueTask<BlockStreamer> BeginAsync(CancellationToken cancellationToken)
     {
         if (Parameters.Base.IsDefined && await Sources.FindBaseAsync(Parameters.Base, cancellationToken).ConfigureAwait(false) is { } plan)
-            (_base, PreferredPeers) = (plan.Base, plan.PreferredPeers);
+            (HasBase, _base, PreferredPeers) = (true, plan.Base, plan.PreferredPeers);
         return await AllocateAsync(KnownRoot, cancellationToken).ConfigureAwait(false);
     }
 

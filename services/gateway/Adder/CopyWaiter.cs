@@ -6,31 +6,22 @@ using Ipld;
 
 namespace Cluster.Gateway.Adder;
 
-/// <summary>Waits for the copies that peers make after the commit: substitutes, older peers, and the destinations of a delta.</summary>
+/// <summary>Waits for the copies that peers make after the commit: substitutes and older peers.</summary>
 /// <param name="peer">Clients of the services.</param>
 /// <param name="goal">The required copies.</param>
 /// <param name="pinned">Destinations that have pinned the upload. Their trackers may not know that yet.</param>
 internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyList<ByteString> pinned)
 {
-    // A delta whose pin has failed once probably lacks a block, which only its sender can supply.
-    private const int DeltaAttempts = 1;
-    private const int UsualAttempts = 3;
+    private const int MaxAttempts = 3;
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
-
-    /// <summary>
-    /// The destinations that have received a delta. Like those of a whole upload, they get some time to finish even if their copies
-    /// are not required.
-    /// </summary>
-    public IReadOnlyList<ByteString> Anchored { get; init; } = [];
 
     /// <summary>Waits until a root has its copies.</summary>
     /// <exception cref="AddException">Too few peers make progress.</exception>
     public async Task WaitAsync(Cid root, IReadOnlyList<ByteString> allocations, CancellationToken cancellationToken)
     {
         TimeSpan idle = TimeSpan.Zero;
-        long? reached = null;
         var firstAttempts = new Dictionary<ByteString, int>();
         long polled = peer.Time.GetTimestamp();
         for (TimeSpan interval = MinPollInterval; ; interval = interval < MaxPollInterval ? interval * 1.25 : interval)
@@ -49,8 +40,7 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
             polled = peer.Time.GetTimestamp();
 
             AddStep step = goal.DecideAfterStatus(copies, allocations.Count - copies - failed, idle);
-            bool isAnyLagging = working.Any(info => Anchored.Contains(info.Peer));
-            if (step == AddStep.Acknowledge && (!isAnyLagging || peer.Time.GetElapsedTime(reached ??= polled) >= BlockStreamer.LagTimeout))
+            if (step == AddStep.Acknowledge)
                 return;
             if (step == AddStep.Fail)
             {
@@ -66,10 +56,9 @@ internal sealed class CopyWaiter(ServiceClients peer, CopyGoal goal, IReadOnlyLi
     }
 
     /// <summary>A tracker can begin its next attempt before the error is polled, so the number of attempts counts too.</summary>
-    private bool HasFailed(PinInfo info, Dictionary<ByteString, int> firstAttempts) =>
+    private static bool HasFailed(PinInfo info, Dictionary<ByteString, int> firstAttempts) =>
         info.Status is TrackerStatus.PinError or TrackerStatus.ClusterError
-        || (firstAttempts.TryGetValue(info.Peer, out int first)
-            && info.AttemptCount - first >= (Anchored.Count > 0 ? DeltaAttempts : UsualAttempts));
+        || (firstAttempts.TryGetValue(info.Peer, out int first) && info.AttemptCount - first >= MaxAttempts);
 
     private static string Describe(PinInfo info) => $"; {info.Peer.ToPeerId()}: " + info switch
     {

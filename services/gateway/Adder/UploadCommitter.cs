@@ -19,6 +19,9 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
     /// <summary>Whether the destinations keep only a part of the root's blocks under an anchor, which is no copy.</summary>
     public bool IsAnchored { get; init; }
 
+    /// <summary>The key and the base of an upload that may share stored blocks, which its holders must hash; otherwise null.</summary>
+    public ConfirmUploadRequest? Sources { get; init; }
+
     /// <summary>Commits pins, with substitutes among their allocations if too many destinations have failed.</summary>
     /// <exception cref="AddException">There are too few copies.</exception>
     public async Task CommitAsync(IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
@@ -44,11 +47,42 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
                 await Task.WhenAll(chunk.Select(pin => PinAsync(pin, cancellationToken)));
         }
 
-        if (step == AddStep.Acknowledge)
-            return;
-        var waiter = new CopyWaiter(peer, goal, pinned) { Anchored = IsAnchored ? upload.PinnedPeers : [] };
         foreach (Pin pin in pins)
-            await waiter.WaitAsync(pin.Cid.ToCid(), pin.Allocations, cancellationToken);
+        {
+            if (step != AddStep.Acknowledge && !IsAnchored)
+                await new CopyWaiter(peer, goal, pinned).WaitAsync(pin.Cid.ToCid(), pin.Allocations, cancellationToken);
+
+            // A substitute has received nothing, and may report an old copy as pinned.
+            if (Sources is not null || step == AddStep.Substitute)
+                await ConfirmAsync(pin.Cid, cancellationToken);
+        }
+    }
+
+    private async Task ConfirmAsync(ByteString root, CancellationToken cancellationToken)
+    {
+        var deltas = new DeltaService.DeltaServiceClient(peer.Consensus);
+        var request = new ConfirmUploadRequest(Sources ?? new())
+        {
+            Root = root,
+            MinCopies = goal.Required,
+            Receivers = { upload.PinnedPeers },
+            HasAllBlocks = !IsAnchored,
+        };
+        try
+        {
+            await peer.UnaryAsync(
+                "ConfirmUpload", options => deltas.ConfirmUploadAsync(request, options), ServiceClients.ListDeadline, cancellationToken);
+        }
+        catch (RpcException error) when (error.GetCause() is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)
+        {
+            throw new AddException(error.Status.Detail, error) { Cause = error.GetCause() };
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // An older consensus service gets no proofs. An upload with all its blocks has its copies without them.
+            if (IsAnchored)
+                throw DeltaSources.CreateOlderServiceError();
+        }
     }
 
     private async Task PinAsync(Pin pin, CancellationToken cancellationToken)

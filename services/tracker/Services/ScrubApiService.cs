@@ -8,7 +8,7 @@ using Ipld;
 namespace Cluster.Tracker.Services;
 
 /// <summary>The contract <c>ScrubService</c>.</summary>
-public sealed class ScrubApiService(PinTracker tracker, ConnectorConnection connector, CopyVerifier verifier)
+public sealed class ScrubApiService(PinTracker tracker, ConnectorConnection connector, CopyVerifier verifier, TimeProvider timeProvider)
     : ScrubService.ScrubServiceBase
 {
     /// <inheritdoc/>
@@ -39,12 +39,14 @@ public sealed class ScrubApiService(PinTracker tracker, ConnectorConnection conn
 
     private ScrubResponse ScrubOne(Cid cid, bool start)
     {
+        var queuedAt = start ? timeProvider.GetUtcNow().ToUnixTimeMilliseconds() : 0;
         if (start)
             verifier.CheckNow(cid);
         if (tracker.View(cid).Pin is not { HasCopy: true } pin)
             return new ScrubResponse { Error = "it has not pinned the CID" };
         return new ScrubResponse
         {
+            QueuedUnixMillis = queuedAt,
             Copies = 1,
             Bytes = (ulong)pin.Size,
             Remaining = pin.IsCheckUrgent ? 1UL : 0,

@@ -1,5 +1,7 @@
+using Cluster.Consensus.Census;
 using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.Sites;
 using Cluster.Consensus.Tests.Users;
@@ -9,6 +11,7 @@ using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Pinset.Transfer;
+using Microsoft.Extensions.DependencyInjection;
 using static Cluster.Consensus.Tests.Users.UserActions;
 using V1 = Cluster.Contracts.V1;
 
@@ -18,11 +21,11 @@ public sealed class DeltaCommitTests : IAsyncLifetime
 {
     private const string Key = "key";
 
-    private readonly TestPeer _peer = new();
+    private readonly TestPeer _peer = new(replace: services => services.AddSingleton<ICopyProver, FakeProver>());
 
     private long Usage => _peer.State.Owners.GetUsage(Alice.Name).Bytes;
 
-    private PieceStore Pieces => _peer.Get<PieceStore>();
+    private UploadStore Pieces => _peer.Get<UploadStore>();
 
     private PinOptions SiteUpload =>
         TestPeer.Factors(2, 2) with { Name = "site docs", ExpireAt = GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddDays(1)) };
@@ -140,10 +143,10 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         Assert.Equal(saved, CountSavedBytes());
 
         _peer.Clock.Advance(_peer.ClockLead = UploadPiece.Ttl + TimeSpan.FromMinutes(1));
-        await _peer.Get<PieceExpirer>().StepAsync(default);
+        await _peer.Get<UploadExpirer>().StepAsync(default);
         Assert.Equal([1, 2], _peer.GetPinned());
         _peer.ClockLead = TimeSpan.Zero;
-        await _peer.Get<PieceExpirer>().StepAsync(default);
+        await _peer.Get<UploadExpirer>().StepAsync(default);
 
         Assert.Empty(_peer.GetPinned());
         Assert.Equal(journal, _peer.State.Journal.End);
@@ -162,12 +165,143 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     [Fact]
     public async Task A_sender_has_a_limited_number_of_pieces()
     {
-        for (var piece = 1; piece <= PieceStore.MaxPieces; piece++)
+        for (var piece = 1; piece <= UploadStore.MaxPieces; piece++)
             await AddPieceAsync(Bob.GetScope(), piece, 1);
 
         await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "limit of 1000 pieces", AddPieceAsync(Bob.GetScope(), 0, 1));
-        Assert.Equal(PieceStore.MaxPieces, (await Pieces.DiscardAsync(Bob.GetScope(), "", default)).Count);
+        Assert.Equal(UploadStore.MaxPieces, (await Pieces.DiscardAsync(Bob.GetScope(), "", default)).Count);
     }
+
+    [Fact]
+    public async Task A_delta_does_not_write_the_pin_of_its_base()
+    {
+        await Alice.UploadAsync(_peer, 1, 72);
+        var written = _peer.State.LastChangeOf(TestPeer.Cid(1));
+
+        await CommitAsync(Alice.GetScope(), 2, size: 1, earlier: 1);
+
+        Assert.Equal(written, _peer.State.LastChangeOf(TestPeer.Cid(1)));
+        Assert.Equal(TestPeer.Cid(1), Pieces.ListReachable(PinScope.All).Single().Bases.Single().Cid);
+    }
+
+    [Fact]
+    public async Task The_base_and_the_pieces_end_with_the_acknowledgement()
+    {
+        await CommitOnUnpinnedBaseAsync();
+
+        await ConfirmAsync(3);
+
+        Assert.Equal([3], _peer.GetPinned());
+        Assert.Equal(61, Usage);
+        Assert.Empty(Pieces.ListReachable(PinScope.All));
+    }
+
+    [Fact]
+    public async Task An_upload_with_too_few_sound_copies_fails_and_keeps_only_its_pieces()
+    {
+        await CommitOnUnpinnedBaseAsync();
+        _peer.Copies.States[TestPeer.Id(1)] = CopyState.Damaged;
+
+        var error = await Assert.ThrowsAsync<ClusterException>(() => ConfirmAsync(3));
+
+        Assert.Equal(ErrorCause.CopyNotHealed, error.Cause);
+        Assert.Equal([2, 3], _peer.GetPinned());
+    }
+
+    [Fact]
+    public async Task A_clients_wrong_clock_does_not_raise_the_charge_of_a_site()
+    {
+        var options = SiteUpload with { ExpireAt = GoTime.FromDateTimeOffset(_peer.Clock.GetUtcNow().AddDays(400)) };
+        await _peer.AddSiteAsync(Alice.Name);
+        await Alice.UploadAsync(_peer, 1, 72, options);
+        await _peer.PublishAsync(1, Alice.GetScope(), endsUpload: true);
+
+        await CommitAsync(Alice.GetScope(), 2, size: 1, earlier: 1, options);
+        await _peer.PublishAsync(2, Alice.GetScope(), endsUpload: true);
+
+        Assert.Equal(73, Usage);
+        Assert.Equal(0, _peer.State.Owners.GetUsage(Alice.Name).Pins);
+    }
+
+    [Fact]
+    public async Task An_administrator_reaches_all_uploads_and_a_user_only_its_own()
+    {
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        await AddPieceAsync(Alice.GetScope(), 2, 20);
+        await AddPieceAsync(PinScope.FromCaller(new() { User = "root", Role = V1.Role.Admin }), 3, 5);
+
+        var all = Pieces.ListReachable(PinScope.All).Select(upload => (upload.Sender.Name, upload.Bytes));
+        Assert.Equal([("alice", 30L), ("root", 5L)], all.Order());
+        Assert.Empty(Pieces.ListReachable(Bob.GetScope()));
+        Assert.Equal(0, _peer.State.CountListedPins());
+
+        await Pieces.RemoveAsync(PinScope.All, Pieces.ListReachable(Alice.GetScope()).Single(), default);
+        Assert.Equal([3], _peer.GetPinned());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Uploads_end_with_their_user(bool keepsPins)
+    {
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        await AddPieceAsync(Bob.GetScope(), 2, 10);
+
+        await _peer.Get<UserAdministration>().DeleteUserAsync(null, new() { Name = Alice.Name, KeepPins = keepsPins }, default);
+
+        Assert.Equal([2], _peer.GetPinned());
+        Assert.Equal(0, Usage);
+    }
+
+    [Fact]
+    public async Task A_piece_that_a_removal_has_missed_does_not_pass_to_a_new_user_of_that_name()
+    {
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        await _peer.Consensus.CommitAsync([StateOperation.Remove(Alice.ToPin().Cid)], default);
+        await _peer.ForceAsync((Alice with { Created = Alice.Created.AddDays(1) }).ToPin());
+
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "was removed", CommitAsync(Alice.GetScope(), 2, 1, pieces: [1]));
+        await _peer.Get<UploadExpirer>().StepAsync(default);
+
+        Assert.Empty(_peer.GetPinned());
+    }
+
+    [Fact]
+    public async Task A_piece_of_release_2_1_is_listed_and_can_be_continued()
+    {
+        var pin = TestPeer.Request(1, new() { Metadata = UploadPiece.CreateMark(10) });
+        var (id, parent) = (_peer.Operations.Requests.CreateId(), UploadPiece.GetParent(Alice.Name, Key));
+        await _peer.Operations.WriteAsync(Alice.GetScope(), _peer.Operations.Owned.PlanHidden(Alice.Name, id, pin, parent, 10), default);
+        Assert.Equal(10, Pieces.ListReachable(Alice.GetScope()).Single().Bytes);
+
+        await CommitAsync(Alice.GetScope(), 2, size: 1, options: TestPeer.Factors(2, 2), pieces: [1]);
+        await ConfirmAsync(2);
+
+        Assert.Equal([2], _peer.GetPinned());
+    }
+
+    [Fact]
+    public async Task A_piece_becomes_content_when_somebody_pins_its_CID()
+    {
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        await AddPieceAsync(Alice.GetScope(), 2, 10);
+        await Bob.PinAsync(_peer, 2);
+
+        using var snapshot = _peer.State.CreateSnapshot();
+        Assert.True(snapshot.Uploads.IsOnlyPiece(snapshot.Find(TestPeer.Cid(1))!));
+        Assert.False(snapshot.Uploads.IsOnlyPiece(snapshot.Find(TestPeer.Cid(2))!));
+    }
+
+    private async Task CommitOnUnpinnedBaseAsync()
+    {
+        await Alice.UploadAsync(_peer, 1, 50);
+        await AddPieceAsync(Alice.GetScope(), 2, 10);
+        await CommitAsync(Alice.GetScope(), 3, size: 1, earlier: 1, TestPeer.Factors(2, 2), pieces: [2]);
+        await Alice.UnpinAsync(_peer, 1);
+    }
+
+    private Task ConfirmAsync(int root) => _peer.Get<UploadConfirmer>()
+        .ConfirmAsync(Alice.GetScope(), new() { Root = TestPeer.Cid(root).ToByteString(), MinCopies = 2, Upload = Key }, default);
 
     private long CountSavedBytes()
     {
@@ -176,7 +310,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     }
 
     private Task AddPieceAsync(PinScope scope, int number, long size) =>
-        Pieces.AddAsync(scope, Key, TestPeer.Request(number) with { Allocations = [TestPeer.Self] }, size, default);
+        Pieces.AddPieceAsync(scope, Key, TestPeer.Request(number) with { Allocations = [TestPeer.Self] }, size, default);
 
     private Task<Pin> CommitAsync(PinScope scope, int root, long size, int earlier = 0, PinOptions? options = null, int[]? pieces = null)
     {
@@ -189,5 +323,11 @@ public sealed class DeltaCommitTests : IAsyncLifetime
             Pieces = { (pieces ?? []).Select(piece => TestPeer.Cid(piece).ToByteString()) },
         };
         return _peer.Get<DeltaCommitter>().CommitAsync(scope, request, default);
+    }
+
+    private sealed class FakeProver : ICopyProver
+    {
+        public Task<CopyProof> CheckAsync(PeerCopy copy, Ipld.Cid root, CopyProof? earlier, CancellationToken cancellationToken) =>
+            Task.FromResult(new CopyProof(copy.State == CopyState.Good ? ProofStage.Proven : ProofStage.Damaged));
     }
 }

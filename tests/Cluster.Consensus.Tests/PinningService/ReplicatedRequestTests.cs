@@ -182,7 +182,8 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
         var shards = new ShardPlanner(peer.State, daemon, CreateSettlingPlanner(peer), TimeProvider.System, NullLogger.Instance);
         var unpins = new UnpinPlanner(peer.State, shards, planner, NullLogger.Instance);
         var lowering = new LoweringPlanner(allocator, static _ => new FakePinTracker(), TimeProvider.System, NullLogger.Instance);
-        return new(peer.Consensus, new PinOperations(peer.Consensus, planner, unpins, shards, daemon, lowering), planner);
+        var pins = new PinOperations(peer.Consensus, planner, unpins, shards, daemon, lowering, new UploadPlacement(allocator));
+        return new(peer.Consensus, pins, planner);
     }
 
     private PinningRequest Request(string name) => new() { Id = _ids.Next(), Cid = TestPeer.Cid(7), Name = name };

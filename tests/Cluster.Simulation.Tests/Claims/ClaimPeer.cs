@@ -47,7 +47,7 @@ internal sealed class ClaimPeer : TimeProvider, IPeerCalls, ICopyCensus, IPinTra
         var settling = new SettlingPlanner(planner, lowering);
         var shards = new ShardPlanner(Replica.State, dags: null!, settling, this, logger);
         var unpins = new UnpinPlanner(Replica.State, shards, planner, logger);
-        Pins = new PinOperations(Replica, planner, unpins, shards, daemon: null!, lowering);
+        Pins = new PinOperations(Replica, planner, unpins, shards, daemon: null!, lowering, new UploadPlacement(allocator));
         Restorer = new PinRestorer(Replica.State, new RemovedPinReader(Replica.State, dags: null!), Pins, planner, this);
         Members = new KnownMembers(Replica, this);
         Majority = new MajorityClock(Replica, this, Members, metrics, network: null!, this);

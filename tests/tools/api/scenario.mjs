@@ -35,7 +35,8 @@ async function callPins(call, each) {
   await call('UpdatePin', { cid, options: { name: 'renamed' }, updateMask: 'name' });
   await call('ListPins', { metadata: options.metadata, pageSize: 5 });
   await call('ListKnownBlocks', { base: cid });
-  await call('DiscardPieces');
+  await each('ListUploads DiscardPieces');
+  await call('DiscardUpload', { id: 'unknown' }, FAILS);
   await each('ListDirectory GetPin RetryPin DeletePin GetRemovedPin RestorePin', { cid });
   await each('BatchGetPinStatuses BatchRetryPins BatchWaitPins BatchDeletePins BatchRestorePins BatchDeletePins', { cids: [cid] });
   await each('ListRemovedPins RestorePins', { maxAge: '600s' });

@@ -22,6 +22,7 @@ public sealed record PinningRequest
     private const string FailedContentKey = "failed-cid";
     private const string ParentKey = "parent";
     private const string LineageKey = "lineage";
+    private const string UploadKey = "upload";
 
     /// <summary>ID of the request, which contains its creation time.</summary>
     public required PinningRequestId Id { get; init; }
@@ -68,6 +69,9 @@ public sealed record PinningRequest
     /// </summary>
     public Cid Parent { get; init; }
 
+    /// <summary>The key of the unfinished upload whose base this request keeps; undefined for any other request.</summary>
+    public Cid Upload { get; init; }
+
     /// <summary>Whether the APIs leave the request out. It keeps its content and counts against a quota of bytes like any other.</summary>
     public bool IsHidden => Parent.IsDefined;
 
@@ -111,6 +115,7 @@ public sealed record PinningRequest
                 RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
                 Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
+                Upload = metadata.TryGetValue(UploadKey, out var key) && Cid.TryParse(key, out var upload, out _) ? upload : default,
             };
         }
 
@@ -179,6 +184,8 @@ public sealed record PinningRequest
             yield return new(SizeKey, Size.ToString(CultureInfo.InvariantCulture));
         if (!ExpireAt.IsZero)
             yield return new(ExpiryKey, ExpireAt.UnixSeconds.ToString(CultureInfo.InvariantCulture));
+        if (Upload.IsDefined)
+            yield return new(UploadKey, Upload.ToString());
         if (Failure.Length == 0)
             yield break;
         yield return new(FailureKey, Failure);

@@ -60,9 +60,7 @@ public sealed class RequestHistory(PinStore store)
     /// <summary>Adds one removed request to a batch, unless it had failed or only kept a version or a piece of an upload.</summary>
     internal void Add(WriteBatch batch, PinningRequest request, DateTimeOffset removedAt)
     {
-        if (store.Options.HistoryTtl <= TimeSpan.Zero || request.Failure.Length > 0 || SystemRecordKinds.IsRecord(request.Parent.Bytes))
-            return;
-        if (UploadPiece.IsPiece(request))
+        if (store.Options.HistoryTtl <= TimeSpan.Zero || request.Failure.Length > 0 || !request.IsRestorable())
             return;
         var key = BeginKey(request.Cid).AddId(request.Id).Span;
         var time = GetTimeKey(removedAt.UtcTicks);

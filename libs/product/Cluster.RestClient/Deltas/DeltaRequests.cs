@@ -15,10 +15,11 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     private const int MaxKnownBlocks = 2 * DeltaFormat.MaxBlocks;
 
     private readonly string _key = CreateKey(options);
-    private string _base = string.Empty;
 
-    /// <summary>Whether the last list had blocks of a base.</summary>
-    public bool HasBase => _base.Length > 0;
+    /// <summary>The CID of the base that the last list has named; empty if there is none. A damaged base is named without blocks.</summary>
+    public string Base { get; private set; } = string.Empty;
+
+    public bool HasBase => Base.Length > 0;
 
     /// <summary>Whether the cluster keeps pieces of this upload, as far as the client knows.</summary>
     public bool HasPieces { get; private set; }
@@ -80,11 +81,11 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     private async Task<HashSet<ulong>> ReadListAsync(ListKnownBlocksRequest request, CancellationToken cancellationToken)
     {
         var known = new HashSet<ulong>();
-        _base = string.Empty;
+        Base = string.Empty;
         await foreach (var page in client.CallStreamAsync<KnownBlocks>(request, cancellationToken))
         {
             if (page.Base.Length > 0)
-                _base = page.Base;
+                Base = page.Base;
             else
                 HasPieces = true;
             AddFingerprints(known, page.Fingerprints.Span);
@@ -97,7 +98,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
     private async Task<IReadOnlyList<PeerId>?> SendAsync(
         string format, MultipartUpload upload, long bytes, CancellationToken cancellationToken)
     {
-        var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("base", _base).Set("upload", _key);
+        var query = GoQuery.Parse(options.Parameters.ToString()).Set("format", format).Set("base", Base).Set("upload", _key);
         var peers = await RepeatAsync(() => client.AddPartAsync(query, upload, cancellationToken), cancellationToken);
         SentBytes += bytes;
         return peers;

@@ -15,6 +15,9 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
     /// <summary>Whether the cluster keeps pieces with which the same upload can continue after a failure.</summary>
     public bool HasPieces => _requests.HasPieces;
 
+    /// <summary>The base that the ordinary add must name, so that its holders look for damage; null if none is suspected.</summary>
+    public string? DoubtedBase { get; private set; }
+
     /// <summary>Uploads the content, and returns when it has its minimum of copies.</summary>
     /// <returns>Null if the caller must make an ordinary add instead.</returns>
     /// <exception cref="ClusterApiException">The upload has failed, and an ordinary add would not help.</exception>
@@ -32,6 +35,8 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
         {
             if (error.Cause == ErrorCause.QuotaExceeded && !HasPieces && await ExceedsQuotaAsync(cancellationToken))
                 throw;
+            if (error.Cause is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies && _requests.HasBase)
+                DoubtedBase = _requests.Base;
             await GiveUpAsync(Explain(error), cancellationToken);
         }
 
@@ -71,7 +76,9 @@ public sealed class DeltaUploader(ClusterClient client, DeltaOptions options, Ti
             await options.NoteAsync($"you have no pin {named} that can be a base, so all of the content counts as new");
         }
 
-        if (known.Count == 0 && !options.WantsPieces && !HasPieces)
+        if (known.Count == 0 && _requests.HasBase)
+            await options.NoteAsync("a copy of the base is damaged, so all of the content counts as new");
+        else if (known.Count == 0 && !options.WantsPieces && !HasPieces)
             return null;
         var import = new LocalImport(options);
         await using var sink = new DeltaSink(known, _requests, options.Progress);

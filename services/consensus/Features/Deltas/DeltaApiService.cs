@@ -9,7 +9,13 @@ namespace Cluster.Consensus.Deltas;
 
 /// <summary>The contract <c>DeltaService</c>.</summary>
 internal sealed class DeltaApiService(
-    PinStore state, DeltaPlanner planner, DeltaCommitter committer, PieceStore pieces, ContentLocator locator, IPeerCalls calls)
+    PinStore state,
+    DeltaPlanner planner,
+    DeltaCommitter committer,
+    UploadConfirmer confirmer,
+    UploadStore uploads,
+    ContentLocator locator,
+    IPeerCalls calls)
     : V1.DeltaService.DeltaServiceBase
 {
     public override Task<V1.DeltaPlan> PlanDelta(V1.PlanDeltaRequest request, ServerCallContext context) =>
@@ -33,12 +39,18 @@ internal sealed class DeltaApiService(
     public override async Task<V1.Empty> CommitPiece(V1.CommitPieceRequest request, ServerCallContext context)
     {
         var pin = DeltaCommitter.ReadPin(request.Pin);
-        await pieces.AddAsync(context.GetScope(), request.Upload, pin, request.Size, context.CancellationToken);
+        await uploads.AddPieceAsync(context.GetScope(), request.Upload, pin, request.Size, context.CancellationToken);
         return new();
     }
 
     public override async Task<V1.Pin> CommitDelta(V1.CommitDeltaRequest request, ServerCallContext context) =>
         (await committer.CommitAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
+
+    public override async Task<V1.Empty> ConfirmUpload(V1.ConfirmUploadRequest request, ServerCallContext context)
+    {
+        await confirmer.ConfirmAsync(context.GetScope(), request, context.CancellationToken);
+        return new();
+    }
 
     /// <summary>Passes on the list of one holder. Returns null if it was complete.</summary>
     private async Task<PeerError?> ListAsync(

@@ -6,12 +6,13 @@ using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Deltas;
 
 /// <summary>Pins the root of an upload, in one write that also keeps its base until the root has its copies. Thread-safe.</summary>
-internal sealed class DeltaCommitter(PinStore state, PinOperations pins, PieceStore pieces, TimeProvider timeProvider)
+internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadStore uploads)
 {
     /// <summary>Returns the pin of an upload, with the peers that the gateway has chosen.</summary>
     public static Pin ReadPin(V1.Pin pin) => new V1.PinRequest { Cid = pin.Cid, Options = pin.Options, Preset = pin }.ToModel();
@@ -20,7 +21,9 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, PieceSt
     public async Task<Pin> CommitAsync(PinScope scope, V1.CommitDeltaRequest request, CancellationToken cancellationToken)
     {
         var upload = ReadUpload(scope, request);
-        var write = scope.Owner is { } owner ? PlanRequest(owner, upload) : await PlanClaimAsync(scope, upload, cancellationToken);
+        var write = scope.Owner is { } owner
+            ? PlanRequest(owner, upload, UploadStore.GetKey(scope, request.Upload))
+            : await PlanClaimAsync(scope, upload, cancellationToken);
         return await pins.WriteAsync(scope, write, cancellationToken);
     }
 
@@ -29,7 +32,7 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, PieceSt
         using var snapshot = state.CreateSnapshot();
         var (root, named) = (ReadPin(request.Pin), request.Base.ToOptionalCid());
         var needed = request.Pieces.Select(static piece => piece.ToCid()).ToHashSet();
-        var used = pieces.ListUsable(snapshot, scope, request.Upload).FindAll(piece => needed.Remove(piece.Cid));
+        var used = uploads.ListUsablePieces(snapshot, scope, request.Upload).FindAll(piece => needed.Remove(piece.Cid));
         var hasBase = BaseRule.IsWhole(BaseRule.Find(snapshot, scope, named));
         if (needed.Count > 0 || (named.IsDefined && !hasBase && !request.HasResentBytes))
             throw DeltaErrors.SourceRemoved();
@@ -39,11 +42,14 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, PieceSt
         return new(root, Math.Max(1, request.Size), hasBase && named != root.Cid ? named : default, used, resent);
     }
 
-    /// <summary>A hidden request keeps the base of a user, so that it counts against the quota for as long as it is needed.</summary>
-    private PlannedWrite PlanRequest(string owner, DeltaUpload upload)
+    /// <summary>
+    /// A hidden request keeps the base of a user, so that it counts against the quota for as long as it is needed. It comes without a hold,
+    /// which would undo an unpin of the base that this peer has not heard of.
+    /// </summary>
+    private PlannedWrite PlanRequest(string owner, DeltaUpload upload, UploadKey key)
     {
         var charge = upload.GetCharge(IsVersion(owner, upload), content => state.Owners.GetCharge(owner, content));
-        var write = pins.Owned.PlanPin(owner, upload.Root, upload.ReceivedBytes, charge);
+        var write = pins.KeepReceivers(pins.Owned.PlanPin(owner, upload.Root, upload.ReceivedBytes, charge), upload.Root.Allocations);
         var successor = write.Charge!.Request;
         using var snapshot = state.CreateSnapshot();
         if (!upload.NeedsBase || snapshot.Requests.ListChildren(successor.Id.ToEntryCid()).Any(kept => kept.HeldCid == upload.Base))
@@ -59,10 +65,12 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, PieceSt
             Size = paid.UploadedBytes,
             RetainedSize = paid.WholeBytes,
             Lineage = paid.Lineage,
+            Parent = successor.Id.ToEntryCid(),
+            Upload = key.Cid,
         };
         return write with
         {
-            Operations = [.. write.Operations, .. pins.Requests.PlanKeeping(keeper, successor)],
+            Operations = [.. write.Operations, StateOperation.Put(keeper.ToPin())],
             Charge = write.Charge with { Growth = write.Charge.Growth with { Hidden = 1 } },
         };
     }
@@ -90,7 +98,7 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, PieceSt
     {
         var catalog = state.Sites.Current;
         return catalog.Sites.Any(site => site.Owner == owner
-            && SitePublisher.IsUpload(site, upload.Root.Options, timeProvider.GetUtcNow())
+            && SitePublisher.IsUpload(site, upload.Root.Options)
             && catalog.GetVersions(site.Id).Any(version => version.Cid == upload.Base));
     }
 }

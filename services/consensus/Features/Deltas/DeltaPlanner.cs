@@ -15,7 +15,7 @@ namespace Cluster.Consensus.Deltas;
 internal sealed class DeltaPlanner(
     IConsensus consensus,
     PinPlanner planner,
-    PieceStore pieces,
+    UploadStore uploads,
     ICopyCensus census,
     IPeerCalls calls,
     SharedCatchUp catchUp,
@@ -35,24 +35,25 @@ internal sealed class DeltaPlanner(
         // Behind a load balancer, another peer may have accepted the base or the last piece a moment ago.
         await Task.WhenAll(catchUp.WaitAsync(cancellationToken), ThrowIfAnyPeerIsOlderAsync(cancellationToken));
         using var snapshot = consensus.State.CreateSnapshot();
-        var sent = pieces.ListUsable(snapshot, scope, request.Upload);
+        var sent = uploads.ListUsablePieces(snapshot, scope, request.Upload);
+        var counted = await census.CountAsync(sent.Select(static piece => piece.Cid), cancellationToken);
+        sent.RemoveAll(piece => counted.GetValueOrDefault(piece.Cid)?.Copies.Any(static copy => copy.State == CopyState.Damaged) == true);
         var plan = new V1.DeltaPlan { Pieces = { sent.Select(static piece => piece.Cid.ToByteString()) } };
 
         // A client that has missed the response repeats its request, and by then its pieces are gone.
         var root = BaseRule.Find(snapshot, scope, request.Root.ToOptionalCid());
-        var rootCopies = await CountAsync(root, cancellationToken);
-        if (rootCopies.Contains(CopyState.Damaged))
-            throw DeltaErrors.NeedsFullUpload("a copy of this content is damaged");
-        if (rootCopies.Contains(CopyState.Good))
+        if (IsSound(await CountAsync(root, cancellationToken)))
             return new(plan) { Base = request.Root, PreferredPeers = { ListHolders(root) } };
 
         var chosen = !request.Base.IsEmpty ? BaseRule.Get(snapshot, scope, request.Base.ToCid())
             : request.BaseName.Length > 0 ? BaseRule.FindByName(snapshot, scope, request.BaseName)
             : null;
-        var usable = await IsSoundAsync(chosen, cancellationToken) ? chosen : null;
+        var copies = await CountPatientlyAsync(chosen, cancellationToken);
+        var usable = IsSound(copies) ? chosen : null;
         return new(plan)
         {
             Base = (usable?.Cid ?? default).ToByteString(),
+            DamagedBase = (copies.Contains(CopyState.Damaged) ? chosen!.Cid : default).ToByteString(),
             PreferredPeers = { ListHolders(sent is [.., var last] ? snapshot.Find(last.Cid) : usable) },
         };
     }
@@ -61,7 +62,9 @@ internal sealed class DeltaPlanner(
         .Where(peer => peer == calls.LocalPeer || calls.IsConnected(peer)).Select(static peer => peer.ToByteString());
 
     /// <summary>Returns whether a pin has a good copy and no damaged one, whose blocks the new content would inherit.</summary>
-    private async Task<bool> IsSoundAsync(Pin? pin, CancellationToken cancellationToken)
+    private static bool IsSound(HashSet<CopyState> copies) => copies.Contains(CopyState.Good) && !copies.Contains(CopyState.Damaged);
+
+    private async Task<HashSet<CopyState>> CountPatientlyAsync(Pin? pin, CancellationToken cancellationToken)
     {
         var copies = await CountAsync(pin, cancellationToken);
         for (var counts = 1; counts < MaxCounts && copies.Contains(CopyState.Waiting) && !copies.Contains(CopyState.Good); counts++)
@@ -70,7 +73,7 @@ internal sealed class DeltaPlanner(
             copies = await CountAsync(pin, cancellationToken);
         }
 
-        return copies.Contains(CopyState.Good) && !copies.Contains(CopyState.Damaged);
+        return copies;
     }
 
     /// <summary>Returns the states of the copies on trusted peers; none for a pin that cannot be a base.</summary>

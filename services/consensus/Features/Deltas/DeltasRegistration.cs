@@ -14,12 +14,14 @@ internal static class DeltasRegistration
         services.AddSingleton<BlockListHandler>();
         services.AddPeerStreamHandler(
             BlockListHandler.Method, static provider => provider.GetRequiredService<BlockListHandler>().HandleAsync);
-        services.AddSingleton<PieceStore>();
+        services.AddSingleton<UploadStore>();
+        services.AddSingleton<ICopyProver, CopyProver>();
+        services.AddSingleton<UploadConfirmer>();
         services.AddSingleton<DeltaPlanner>();
         services.AddSingleton<DeltaCommitter>();
         services.AddGrpcService<DeltaApiService>();
         services.AddGrpcService<UploadApiService>();
         if (!options.FollowerMode)
-            services.AddWorker<PieceExpirer>();
+            services.AddWorker<UploadExpirer>();
     }
 }

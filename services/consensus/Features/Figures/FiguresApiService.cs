@@ -23,7 +23,7 @@ public sealed class FiguresApiService(
         var figures = new V1.GetFiguresResponse
         {
             Peers = { await reader.ReadAsync(context.CancellationToken) },
-            Pins = consensus.State.Totals.Count,
+            Pins = (ulong)consensus.State.CountListedPins(),
             Consensus = consensus.Kind,
             UnservedSites = { UnservedSites.List(consensus.State.Sites.Current) },
             UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(context.CancellationToken) },

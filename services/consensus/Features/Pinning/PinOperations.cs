@@ -4,6 +4,7 @@ using Cluster.Hosting.Telemetry;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
 using Ipld;
+using Libp2p;
 
 namespace Cluster.Consensus.Pinning;
 
@@ -20,11 +21,14 @@ public sealed class PinOperations
     private readonly IIpfsConnector _daemon;
     private readonly LoweringPlanner _lowering;
     private readonly QuotaGuard _quotas;
+    private readonly IUploadPlacement _placement;
 
     public PinOperations(
-        IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, ShardPlanner shards, IIpfsConnector daemon, LoweringPlanner lowering)
+        IConsensus consensus, PinPlanner pins, UnpinPlanner unpins, ShardPlanner shards, IIpfsConnector daemon, LoweringPlanner lowering,
+        IUploadPlacement placement)
     {
         (_consensus, _pins, _unpins, _shards, _daemon, _lowering) = (consensus, pins, unpins, shards, daemon, lowering);
+        _placement = placement;
         _quotas = new QuotaGuard(consensus.State);
         Requests = new RequestPlanner(consensus.State, pins);
         Owned = new OwnedPinPlanner(consensus.State, pins, Requests, _quotas);
@@ -37,7 +41,7 @@ public sealed class PinOperations
     public OwnedPinPlanner Owned { get; }
 
     /// <summary>Begins a batch of users' writes that share one commit.</summary>
-    public UserWriteBatch BeginBatch() => new(_consensus, _quotas);
+    public UserWriteBatch BeginBatch() => new(_consensus, _quotas, _placement);
 
     /// <summary>Commits the operations of one user's request about a content.</summary>
     public async ValueTask WriteAsync(PinScope scope, Cid content, StateOperation[] operations, CancellationToken cancellationToken)
@@ -66,14 +70,36 @@ public sealed class PinOperations
     /// <param name="cancellationToken">Cancels the requests to the holders.</param>
     public ValueTask<PlannedWrite> PlanPinAsync(PinScope scope, Pin requested, long? uploadedBytes, CancellationToken cancellationToken)
     {
+        var receivers = uploadedBytes is null ? null : requested.Allocations;
         if (scope.Owner is { } owner)
-            return new(Owned.PlanPin(owner, requested, uploadedBytes));
+            return new(KeepReceivers(Owned.PlanPin(owner, requested, uploadedBytes), receivers));
         var plan = _pins.PlanClaim(requested, isUpload: uploadedBytes is not null);
         if (scope.Author is { } author)
             plan = plan with { Claim = plan.Claim with { Author = author } };
         if (plan.Claim.Type == PinType.Meta)
             return PlanShardedAsync(scope, CreatePut(plan), isUpload: uploadedBytes is not null, cancellationToken);
-        return plan.Lowered is null ? new(CreatePut(plan)) : PlanLoweringAsync(plan, cancellationToken);
+        return plan.Lowered is null ? new(CreatePut(plan, receivers)) : PlanLoweringAsync(plan, receivers, cancellationToken);
+    }
+
+    /// <summary>Returns a write whose holds also make the receivers of an upload holders of its content.</summary>
+    public PlannedWrite KeepReceivers(PlannedWrite write, IReadOnlyList<PeerId>? receivers)
+    {
+        if (receivers is not { Count: > 0 } || !Array.Exists(write.Operations, IsPlacedHold))
+            return write;
+        if (_consensus.State.Find(write.Pin.Cid) is not { } existing)
+            return write with { Receivers = receivers };
+        var operations = Array.ConvertAll(write.Operations, each => IsPlacedHold(each) ? Widen(each) : each);
+        return write with { Receivers = receivers, Operations = operations };
+
+        bool IsPlacedHold(StateOperation operation) =>
+            operation is { Kind: StateOperationKind.Hold, Pin.IsOnAllPeers: false } && operation.Cid == write.Pin.Cid;
+
+        // A hold adds only as many holders as it has more than the pin, and cannot name leaving ones. The batch does that afterwards.
+        StateOperation Widen(StateOperation hold) => StateOperation.Hold(hold.Pin! with
+        {
+            Allocations = [.. (existing.Allocations ?? []).Union(_placement.Include(hold.Pin, existing, receivers).Allocations ?? [])],
+            LeavingPeers = existing.LeavingPeers,
+        });
     }
 
     /// <summary>Pins the roots of one upload. All are planned and charged before the first commit, so a refusal leaves none.</summary>
@@ -174,10 +200,20 @@ public sealed class PinOperations
         return root with { Operations = [.. operations, .. root.Operations] };
     }
 
-    private async ValueTask<PlannedWrite> PlanLoweringAsync(ClaimPlan plan, CancellationToken cancellationToken)
+    /// <summary>A claim has other holders than the receivers of its upload if requests or an earlier claim need more copies.</summary>
+    private PlannedWrite CreatePut(in ClaimPlan plan, IReadOnlyList<PeerId>? receivers)
+    {
+        if (receivers is not { Count: > 0 } || ReferenceEquals(receivers, plan.Claim.Allocations) || plan.Shown.IsOnAllPeers)
+            return CreatePut(plan);
+        var placed = _placement.Include(plan.Shown, _consensus.State.Find(plan.Claim.Cid), receivers);
+        return CreatePut(plan with { Claim = ClaimRule.WithPlacement(plan.Claim, placed) });
+    }
+
+    private async ValueTask<PlannedWrite> PlanLoweringAsync(
+        ClaimPlan plan, IReadOnlyList<PeerId>? receivers, CancellationToken cancellationToken)
     {
         var placed = await _lowering.PlanAsync(plan.Shown, plan.Lowered!, cancellationToken);
-        return CreatePut(plan with { Claim = ClaimRule.WithPlacement(plan.Claim, placed) });
+        return CreatePut(plan with { Claim = ClaimRule.WithPlacement(plan.Claim, placed) }, receivers);
     }
 
     private async ValueTask<Pin?> FindAfterAsync(ValueTask<bool> synchronizing, PinScope scope, Cid cid)

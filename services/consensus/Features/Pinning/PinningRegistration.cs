@@ -44,6 +44,7 @@ internal static class PinningRegistration
         services.AddSingleton<LeftoverShardRemover>();
         services.AddWorker<ShardRepairWorker>();
         services.AddSingleton<UnpinPlanner>();
+        services.AddSingleton<IUploadPlacement, UploadPlacement>();
         services.AddSingleton<PinOperations>();
         services.AddSingleton<RemovalGate>();
         services.AddSingleton<Reallocator>();

@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Libp2p;
 
 namespace Cluster.Consensus.Pinning;
 
@@ -10,4 +11,7 @@ public readonly record struct PlannedWrite(Pin Pin, StateOperation[] Operations)
 {
     /// <summary>The part of a quota that the write takes; null unless it is a pin of a user with the role <c>pin</c>.</summary>
     public QuotaCharge? Charge { get; init; }
+
+    /// <summary>The peers that have received an upload, if a hold records them; otherwise null.</summary>
+    public IReadOnlyList<PeerId>? Receivers { get; init; }
 }

@@ -97,11 +97,11 @@ internal sealed class QuotaGuard(PinStore state)
         ? $"drop old versions with 'sites drop', {(usage.Pins > 0 ? "remove pins, " : "")}or ask an administrator for more"
         : Denials.BytesAdvice;
 
-    /// <summary>No list shows the pieces of an interrupted upload, so their owner would not think of them.</summary>
+    /// <summary>No list of pins shows the pieces of an interrupted upload, so their owner would not think of them.</summary>
     private string AdviseOnPieces(User user)
     {
         using var snapshot = state.CreateSnapshot();
-        return snapshot.Requests.ListPieces(user.Name).Sum(UploadPiece.GetSize) is > 0 and var bytes
+        return snapshot.Uploads.List(new(user.Name, IsCharged: true)).Sum(static upload => upload.Bytes) is > 0 and var bytes
             ? $"free the {SizeText.Format(bytes)} of unfinished uploads with 'add --discard', "
             : string.Empty;
     }

@@ -1,8 +1,10 @@
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model.PinningService;
+using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
+using Libp2p;
 
 namespace Cluster.Consensus.Pinning;
 
@@ -12,13 +14,18 @@ namespace Cluster.Consensus.Pinning;
 /// </summary>
 public sealed class UserWriteBatch
 {
+    private const int MaxPlacementAttempts = 3;
+
     private readonly IConsensus _consensus;
     private readonly List<StateOperation> _operations = [];
     private readonly QuotaGuard _quotas;
+    private readonly IUploadPlacement _placement;
+    private List<(Cid Content, IReadOnlyList<PeerId> Receivers)>? _uploads;
     private List<QuotaCharge>? _charges;
     private bool _hasHolds;
 
-    internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas) => (_consensus, _quotas) = (consensus, quotas);
+    internal UserWriteBatch(IConsensus consensus, QuotaGuard quotas, IUploadPlacement placement) =>
+        (_consensus, _quotas, _placement) = (consensus, quotas, placement);
 
     /// <summary>Adds a planned pin or unpin. If it is charged to a quota, the batch must then be committed.</summary>
     /// <param name="scope">The caller, who becomes the author.</param>
@@ -27,17 +34,21 @@ public sealed class UserWriteBatch
     /// <exception cref="ClusterException">The caller may not write this, or it does not fit the quota.</exception>
     public void Add(PinScope scope, in PlannedWrite write, string? traceContext)
     {
-        if (write.Charge is not { } charge)
+        if (write.Charge is { } charge)
+        {
+            ThrowIfRemovingUnasked(scope, write.Operations);
+            ThrowIfDenied(write.Pin.Cid, write.Operations);
+            _quotas.Reserve(charge);
+            (_charges ??= []).Add(charge);
+            Stage(write.Pin.Cid, traceContext, write.Operations, scope.Author ?? charge.User.Name);
+        }
+        else
         {
             Add(scope, write.Pin.Cid, traceContext, write.Operations);
-            return;
         }
 
-        ThrowIfRemovingUnasked(scope, write.Operations);
-        ThrowIfDenied(write.Pin.Cid, write.Operations);
-        _quotas.Reserve(charge);
-        (_charges ??= []).Add(charge);
-        Stage(write.Pin.Cid, traceContext, write.Operations, scope.Author ?? charge.User.Name);
+        if (write.Receivers is { } receivers)
+            (_uploads ??= []).Add((write.Pin.Cid, receivers));
     }
 
     /// <summary>Adds the operations of one request about a content, in order, with the caller as their author.</summary>
@@ -136,12 +147,45 @@ public sealed class UserWriteBatch
         {
             if (!await _consensus.SupportsAsync(StateOperationKind.Hold, CancellationToken.None))
                 await ReplaceHoldsAsync();
-            return await _consensus.CommitAsync(_operations, CancellationToken.None);
+            var sequence = await _consensus.CommitAsync(_operations, CancellationToken.None);
+            return _uploads is null ? sequence : await PlaceUploadsAsync(sequence);
         }
         finally
         {
             Discard();
         }
+    }
+
+    /// <summary>
+    /// Names the surplus holders of uploaded contents as leaving. It also adds the receivers that a hold has not added, because another
+    /// write of the same content came between its plan and its commit. It drops no holder.
+    /// </summary>
+    private async ValueTask<ulong> PlaceUploadsAsync(ulong sequence)
+    {
+        for (var attempt = 0; attempt < MaxPlacementAttempts && PlanPlacements() is [_, ..] operations; attempt++)
+        {
+            if (!await _consensus.SupportsAsync(StateOperationKind.Reallocate, CancellationToken.None))
+                break;
+            sequence = await _consensus.CommitAsync(operations, CancellationToken.None);
+            await _consensus.SynchronizeAsync(CancellationToken.None);
+        }
+
+        return sequence;
+    }
+
+    private List<StateOperation> PlanPlacements()
+    {
+        var operations = new List<StateOperation>();
+        foreach (var uploads in _uploads!.GroupBy(static upload => upload.Content))
+        {
+            if (_consensus.State.Find(uploads.Key) is not { Allocations: { } holders } pin)
+                continue;
+            var placed = _placement.Include(pin, pin, [.. uploads.SelectMany(static upload => upload.Receivers)]);
+            if (placed.Allocations!.Count > holders.Count || placed.LeavingPeers.Except(pin.LeavingPeers).Any())
+                operations.Add(StateOperation.Reallocate(AllocationChange.Create(pin, placed)));
+        }
+
+        return operations;
     }
 
     // Beside an older Raft member only plain pins can be written. Reading just before them leaves a race of one commit.

@@ -26,8 +26,8 @@ internal sealed class SitePublisher(
     public static string GetPinName(Site site) => $"site {site.Name}";
 
     /// <summary>Returns whether a pin has the options that clients are told to give the upload of a site's next version.</summary>
-    public static bool IsUpload(Site site, PinOptions options, DateTimeOffset now) =>
-        options.Name == GetPinName(site) && options.IsExpired(GoTime.FromDateTimeOffset(now + MaxUploadTtl));
+    /// <remarks>The time of the expiry does not matter, because a client may have computed it with a wrong clock.</remarks>
+    public static bool IsUpload(Site site, PinOptions options) => options.Name == GetPinName(site) && options.HasExpiry;
 
     /// <summary>Adds a waiting version for a client.</summary>
     public Task<Publication> PublishAsync(PinScope scope, string name, VersionDraft draft, CancellationToken cancellationToken) =>
@@ -137,7 +137,7 @@ internal sealed class SitePublisher(
             SkipsBadRules = draft.SkipsBadRules,
             HasWebStyle = site.HasWebStyle,
         };
-        var endOfUpload = draft.EndsUpload ? PlanEndOfUpload(scope, draft.Cid) : [];
+        var endOfUpload = draft.EndsUpload ? PlanEndOfUpload(scope, site, draft.Cid) : [];
         if (VersionRule.FindSame(versions, version, now) is { } same && HasPresentTerms(site, same))
         {
             if (endOfUpload.Length > 0)
@@ -196,18 +196,20 @@ internal sealed class SitePublisher(
     }
 
     /// <summary>Plans the end of the caller's own claim if it is short-lived. An upload never shortens an earlier claim.</summary>
-    private StateOperation[] PlanEndOfUpload(PinScope scope, Cid cid)
+    private StateOperation[] PlanEndOfUpload(PinScope scope, Site site, Cid cid)
     {
         var latest = GoTime.FromDateTimeOffset(timeProvider.GetUtcNow() + MaxUploadTtl);
         using var snapshot = state.CreateSnapshot();
         if (scope.Owner is { } owner)
         {
-            var uploads = snapshot.Owned.ListRequests(owner, cid).Where(request => !request.ExpireAt.IsZero && request.ExpireAt < latest);
+            var uploads = snapshot.Owned.ListRequests(owner, cid).Where(request => IsTemporary(request.ToOwnedPin(null).Options));
             return [.. uploads.Select(static request => StateOperation.Remove(request.Id.ToEntryCid()))];
         }
 
-        return snapshot.Find(cid) is { Type: PinType.Data } shown && ClaimRule.GetOwn(shown) is { } own && own.IsExpired(latest)
+        return snapshot.Find(cid) is { Type: PinType.Data } shown && ClaimRule.GetOwn(shown) is { } own && IsTemporary(own.Options)
             ? [StateOperation.Put(ClaimRule.MarkAsRequested(shown))]
             : [];
+
+        bool IsTemporary(PinOptions options) => IsUpload(site, options) || options.IsExpired(latest);
     }
 }

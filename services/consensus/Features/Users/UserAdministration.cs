@@ -70,6 +70,7 @@ public sealed class UserAdministration(
         var owned = await ChangeAsync(caller, () => RemoveUserAsync(caller, request, cancellationToken), cancellationToken);
 
         // Outside the lock: a revocation must not wait for a million unpins.
+        await DiscardUploadsAsync(caller, request.Name, cancellationToken);
         return request.Unpin
             ? new() { RemovedPins = await UnpinAsync(caller, request.Name, cancellationToken) }
             : new() { KeptPins = owned };
@@ -266,6 +267,14 @@ public sealed class UserAdministration(
         StateOperation[] removals = [.. records.Select(pin => StateOperation.Remove(pin.Cid))];
         await WriteAsync(caller, $"removed the user {user.Name}", removals, cancellationToken);
         return owned;
+    }
+
+    /// <summary>Nobody could finish the uploads of a removed user, so they go even if the pins stay.</summary>
+    private async Task DiscardUploadsAsync(Caller? caller, string user, CancellationToken cancellationToken)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        foreach (var page in snapshot.Uploads.ListOfUser(user).SelectMany(static upload => upload.Parts).Chunk(MaxRemovalsPerCommit))
+            await pins.WriteAsync(PinScope.FromCaller(caller), page[0].Cid, RequestPlanner.PlanRemoval(page), cancellationToken);
     }
 
     private async Task<long> UnpinAsync(Caller? caller, string owner, CancellationToken cancellationToken)

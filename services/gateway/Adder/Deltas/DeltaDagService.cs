@@ -42,8 +42,6 @@ internal sealed class DeltaDagService(ServiceClients peer, AddParameters paramet
         await Destinations.FinishAsync(Roots, hasAllBlocks ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);
         Meter?.Release();
         await CommitAsync(Destinations, request, isAnchored: !hasAllBlocks, cancellationToken);
-        if (Plan.Pieces.Count > 0)
-            await Sources.DiscardPiecesAsync(Parameters.UploadKey, cancellationToken);
     }
 
     /// <summary>Reads the lists until every omitted block is found, and names in the request the sources that had one.</summary>

@@ -7,7 +7,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 using Microsoft.Extensions.Logging;
-using Api = Cluster.Contracts.Api.V1;
 
 namespace Cluster.Gateway.Adder;
 
@@ -15,6 +14,10 @@ namespace Cluster.Gateway.Adder;
 internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
 {
     private readonly DeltaService.DeltaServiceClient _deltas = new(peer.Consensus);
+
+    public static RpcException CreateOlderServiceError() =>
+        new Status(StatusCode.FailedPrecondition, "a service of this peer runs an older release: only a whole upload is possible")
+            .ToException(ErrorCause.FullUploadNeeded);
 
     /// <exception cref="RpcException">The caller does not keep the base, or must send everything.</exception>
     public async Task<DeltaPlan> PlanAsync(PlanDeltaRequest request, CancellationToken cancellationToken)
@@ -25,8 +28,7 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
         {
-            const string Text = "a service of this peer runs an older release: only a whole upload is possible";
-            throw new Status(StatusCode.FailedPrecondition, Text).ToException(ErrorCause.FullUploadNeeded);
+            throw CreateOlderServiceError();
         }
     }
 
@@ -62,29 +64,8 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
     public Task CommitAsync(CommitPieceRequest request, CancellationToken cancellationToken) =>
         peer.SendAsync(_deltas.CommitPieceAsync, request, cancellationToken);
 
-    /// <summary>Commits a root. Content that was pinned already keeps its holders, so the request's pin gets those.</summary>
-    public async Task CommitAsync(CommitDeltaRequest request, CancellationToken cancellationToken)
-    {
-        var committed = await peer.SendAsync(_deltas.CommitDeltaAsync, request, cancellationToken);
-        if (committed.Allocations.Count == 0)
-            return;
-        request.Pin.Allocations.Clear();
-        request.Pin.Allocations.Add(committed.Allocations);
-    }
-
-    /// <summary>Removes the pieces of an upload that has succeeded, which a failure here does not change.</summary>
-    public async Task DiscardPiecesAsync(string upload, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var uploads = new Api.UploadService.UploadServiceClient(peer.Consensus);
-            await peer.SendAsync(uploads.DiscardPiecesAsync, new Api.DiscardPiecesRequest { Upload = upload }, cancellationToken);
-        }
-        catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
-        {
-            GatewayLog.PiecesLeft(logger, error.Status.Detail);
-        }
-    }
+    public Task CommitAsync(CommitDeltaRequest request, CancellationToken cancellationToken) =>
+        peer.SendAsync(_deltas.CommitDeltaAsync, request, cancellationToken);
 
     private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<BlockList> pages, Cid source)
     {

@@ -16,6 +16,10 @@ internal sealed class KnownBlockWriter(DeltaSources sources)
     {
         var named = request.Base.Length > 0 ? ApiFields.ParseCid(request.Base, "base") : ByteString.Empty;
         var plan = await sources.PlanAsync(new() { Base = named, BaseName = request.BaseName, Upload = request.Upload }, cancellationToken);
+
+        // A client that names this base has its upload hashed, which matters because the new content may share the damaged block.
+        if (!plan.DamagedBase.IsEmpty)
+            await output.WriteAsync(new() { Base = ApiFields.FormatCid(plan.DamagedBase) }, cancellationToken);
         await foreach (var (source, blocks) in sources.ListAsync(plan, cancellationToken).Where(static page => page.Blocks.Length > 0))
         {
             var message = new KnownBlocks { Base = source == plan.Base ? ApiFields.FormatCid(source) : "", Fingerprints = Encode(blocks) };

@@ -66,7 +66,8 @@ internal sealed class ChargeWriter(Database database, WriteBatch batch, byte gen
     }
 
     private static bool AffectsDescendants(ContentCharge before, ContentCharge after) =>
-        (before.Requests > 0) != (after.Requests > 0) || before.Generation != after.Generation;
+        (before.Requests > 0) != (after.Requests > 0) || before.Generation != after.Generation
+        || (before.UploadedBytes == 0 && (after.UploadedBytes > 0 || before.WholeBytes != after.WholeBytes));
 
     private ContentCharge Share(ContentCharge charge, string owner)
     {
@@ -74,7 +75,7 @@ internal sealed class ChargeWriter(Database database, WriteBatch batch, byte gen
         return charge with { Bytes = cost, SharedBytes = charge.WholeBytes - cost };
     }
 
-    /// <summary>Adds the contents whose cost may change because an ancestor has come or gone.</summary>
+    /// <summary>Adds the contents whose cost may change because an ancestor has come, has gone or was measured.</summary>
     private void IncludeDescendants()
     {
         var ancestors = _charges.Where(static each => AffectsDescendants(each.Value.Before, each.Value.After))

@@ -122,7 +122,7 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
     /// <summary>Adds (1) or removes (-1) a request.</summary>
     private void WriteRows(PinningRequest request, int change, bool isNewContent)
     {
-        var isReplaced = PinningRequestId.IsEntry(request.Parent.Bytes);
+        var isReplaced = request.AwaitsSuccessor();
         _usage[request.Owner] = GetUsage(request.Owner).Add(request.IsHidden ? 0 : change, 0, isReplaced ? change : 0);
         if (request.Failure.Length == 0 && change > 0)
             _charges.Add(request, getTally(request.Cid), isNewContent);

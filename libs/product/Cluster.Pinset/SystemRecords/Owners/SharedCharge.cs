@@ -19,8 +19,11 @@ public static class SharedCharge
         var cost = wholeBytes;
         foreach (var (cid, addedBytes) in lineage?.Ancestors ?? [])
         {
-            if (addedBytes < cost && getCharge(cid) is { Requests: > 0 } kept && kept.Generation < lineage!.Generation)
-                cost = addedBytes;
+            if (addedBytes >= cost || getCharge(cid) is not { Requests: > 0 } kept || kept.Generation >= lineage!.Generation)
+                continue;
+
+            // An ancestor that was only requested by its CID may be stored nowhere, so it saves no more than is paid for it.
+            cost = kept.UploadedBytes > 0 ? addedBytes : Math.Clamp(wholeBytes - kept.WholeBytes, addedBytes, cost);
         }
 
         return cost;

@@ -50,7 +50,7 @@ public readonly struct RequestReader(StateSnapshot snapshot)
         Read(new KeyBuilder().Begin(Generation, RequestKeys.ByParent).Add(1).Span.ToArray());
 
     /// <summary>Lists the requests for the pieces of one sender's uploads, or with null for those of all senders.</summary>
-    public IEnumerable<PinningRequest> ListPieces(string? sender = null)
+    internal IEnumerable<PinningRequest> ListPieces(string? sender = null)
     {
         var key = new KeyBuilder().BeginParent(Generation, UploadPiece.GetParent(sender ?? string.Empty, string.Empty));
         return Read(key.Span[..^(UploadPiece.HashBytes * (sender is null ? 2 : 1))].ToArray());

@@ -34,6 +34,10 @@ internal sealed class CensusWalk(
         while (pins.MoveNext())
         {
             cancellationToken.ThrowIfCancellationRequested();
+
+            // The sender of an unfinished upload still has its bytes, so nothing counts, repairs or waits for its pieces.
+            if (PinRecordView.IsPiece(pins.Record) && after.Uploads.IsOnlyPiece(pins.Current))
+                continue;
             while (FindReportBehind(pins.Record) is { } report)
                 await streams.ReadAsync(report);
 

@@ -5,7 +5,6 @@ using Cluster.Consensus.Placement;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Hosting.Workers;
-using Cluster.Model.PinningService;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
@@ -136,9 +135,6 @@ internal sealed class CopyObserver(
 
         ValueTask<bool> VisitAsync(PinCensus pin)
         {
-            if (UploadPiece.IsPiece(pin.Pin.Options.Metadata))
-                return new(true);
-
             // A pin that is not counted as new yet has lost nothing.
             if (ReadRow(pin.Pin.Cid).Phase == CopyPhase.Replicated && _state.LastChangeOf(pin.Pin.Cid) <= _countedSequence)
                 Advance(pin, CopyRow.Replicated, CopyRow.Replicated, batch, events);

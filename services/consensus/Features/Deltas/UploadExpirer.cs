@@ -5,8 +5,11 @@ using Cluster.Pinset;
 
 namespace Cluster.Consensus.Deltas;
 
-/// <summary>Removes the pieces of abandoned uploads when the time of a majority has passed their expiry.</summary>
-internal sealed class PieceExpirer(PinStore state, RemovalGate gate, TimeProvider timeProvider) : IWorker
+/// <summary>
+/// Removes the pieces of abandoned uploads when the time of a majority has passed their expiry. It also removes those of a user who was
+/// removed through a peer that had not heard of them.
+/// </summary>
+internal sealed class UploadExpirer(PinStore state, RemovalGate gate, TimeProvider timeProvider) : IWorker
 {
     private const int PageSize = 256;
 
@@ -27,6 +30,8 @@ internal sealed class PieceExpirer(PinStore state, RemovalGate gate, TimeProvide
     private PinningRequest[] ListExpired(DateTimeOffset now)
     {
         using var snapshot = state.CreateSnapshot();
-        return [.. snapshot.Requests.ListPieces().Where(piece => UploadPiece.GetExpiry(piece) < now).Take(PageSize)];
+        var access = state.Access.Current;
+        var ended = snapshot.Uploads.List().SelectMany(upload => upload.Pieces.Where(piece => upload.HasEnded(piece, access, now)));
+        return [.. ended.Take(PageSize)];
     }
 }

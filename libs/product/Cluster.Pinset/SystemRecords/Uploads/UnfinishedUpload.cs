@@ -1,0 +1,41 @@
+using System.Globalization;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+
+namespace Cluster.Pinset.SystemRecords;
+
+/// <summary>
+/// All that the cluster keeps for an upload that has not been acknowledged. Each part is replicated as a hidden request of its own, so
+/// that the peers behind a load balancer can add parts without overwriting each other, and so that older peers keep them.
+/// </summary>
+/// <param name="Key">Its identity.</param>
+/// <param name="Sender">Its owner.</param>
+/// <param name="Pieces">The requests for the blocks that have been sent, the oldest first.</param>
+/// <param name="Bases">The requests that keep an earlier version while the holders complete the root from it.</param>
+public sealed record UnfinishedUpload(
+    UploadKey Key, UploadSender Sender, IReadOnlyList<PinningRequest> Pieces, IReadOnlyList<PinningRequest> Bases)
+{
+    /// <summary>The metadata key for the creation time of a piece's user, which tells it from a later user of the same name.</summary>
+    private const string UserKey = "user-created";
+
+    public IEnumerable<PinningRequest> Parts => Pieces.Concat(Bases);
+
+    /// <summary>The bytes of the pieces.</summary>
+    public long Bytes => Pieces.Sum(UploadPiece.GetSize);
+
+    /// <summary>Returns the metadata of a new piece. The user is null if the sender has no key.</summary>
+    public static Metadata CreatePieceMetadata(long size, User? user) =>
+        user is null ? UploadPiece.CreateMark(size) : Metadata.From([.. UploadPiece.CreateMark(size), new(UserKey, Identify(user))]);
+
+    /// <summary>Returns whether a piece has ended at a time, because it has expired or its user has been removed.</summary>
+    public bool HasEnded(PinningRequest piece, AccessList access, DateTimeOffset time)
+    {
+        var user = access.Users.GetValueOrDefault(Sender.Name);
+        var isOrphan = piece.Meta.TryGetValue(UserKey, out var created)
+            ? user is null || Identify(user) != created
+            : user is null && Sender.IsCharged;
+        return isOrphan || UploadPiece.GetExpiry(piece) < time;
+    }
+
+    private static string Identify(User user) => user.Created.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
+}

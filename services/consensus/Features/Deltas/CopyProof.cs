@@ -1,0 +1,44 @@
+using Cluster.Consensus.Census;
+
+namespace Cluster.Consensus.Deltas;
+
+/// <summary>The steps by which one holder shows that it has all of an upload.</summary>
+internal enum ProofStage
+{
+    /// <summary>The holder has not begun to pin the root.</summary>
+    Waiting,
+
+    /// <summary>It is pinning or hashing the root.</summary>
+    Working,
+
+    /// <summary>It has found damage, and is asking other peers for the blocks.</summary>
+    Healing,
+
+    /// <summary>It has pinned the root recursively, and has hashed every block since the upload was committed.</summary>
+    Proven,
+
+    /// <summary>It has found damage that it could not heal.</summary>
+    Damaged,
+
+    /// <summary>It cannot be reached, cannot pin the root or cannot hash it.</summary>
+    Failed,
+}
+
+/// <summary>The progress of one holder.</summary>
+/// <param name="Stage">The step that it has reached.</param>
+/// <param name="Reason">The reason why it has no proof yet, as a sentence about the holder.</param>
+internal sealed record CopyProof(ProofStage Stage, string Reason = "")
+{
+    /// <summary>The copy as it was when its hash was requested; null before that.</summary>
+    public PeerCopy? Requested { get; init; }
+
+    /// <summary>The time of that request by the holder's clock. Release 2.1 does not tell it, and then it is the start of 1970.</summary>
+    public DateTimeOffset RequestedAt { get; init; }
+
+    /// <summary>Whether the holder has said that it has no check left to do.</summary>
+    public bool HasEnded { get; init; }
+
+    /// <summary>Returns whether the last hash of a copy is one that the request has caused.</summary>
+    public bool IsAnsweredBy(PeerCopy copy) =>
+        Requested is not null && copy.CheckedAt != Requested.CheckedAt && copy.CheckedAt >= RequestedAt;
+}

@@ -1,0 +1,51 @@
+using Libp2p;
+
+namespace Cluster.Consensus.Deltas;
+
+/// <summary>The next step of an upload whose root is committed.</summary>
+internal enum ProofVerdict
+{
+    Wait,
+    Acknowledge,
+
+    /// <summary>Too many copies have damage, which only the sender's bytes can heal.</summary>
+    Damaged,
+
+    /// <summary>Too few holders make progress.</summary>
+    TooFewCopies,
+}
+
+/// <summary>Decides from the proofs of the recorded holders whether an upload is acknowledged. No I/O.</summary>
+/// <param name="Required">The copies that the acknowledgement promises.</param>
+/// <param name="HasAllBlocks">Whether the upload has stored those copies itself, so that only damage speaks against them.</param>
+/// <param name="IsBelieved">Returns whether a holder's word counts. The proofs of the others are never enough by themselves.</param>
+internal sealed record ProofRule(int Required, bool HasAllBlocks, Func<PeerId, bool> IsBelieved)
+{
+    /// <summary>The time for which a delta waits while no holder works. <c>pin_timeout</c> ends a pin that makes no progress.</summary>
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>The time for which the error of a holder may be older than the upload.</summary>
+    public static readonly TimeSpan ErrorDelay = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns the next step.</summary>
+    /// <param name="proofs">The progress of each holder.</param>
+    /// <param name="idle">The time since the commit in which no holder was working or healing.</param>
+    public ProofVerdict Decide(IReadOnlyDictionary<PeerId, CopyProof> proofs, TimeSpan idle)
+    {
+        if (AreEnough(static stage => stage == ProofStage.Proven))
+            return ProofVerdict.Acknowledge;
+
+        // Without another holder, healing would search the IPFS network for blocks that the sender has at hand.
+        var canHeal = proofs.Values.Any(static proof => proof.Stage is ProofStage.Proven or ProofStage.Working or ProofStage.Waiting);
+        var isPossible = AreEnough(stage => stage != ProofStage.Failed && !IsLost(stage));
+        var hasDamage = proofs.Values.Any(proof => IsLost(proof.Stage));
+        if (idle < (isPossible && !HasAllBlocks ? IdleTimeout : ErrorDelay) && (isPossible || !hasDamage))
+            return ProofVerdict.Wait;
+        return hasDamage ? ProofVerdict.Damaged : HasAllBlocks ? ProofVerdict.Acknowledge : ProofVerdict.TooFewCopies;
+
+        bool IsLost(ProofStage stage) => stage == ProofStage.Damaged || (stage == ProofStage.Healing && !canHeal);
+
+        bool AreEnough(Func<ProofStage, bool> counts) => proofs.Values.Count(proof => counts(proof.Stage)) >= Required
+            && proofs.Any(proof => counts(proof.Value.Stage) && (HasAllBlocks || IsBelieved(proof.Key)));
+    }
+}

@@ -1,0 +1,39 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Deltas;
+
+/// <summary>Acknowledges an upload once its holders have hashed it, and removes what it has kept until then. Thread-safe.</summary>
+internal sealed class UploadConfirmer(
+    IConsensus consensus, UploadStore uploads, ICopyCensus census, ICopyProver prover, ClusterOptions options, TimeProvider timeProvider)
+{
+    /// <exception cref="ClusterException">Too few holders have a sound copy.</exception>
+    public async Task ConfirmAsync(PinScope scope, V1.ConfirmUploadRequest request, CancellationToken cancellationToken)
+    {
+        await consensus.SynchronizeAsync(cancellationToken);
+        var root = request.Root.ToCid();
+        var rule = new ProofRule(Math.Max(1, request.MinCopies), request.HasAllBlocks, new TrustPolicy(consensus, options).CountsCopiesOf);
+        var error = await new UploadProof(root, rule, census, prover, timeProvider)
+            .WaitAsync([.. request.Receivers.Select(IdentifierMapper.ToPeerId)], cancellationToken);
+
+        var upload = uploads.Find(scope, request.Upload, root);
+        await uploads.RemoveAsync(scope, error is null ? upload : upload with { Pieces = [] }, cancellationToken);
+        if (error is null)
+            return;
+        var sources = upload.Pieces.Select(static piece => piece.Cid).Append(request.Base.ToOptionalCid());
+        await StartChecksAsync(sources.Where(source => source.IsDefined && source != root), cancellationToken);
+        throw error;
+    }
+
+    /// <summary>Has the base and the pieces of a failed upload hashed, so that the next attempt does not build on a damaged one.</summary>
+    private async Task StartChecksAsync(IEnumerable<Cid> sources, CancellationToken cancellationToken)
+    {
+        var counted = await census.CountAsync(sources, cancellationToken);
+        await Task.WhenAll(counted.Values.SelectMany(
+            static source => source.Copies.Where(static copy => copy.State == CopyState.Good),
+            (source, copy) => prover.CheckAsync(copy, source.Pin.Cid, earlier: null, cancellationToken)));
+    }
+}

@@ -1,0 +1,103 @@
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
+using Cluster.Model;
+using Cluster.Model.PinningService;
+using Cluster.Pinset;
+using Cluster.Pinset.SystemRecords;
+using Ipld;
+
+namespace Cluster.Consensus.Deltas;
+
+/// <summary>Keeps unfinished uploads in the pinset, where any peer finds them for their sender. Thread-safe.</summary>
+internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinPlanner planner, TimeProvider timeProvider)
+{
+    public const int MaxPieces = 1000;
+
+    private const int MaxKeyLength = 128;
+    private const string PinName = "piece of an unfinished upload";
+
+    /// <summary>A piece must outlast the pinning of the root that relies on it.</summary>
+    private static readonly TimeSpan MinRemainingLife = TimeSpan.FromHours(6);
+
+    /// <summary>Returns the key of an upload of the caller. The name is empty for an upload without pieces.</summary>
+    public static UploadKey GetKey(PinScope scope, string upload) =>
+        upload.Length <= MaxKeyLength ? UploadKey.Create(GetSender(scope), upload) : throw CreateKeyError();
+
+    /// <summary>Lists the pieces of one upload that a root may rely on, the oldest first.</summary>
+    public List<PinningRequest> ListUsablePieces(StateSnapshot snapshot, PinScope scope, string upload)
+    {
+        var found = snapshot.Uploads.Get(GetSender(scope), GetKey(scope, upload));
+        var (access, neededUntil) = (consensus.State.Access.Current, timeProvider.GetUtcNow() + MinRemainingLife);
+        return [.. found.Pieces.Where(piece => snapshot.Find(piece.HeldCid) is not null && !found.HasEnded(piece, access, neededUntil))];
+    }
+
+    /// <summary>Returns an upload of the caller whose root is committed.</summary>
+    public UnfinishedUpload Find(PinScope scope, string upload, Cid root)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        return snapshot.Uploads.Get(GetSender(scope), GetKey(scope, upload), root);
+    }
+
+    /// <summary>Lists the uploads that a caller reaches: a user's own, or all for an administrator.</summary>
+    public List<UnfinishedUpload> ListReachable(PinScope scope) => List(scope.Owner is null ? null : GetSender(scope));
+
+    /// <summary>Adds a piece. Of the options of its upload it gets only the factors.</summary>
+    /// <exception cref="ClusterException">It does not fit the sender's limits, or could not be listed later.</exception>
+    public async Task AddPieceAsync(PinScope scope, string upload, Pin uploaded, long size, CancellationToken cancellationToken)
+    {
+        var parent = upload.Length > 0 ? GetKey(scope, upload).Cid : throw CreateKeyError();
+        var sender = GetSender(scope);
+        var present = List(sender).SelectMany(static each => each.Pieces).ToList();
+        if (present.Exists(piece => piece.Cid == uploaded.Cid))
+            return;
+        if (present.Count >= MaxPieces)
+            throw DeltaErrors.NeedsFullUpload($"unfinished uploads have reached their limit of {MaxPieces} pieces");
+        if (uploaded.Allocations?.Any(consensus.IsTrusted) != true)
+            throw DeltaErrors.NeedsFullUpload("only untrusted peers would hold the pieces");
+
+        var piece = new PinningRequest
+        {
+            Id = pins.Requests.CreateId(),
+            Cid = uploaded.Cid,
+            Name = PinName,
+            Meta = UnfinishedUpload.CreatePieceMetadata(size, consensus.State.Access.Current.Users.GetValueOrDefault(sender.Name)),
+            Replication = uploaded.Options.Replication.WithDefaults(planner.DefaultReplication),
+            Parent = parent,
+        };
+        var pin = uploaded with { Options = new() { Name = PinName, Metadata = piece.Meta, Replication = uploaded.Options.Replication } };
+        var write = scope.Owner is { } owner
+            ? pins.Owned.PlanHidden(owner, piece.Id, pin, parent, size)
+            : pins.Requests.Plan(piece, pin, consensus.State.Find(pin.Cid), oldVersion: null);
+        await pins.WriteAsync(scope, write, cancellationToken);
+    }
+
+    /// <summary>Removes one upload of the caller, or all of them for an empty name, and returns their pieces.</summary>
+    public async Task<List<PinningRequest>> DiscardAsync(PinScope scope, string upload, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        var key = GetKey(scope, upload);
+        var discarded = List(GetSender(scope)).FindAll(each => upload.Length == 0 || each.Key == key);
+        foreach (var each in discarded)
+            await RemoveAsync(scope, each, cancellationToken);
+        return [.. discarded.SelectMany(static each => each.Pieces)];
+    }
+
+    /// <summary>Removes the parts of an upload. A caller has asked for that, so it needs no majority.</summary>
+    public async Task RemoveAsync(PinScope scope, UnfinishedUpload upload, CancellationToken cancellationToken)
+    {
+        planner.ThrowIfFollower();
+        if (upload.Parts.ToList() is [var first, ..] parts)
+            await pins.WriteAsync(scope, first.Cid, RequestPlanner.PlanRemoval(parts), cancellationToken);
+    }
+
+    private static UploadSender GetSender(PinScope scope) => new(scope.Author ?? string.Empty, IsCharged: scope.Owner is not null);
+
+    private static ClusterException CreateKeyError() =>
+        new(ClusterErrorKind.InvalidArgument, $"upload: expected a key of 1 to {MaxKeyLength} characters");
+
+    private List<UnfinishedUpload> List(UploadSender? sender)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        return [.. snapshot.Uploads.List(sender)];
+    }
+}

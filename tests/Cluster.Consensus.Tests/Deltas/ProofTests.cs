@@ -1,0 +1,120 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Deltas;
+using Cluster.Consensus.PeerCalls;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Tests.Deltas;
+
+public sealed class ProofTests
+{
+    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(100);
+
+    private readonly FakeScrubs _holder = new();
+    private CopyProof? _proof;
+
+    [Theory]
+    [InlineData("Proven Proven Damaged", false, 0, "Acknowledge")]
+    [InlineData("Proven Working", false, 0, "Wait")]
+    [InlineData("Proven Healing", false, 0, "Wait")]
+    [InlineData("Healing Healing", false, 0, "Damaged")]
+    [InlineData("Proven Damaged", false, 0, "Damaged")]
+    [InlineData("Proven Failed", false, 9, "Wait")]
+    [InlineData("Proven Failed", false, 10, "TooFewCopies")]
+    [InlineData("Proven Waiting", false, 119, "Wait")]
+    [InlineData("Proven Waiting", false, 120, "TooFewCopies")]
+    [InlineData("Waiting Failed", true, 10, "Acknowledge")]
+    [InlineData("Proven Damaged", true, 0, "Damaged")]
+    public void An_upload_of_two_copies_needs_two_proofs(string stages, bool hasAllBlocks, int idleSeconds, string verdict)
+    {
+        var rule = new ProofRule(2, hasAllBlocks, _ => true);
+
+        Assert.Equal(Enum.Parse<ProofVerdict>(verdict), rule.Decide(Parse(stages), TimeSpan.FromSeconds(idleSeconds)));
+    }
+
+    [Fact]
+    public void The_word_of_an_untrusted_holder_is_not_enough()
+    {
+        var rule = new ProofRule(1, HasAllBlocks: false, peer => peer == TestPeer.Self);
+
+        Assert.Equal(ProofVerdict.Wait, rule.Decide(Parse("Working Proven"), TimeSpan.Zero));
+        Assert.Equal(ProofVerdict.Damaged, rule.Decide(Parse("Damaged Proven"), TimeSpan.Zero));
+    }
+
+    [Fact]
+    public async Task Only_a_hash_that_began_after_the_request_is_a_proof()
+    {
+        Assert.Equal(ProofStage.Working, await CheckAsync(CopyState.Good, hashedAfterSeconds: -2));
+        Assert.Equal(ProofStage.Working, await CheckAsync(CopyState.Good, hashedAfterSeconds: -1));
+        Assert.Equal(ProofStage.Proven, await CheckAsync(CopyState.Good, hashedAfterSeconds: 0));
+        Assert.Equal(1, _holder.Starts);
+    }
+
+    [Fact]
+    public async Task A_holder_of_release_2_1_proves_its_copy_with_any_new_hash()
+    {
+        _holder.Response.QueuedUnixMillis = 0;
+        await CheckAsync(CopyState.Good, hashedAfterSeconds: -2);
+
+        Assert.Equal(ProofStage.Working, await CheckAsync(CopyState.Good, hashedAfterSeconds: -2));
+        Assert.Equal(ProofStage.Proven, await CheckAsync(CopyState.Good, hashedAfterSeconds: 1));
+    }
+
+    [Fact]
+    public async Task A_check_that_ends_without_a_result_is_requested_again()
+    {
+        _holder.Response.Remaining = 0;
+
+        for (var round = 0; round < 3; round++)
+            Assert.Equal(ProofStage.Working, await CheckAsync(CopyState.Good, hashedAfterSeconds: -2));
+
+        Assert.Equal(2, _holder.Starts);
+    }
+
+    [Fact]
+    public async Task Damage_counts_only_when_it_is_found_again()
+    {
+        _holder.Response.Damaged = 1;
+        await CheckAsync(CopyState.Damaged, hashedAfterSeconds: -2);
+
+        Assert.Equal(ProofStage.Working, await CheckAsync(CopyState.Damaged, hashedAfterSeconds: -2));
+        Assert.Equal(ProofStage.Healing, await CheckAsync(CopyState.Damaged, hashedAfterSeconds: 1));
+        _holder.Response.Remaining = 0;
+        Assert.Equal(ProofStage.Damaged, await CheckAsync(CopyState.Damaged, hashedAfterSeconds: 2));
+    }
+
+    private static Dictionary<PeerId, CopyProof> Parse(string stages) =>
+        stages.Split(' ').Index().ToDictionary(each => TestPeer.Id(each.Index), each => new CopyProof(Enum.Parse<ProofStage>(each.Item)));
+
+    private async Task<ProofStage> CheckAsync(CopyState state, int hashedAfterSeconds)
+    {
+        var copy = new PeerCopy(TestPeer.Self, state) { CheckedAt = Now.AddSeconds(hashedAfterSeconds) };
+        _proof = await new CopyProver(_holder).CheckAsync(copy, TestPeer.Cid(1), _proof, default);
+        return _proof.Stage;
+    }
+
+    private sealed class FakeScrubs : IPeerCalls
+    {
+        public V1.ScrubResponse Response { get; } = new() { Copies = 1, Remaining = 1, QueuedUnixMillis = Now.ToUnixTimeMilliseconds() };
+
+        public int Starts { get; private set; }
+
+        public PeerId LocalPeer => TestPeer.Self;
+
+        public bool IsConnected(PeerId peer) => true;
+
+        public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
+            where TRequest : class
+            where TResponse : class
+        {
+            Starts += request is V1.ScrubRequest { Start: true } ? 1 : 0;
+            return Task.FromResult(new PeerResult<TResponse>((TResponse)(object)Response));
+        }
+
+        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
+            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
+            where TRequest : class
+            where TResponse : class => throw new NotSupportedException();
+    }
+}
