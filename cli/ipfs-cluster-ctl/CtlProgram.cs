@@ -39,7 +39,7 @@ public static class CtlProgram
             Backups.BackupCommands.Group,
             EventsCommand.Command,
             WebhookCommands.Group,
-            SiteCommands.Group, DenyCommands.Group,
+            LinkCommand.Command, SiteCommands.Group, DenyCommands.Group,
             UserCommands.Group, KeyCommands.Group, UploadCommands.Group, LoginCommands.Login, LoginCommands.Logout,
             new("commands", "Print every command, one a line")
             {

@@ -110,10 +110,10 @@ public sealed class SiteCommandTests : IDisposable
         await using var peer = new StubPeer(
             Json(Site),
             Version("WAITING"),
-            Json($$"""{"versions":[{"number":"7","served":true,"message":"New prices",{{Kept}}},{"number":"6",{{Kept}}}]}"""));
+            Json($$"""{"versions":[{"number":"7","shortNumber":2,"served":true,"message":"New\nb",{{Kept}}},{"number":"6",{{Kept}}}]}"""));
         Assert.Equal(0, (await CtlResult.OfAsync("-l", peer.Host, "sites", "promote", "--no-wait", "--version", "5", "docs")).Exit);
         Assert.Contains("\"version\": \"5\"", peer.Requests.ElementAt(1));
-        Assert.Matches(@"\n7 +live .*New prices\n6 +kept ", (await CtlResult.OfAsync("-l", peer.Host, "sites", "versions", "docs")).Output);
+        Assert.Matches(@"\n2 +7 +live .*New\n- +6 +kept ", (await CtlResult.OfAsync("-l", peer.Host, "sites", "versions", "docs")).Output);
     }
 
     [Theory]
@@ -140,6 +140,25 @@ public sealed class SiteCommandTests : IDisposable
         var result = await CtlResult.OfAsync("-l", peer.Host, "deny", "add", $"{Cid}/secret.txt");
         Assert.Equal((0, "Denied bafkqaaa.\n"), (result.Exit, result.Output));
         Assert.DoesNotContain(Cid, peer.Requests.Last());
+    }
+
+    [Fact]
+    public async Task Denying_an_entity_tag_denies_its_file()
+    {
+        await using var peer = new StubPeer(Json("{}"));
+        Assert.Equal($"Denied {Cid}.\n", (await CtlResult.OfAsync("-l", peer.Host, "deny", "add", $"\"{Cid}.0123abcd.br\"")).Output);
+    }
+
+    [Fact]
+    public async Task A_link_is_printed_alone_with_notes_on_what_it_cannot_hide()
+    {
+        await using var peer = new StubPeer(
+            Json("""{"url":"https://a.org/link/t/b","expireTime":"2026-01-01T00:00:00Z","gatewayOpen":true}"""),
+            Json("""{"isPublic":true}"""));
+        var result = await CtlResult.OfAsync("-l", peer.Host, "link", "--expire-in", "1h", $"{Cid}/b");
+        Assert.Equal((0, "https://a.org/link/t/b\n"), (result.Exit, result.Output));
+        Assert.Matches("until 2026-01-01T00:00:00Z\n.*the CID alone would do.*\n.*network is public", result.Error);
+        Assert.Contains("\"path\": \"b\", \"ttl\": \"3600s\"", peer.Requests.First());
     }
 
     [Fact]

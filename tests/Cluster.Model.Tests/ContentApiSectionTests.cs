@@ -34,6 +34,17 @@ public sealed class ContentApiSectionTests
         Assert.Equal($"[{Peer}, http://10.0.0.4:8080/]", Assert.Single(section.PeerGateways).ToString());
     }
 
+    [Fact]
+    public void A_gateway_that_needs_keys_serves_no_blocks_and_has_no_public_links()
+    {
+        var configuration = Load("""{"access":"keys"}""");
+
+        Assert.Equal(ServedContent.Pins, configuration.ContentApi.GetServe("public"));
+        Assert.Empty(configuration.GetLinkGateways("one"));
+        foreach (var section in (string[])["""{"access":"keys","serve":"blocks"}""", """{"access":"key"}"""])
+            Assert.Contains("content.access", Assert.Throws<ConfigurationException>(() => Load(section)).Message);
+    }
+
     [Theory]
     [InlineData("public", ServedContent.Blocks)]
     [InlineData("private", ServedContent.Pins)]

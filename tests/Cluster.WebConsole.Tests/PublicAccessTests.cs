@@ -13,7 +13,7 @@ public sealed class PublicAccessTests(ClusterFixture fixture) : IClassFixture<Cl
     {
         var members = fixture.Cluster.Members;
         await Tab.ShowAsync($"/pins/{await fixture.Cluster.StoreAsync("press photos", "media", members[0], members[1])}");
-        await Tab.SeeAsync("it is intended that others cannot fetch this pin");
+        await Tab.SeeAsync("A site or a gateway link may still serve it");
         var faults = await Tab.AuditLooksAsync("public-private");
 
         // These peers stay on loopback, so the verdict of a public network is a prepared one.

@@ -73,6 +73,67 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
     }
 
     [BrowserFact]
+    public async Task Chromium_with_its_cache_follows_a_publication_and_a_rollback()
+    {
+        const string name = "cached";
+        await sites.AddSiteAsync(name);
+        await using var tab = await browser.OpenAsync(sites.Peer);
+        tab.ExpectedErrors.AddRange(["status of 404", "Content Security Policy"]);
+        await PublishAsync("one");
+        Assert.Equal("one", await VisitAsync());
+        await VisitAsync();
+
+        // A revalidated page transfers only headers, for which browsers report this size. It shows that the cache is in use.
+        Assert.Equal(300, await tab.Page.EvaluateAsync<int>("performance.getEntriesByType('navigation')[0].transferSize"));
+
+        await PublishAsync("two");
+        Assert.Equal("one", await tab.Page.EvaluateAsync<string>("import('/late-one.js').then((chunk) => chunk.default)"));
+        Assert.Equal("two", await VisitAsync());
+
+        await PublishAsync("two", "/*\n  Content-Security-Policy: script-src 'none'");
+        Assert.Equal("no script", await VisitAsync());
+        await sites.AddVersionAsync("RollBackSite", name, []);
+        Assert.Equal("two", await VisitAsync());
+
+        async Task PublishAsync(string build, string headers = "#")
+        {
+            using var files = new TemporaryFiles();
+            await File.WriteAllTextAsync(files.Create("index.html"), $"<title>no script</title><script src=/app-{build}.js></script>");
+            await File.WriteAllTextAsync(files.Create($"app-{build}.js"), $"document.title = '{build}'");
+            await File.WriteAllTextAsync(files.Create($"late-{build}.js"), $"export default '{build}'");
+            await File.WriteAllTextAsync(files.Create("_headers"), headers);
+            await sites.RunCtlAsync(sites.OwnerKey, "sites", "publish", name, files.Root);
+        }
+
+        // Going to the address that is already open would be a reload, which revalidates whatever the headers say.
+        async Task<string> VisitAsync()
+        {
+            await tab.Page.GotoAsync("about:blank");
+            await tab.Page.GotoAsync($"http://{name}.test:{new Uri(ServingFixture.GetUrl(sites.Peer)).Port}/");
+            return await tab.Page.TitleAsync();
+        }
+    }
+
+    [BrowserFact]
+    public async Task A_folder_that_is_shared_in_the_console_opens_on_another_peer()
+    {
+        var cid = await sites.Gateways.AddAsync(
+            ("index.html", "<link rel=stylesheet href=a.css><h1>Plan</h1>"u8.ToArray()), ("a.css", "h1 { color: green }"u8.ToArray()));
+        await using var tab = await browser.OpenAsync(sites.Peer);
+        tab.ExpectedErrors.Add("status of 404");
+        await tab.LoadAsync($"/pins/{cid}");
+        await tab.SignInAsync(sites.AdminKey);
+        await tab.PressAsync("Share");
+        await tab.ChooseAsync("Expires after", "1 hour");
+        await tab.PressAsync("Create link");
+        var link = new Uri(await tab.Dialog.GetByRole(AriaRole.Status).Locator("code").InnerTextAsync());
+        Assert.Empty(await tab.AuditLooksAsync("share-link"));
+
+        await tab.Page.GotoAsync(ServingFixture.GetUrl(sites.Gateways.Relay) + link.AbsolutePath);
+        await Expect(tab.Page.Locator("h1")).ToHaveCSSAsync("color", "rgb(0, 128, 0)");
+    }
+
+    [BrowserFact]
     public async Task Chromium_shows_a_site_whose_pages_cannot_reach_the_console()
     {
         const string head = "<!doctype html><link rel=stylesheet href=/assets/site.css>";

@@ -20,7 +20,9 @@ internal static class ContentLink
         try
         {
             var overview = await client.CallAsync<Overview>(new GetOverviewRequest { Brief = true }, timeout.Token);
-            return Describe(cid, overview.Gateways, client.Endpoints[0].Authority);
+            return overview.GatewayNeedsKey
+                ? $"to share it: ipfs-cluster-ctl link {cid}"
+                : Describe(cid, overview.Gateways, client.Endpoints[0].Authority);
         }
         catch (Exception error) when (error is ClusterApiException or OperationCanceledException)
         {

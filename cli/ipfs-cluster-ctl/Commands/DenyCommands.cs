@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Output;
+using Ipld;
 
 namespace Cluster.Ctl.Commands;
 
@@ -16,6 +17,7 @@ internal static class DenyCommands
                 Description = """
                     All content gateways answer with status 410 for the CID, also where it is a
                     file within another pin. Existing pins stay, and the command names them.
+                    You can also give the ETag with which a gateway has sent the file.
 
                     Example:
                       ipfs-cluster-ctl deny add --reason 'ticket 17' CID
@@ -67,6 +69,13 @@ internal static class DenyCommands
         await ApiCommand.PrintAsync(invocation, context, denial, $"Allowed {request.Cid} again.\n");
     }
 
-    private static async Task<string> GetCidAsync(Invocation invocation, CancellationToken cancellationToken) =>
-        (await CidArgument.ResolveAsync(invocation, ApiCommand.GetArgument(invocation, "one CID"), cancellationToken)).ToString();
+    private static async Task<string> GetCidAsync(Invocation invocation, CancellationToken cancellationToken)
+    {
+        var text = ApiCommand.GetArgument(invocation, "one CID");
+
+        // The ETag of a file is its CID, which may be followed by a dot and a description of the response.
+        return !text.Contains('/') && Cid.TryParse(text.Trim('"').Split('.')[0], out var tagged, out _)
+            ? tagged.ToString()
+            : (await CidArgument.ResolveAsync(invocation, text, cancellationToken)).ToString();
+    }
 }

@@ -17,6 +17,7 @@ internal static class SiteCommands
         Option.Boolean("Give the site an IPNS name; --ipns=false ends that", "ipns"),
         Option.Text("Take the versions from a name, such as /ipns/k51... or /ipns/example.org", "follow"),
         Option.Text("web serves it as static hosts do, and ipfs as IPFS gateways do; a new site has web", "style"),
+        Option.Boolean("Serve the assets of replaced versions for a day; on unless --asset-fallback=false", "asset-fallback"),
     ];
 
     public static Command Group { get; } = new("sites", "Host web sites with versions on the content gateways")
@@ -84,7 +85,7 @@ internal static class SiteCommands
                     once, or to cancel a version that is still waiting for its copies.
 
                     Example:
-                      ipfs-cluster-ctl sites drop docs 1767225600000
+                      ipfs-cluster-ctl sites drop docs 7
                     """,
                 Arguments = "<name> <version>",
                 Action = CtlContext.Command(DropAsync),
@@ -110,6 +111,8 @@ internal static class SiteCommands
             Follow = invocation.Text("follow"),
             Style = ParseStyle(invocation),
         };
+        if (invocation.IsGiven("asset-fallback"))
+            request.AssetFallback = invocation.Boolean("asset-fallback");
         await PrintAsync(invocation, context, await context.Client.CallAsync<Site>(request, cancellationToken));
     }
 
@@ -134,6 +137,8 @@ internal static class SiteCommands
             request.Ipns = invocation.Boolean("ipns");
         if (invocation.IsGiven("follow"))
             request.Follow = invocation.Text("follow");
+        if (invocation.IsGiven("asset-fallback"))
+            request.AssetFallback = invocation.Boolean("asset-fallback");
         await PrintAsync(invocation, context, await context.Client.CallAsync<Site>(request, cancellationToken));
     }
 

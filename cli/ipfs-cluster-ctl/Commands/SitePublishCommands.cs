@@ -30,7 +30,8 @@ internal static class SitePublishCommands
             Option.Text("Upload this CAR file, or - for standard input, and publish its root", "car"),
             Option.Boolean("Also upload names that start with a dot", "hidden", "H"),
             Option.Boolean("Serve the version only under a host of its own, for seven days", "preview"),
-            Option.Text("A note of up to 200 characters, shown in the list of versions", "message", "m"),
+            Option.Text("Make it a preview with this name, such as a branch, whose host stays the same", "preview-name"),
+            Option.Text("A note of up to 2,000 characters; the list of versions shows its first line", "message", "m"),
             Option.Boolean("Accept unusable lines in _redirects and _headers, and warn of them", "skip-bad-rules"),
             Uploader.Full,
             NoWait,
@@ -45,24 +46,25 @@ internal static class SitePublishCommands
 
             Examples:
               ipfs-cluster-ctl sites promote docs
-              ipfs-cluster-ctl sites promote --version 1767225600000 docs
+              ipfs-cluster-ctl sites promote --version 7 docs
             """,
         Arguments = "<name>",
-        Options = [Option.Text("Number of the preview; by default the newest one", "version"), NoWait],
+        Options = [Option.Text("Number or name of the preview; by default the newest one", "version"), NoWait],
         Action = CtlContext.WaitingCommand(PromoteAsync),
     };
 
     public static Command RollBack { get; } = new("rollback", "Serve the content of an earlier version again")
     {
         Description = """
-            Adds a new version with the earlier content, so a second rollback undoes the first.
+            Adds a new version with the earlier content. A second rollback goes further back,
+            and only --to brings back a version that was rolled back.
 
             Examples:
               ipfs-cluster-ctl sites rollback docs
-              ipfs-cluster-ctl sites rollback --to 1767225600000 docs
+              ipfs-cluster-ctl sites rollback --to 7 docs
             """,
         Arguments = "<name>",
-        Options = [Option.Text("Number of the version; by default the last one with other content", "to"), NoWait],
+        Options = [Option.Text("Number of the version in 'sites versions'; by default the previous one", "to"), NoWait],
         Action = CtlContext.WaitingCommand(RollBackAsync),
     };
 
@@ -94,18 +96,22 @@ internal static class SitePublishCommands
         }
 
         // A service that does not know previews would ignore the field, and make the version live.
-        if (invocation.Boolean("preview") && site.Style == SiteStyle.Unspecified)
+        var isPreview = invocation.Boolean("preview") || invocation.IsGiven("preview-name");
+        if (isPreview && site.Style == SiteStyle.Unspecified)
             throw new CommandException(string.Empty, "this peer's release has no previews. Upgrade it, or publish through another peer.");
         var request = new PublishSiteRequest
         {
             Name = site.Id,
             Cid = (isUpload ? await SiteUploader.UploadAsync(invocation, context, site, source, cancellationToken) : cid).ToString(),
             EndUpload = isUpload,
-            Preview = invocation.Boolean("preview"),
+            Preview = isPreview,
+            PreviewName = invocation.Text("preview-name"),
             Message = invocation.Text("message"),
             SkipBadRules = invocation.Boolean("skip-bad-rules"),
         };
         var version = await context.Client.CallAsync<SiteVersion>(request, cancellationToken);
+        if (version.PreviewName != request.PreviewName)
+            await invocation.NoteAsync("this peer's release has no named previews, so the preview has only an address of its own");
         await FinishAsync(invocation, context, site, version, cancellationToken);
     }
 

@@ -15,8 +15,8 @@ internal static class SiteOutput
 
     /// <summary>Returns a table, followed by the addresses of the previews, and the warnings about those and the live version.</summary>
     public static string Format(IReadOnlyCollection<SiteVersion> versions) =>
-        FormatTable(["VERSION", "STATE", "CID", "PUBLISHED", "BY", "NOTE"], versions.Select(GetCells))
-        + ToLines(versions.SelectMany(version => ListRemarks(version).Select(line => $"{version.Number}: {line}")));
+        FormatTable(["NO", "VERSION", "STATE", "CID", "PUBLISHED", "BY", "NOTE"], versions.Select(each => GetCells(each, versions)))
+        + ToLines(versions.SelectMany(version => ListRemarks(version).Select(line => $"{GetShortest(version)}: {line}")));
 
     /// <summary>Returns the result of a command that has added a version, with the addresses at which readers get it.</summary>
     public static string FormatPublication(Site site, SiteVersion version)
@@ -24,7 +24,7 @@ internal static class SiteOutput
         var (state, links) = version switch
         {
             { Served: true } => ("is live", new[] { site.HostUrl, site.Url }),
-            { State: SiteVersionState.Preview } => ("is a preview", [version.Url]),
+            { State: SiteVersionState.Preview } => ("is a preview", [version.NamedUrl, version.Url]),
             { State: SiteVersionState.Live } => ("has its copies, but a newer one is live", []),
             _ => ("is waiting for its copies", Array.Empty<string>()),
         };
@@ -62,8 +62,9 @@ internal static class SiteOutput
         site.HostUrl.Length > 0 ? site.HostUrl : site.Url,
     ];
 
-    private static string[] GetCells(SiteVersion version) =>
+    private static string[] GetCells(SiteVersion version, IEnumerable<SiteVersion> all) =>
     [
+        version.ShortNumber > 0 ? $"{version.ShortNumber}" : "-",
         $"{version.Number}",
         version switch
         {
@@ -75,19 +76,23 @@ internal static class SiteOutput
         version.Cid,
         FormatTime(version.CreateTime),
         OrDash(version.Author),
-        string.Join("; ", new[] { GetNote(version), version.Message }.Except([""])),
+        string.Join("; ", new[] { GetNote(version, all), version.PreviewName, version.Message.Split('\n')[0] }.Except([""])),
     ];
 
-    private static string GetNote(SiteVersion version) => version switch
+    private static long GetShortest(SiteVersion version) => version.ShortNumber > 0 ? version.ShortNumber : version.Number;
+
+    private static string GetNote(SiteVersion version, IEnumerable<SiteVersion> all) => version switch
     {
         { Errors: [var first, ..] } => first,
-        { Reason.Length: 0, RestoredNumber: > 0 } => $"rollback to {version.RestoredNumber}",
+        { RolledBack: true } => "rolled back",
+        { Reason.Length: 0, RestoredNumber: > 0 and var number } =>
+            $"rollback to {all.Where(other => other.Number == number).Select(GetShortest).FirstOrDefault(number)}",
         _ => version.Reason,
     };
 
     private static IEnumerable<string> ListRemarks(SiteVersion version) => version switch
     {
-        { State: SiteVersionState.Preview } => version.Warnings.Prepend(version.Url).Except([""]),
+        { State: SiteVersionState.Preview } => version.Warnings.Prepend(version.Url).Prepend(version.NamedUrl).Except([""]),
         { Served: true } => version.Warnings,
         _ => [],
     };

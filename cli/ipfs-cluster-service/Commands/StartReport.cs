@@ -30,7 +30,8 @@ internal static class StartReport
         [
             ("IPFS network", DescribeNetwork(variables.GetValueOrDefault(ServiceOptions.IpfsNetworkVariable), configuration)),
             ("Web console", console),
-            ("Links", gateway is null ? "none; set api.restapi.console.gateways" : $"{gateway}/ipfs/CID"),
+            ("Links", configuration.ContentNeedsKey ? "ipfs-cluster-ctl link CID"
+                : gateway is null ? "none; set api.restapi.console.gateways" : $"{gateway}/ipfs/CID"),
             ("Add a file", api is null ? null : $"ipfs-cluster-ctl{host}{(scheme == "https" ? " --https" : "")} add FILE"),
             ("Add a machine", "ipfs-cluster-service invite"),
         ];

@@ -2,11 +2,12 @@ import { Download, ExternalLink } from 'lucide';
 import { useLocation } from 'preact-iso';
 import type { ContentInfo } from '../api/schema';
 import { links } from '../links';
+import { settings } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
 import type { ButtonProps } from '../ui/Button';
 import { Icon } from '../ui/Icon';
-import { createLink, findSiteLink, openTab, save } from './contentLinks';
+import { createFolderLink, createLink, findSiteLink, openTab, save } from './contentLinks';
 
 interface Place {
   cid: string;
@@ -22,6 +23,13 @@ export function OpenButton({ cid, path, info }: Place & { info: ContentInfo }) {
   if (info.type === 'ENTRY_TYPE_FILE') {
     return (
       <ActionButton icon={ExternalLink} attempt={text.attempts.open} action={async () => openTab((await createLink(cid, path)).url)}>
+        {text.content.open}
+      </ActionButton>
+    );
+  }
+  if (info.type === 'ENTRY_TYPE_DIRECTORY' && settings.value?.gatewayNeedsKey) {
+    return (
+      <ActionButton icon={ExternalLink} attempt={text.attempts.open} action={async () => openTab(await createFolderLink(cid, path))}>
         {text.content.open}
       </ActionButton>
     );

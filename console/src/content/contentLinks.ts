@@ -2,6 +2,7 @@ import { call } from '../api/client';
 import type { Pin } from '../api/schema';
 import { isLoopback } from '../links';
 import { settings } from '../state/cluster';
+import { text } from '../text';
 
 /** Returns whether a pin holds all of its content. A direct pin holds only the root, and a shard only some blocks. */
 export const hasContent = ({ type, maxDepth }: Pin) => type === 'PIN_TYPE_META' || (type === 'PIN_TYPE_DATA' && maxDepth !== 0);
@@ -26,6 +27,13 @@ export const splitPath = (path: string) => path.split('/').filter(Boolean);
 
 /** Asks the peer for a link that works without the session's token. Links expire, so each click gets a new one. */
 export const createLink = (cid: string, path = '') => call('ContentService/CreateContentLink', { cid, path });
+
+/** Asks for a short-lived link to a folder on a gateway that needs keys. The links of the API would send it as an archive. */
+export async function createFolderLink(cid: string, path: string) {
+  const { url } = await call('LinkService/CreateLink', { cid, path, ttl: '3600s' });
+  if (!url || (isLoopback(url) && !isLoopback(location.href))) throw new Error(text.share.unreachable);
+  return url;
+}
 
 /** Lets the browser save the content. It streams to the disk, so its size does not matter. */
 export function save(url: string) {

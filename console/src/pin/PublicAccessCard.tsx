@@ -63,7 +63,7 @@ function Result({ cid }: { cid: string }) {
     <Loaded query={query}>
       {({ verdict, summary, holders }) => (
         <>
-          <Notice tone={VERDICTS[verdict][0]}>{summary}</Notice>
+          <Notice tone={VERDICTS[verdict][0]}>{verdict === 'PUBLIC_VERDICT_PRIVATE' ? words.privateNetwork : summary}</Notice>
           <details class="public-holders" open={verdict === 'PUBLIC_VERDICT_NO' || verdict === 'PUBLIC_VERDICT_PARTLY'}>
             <summary>{words.details}</summary>
             <ul>

@@ -1,12 +1,13 @@
 import { getGatewayLinks, splitPath, toUrlPath } from '../content/contentLinks';
 import { isLoopback, links } from '../links';
-import { mayPin } from '../state/cluster';
+import { mayPin, settings } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Copyable } from '../ui/Copyable';
 import { CopyButton } from '../ui/CopyButton';
 import { InfoDialog } from '../ui/Dialog';
 import { Loaded } from '../ui/Loaded';
+import { SignedLink } from './SignedLink';
 
 const words = text.share;
 
@@ -51,6 +52,7 @@ export function ShareDialog({ cid, path = '', isServed = true }: { cid: string; 
   ];
   return (
     <InfoDialog title={name ? words.titleOf(name) : words.title}>
+      {isServed && settings.value?.caller?.user && <SignedLink cid={cid} path={path} isPublic={network.data?.isPublic} />}
       {choices.map(({ title, href, audience }) => (
         <div key={href} class="field">
           <h3>{title}</h3>
@@ -64,7 +66,7 @@ export function ShareDialog({ cid, path = '', isServed = true }: { cid: string; 
         </div>
       ))}
       {name && <small>{words.revealsFolder}</small>}
-      {name && <OwnCid cid={cid} path={path} />}
+      {name && !settings.value?.gatewayNeedsKey && <OwnCid cid={cid} path={path} />}
       {!isServed && <p class="muted">{words.notServed}</p>}
       <Loaded query={network}>{({ isPublic }) => !isPublic && <p class="muted">{words.privateNetwork}</p>}</Loaded>
     </InfoDialog>

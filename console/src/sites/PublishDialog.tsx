@@ -11,7 +11,7 @@ import { text } from '../text';
 import { Bar } from '../ui/Bar';
 import { Copyable } from '../ui/Copyable';
 import { FormDialog } from '../ui/FormDialog';
-import { Checkbox, TextField } from '../ui/fields';
+import { Checkbox, LinesField, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
 import { notify } from '../ui/Toast';
 import { notifyWarnings } from './Findings';
@@ -30,7 +30,7 @@ function findFolder(entries: Entry[]) {
   return others.length === 0 && !entries.some(({ path, file }) => file && path === name) ? name : undefined;
 }
 
-type Choices = Pick<PublishSiteRequest, 'preview' | 'message' | 'skipBadRules'>;
+type Choices = Pick<PublishSiteRequest, 'preview' | 'previewName' | 'message' | 'skipBadRules'>;
 
 async function publish(site: Site, entries: Entry[], choices: Choices, signal: AbortSignal, onProgress: (fraction: number) => void) {
   // The version takes the place of this pin. If publishing fails, the pin expires.
@@ -47,6 +47,7 @@ async function publish(site: Site, entries: Entry[], choices: Choices, signal: A
 export function PublishDialog({ site, chosen }: { site: Site; chosen: Entry[] }) {
   const [includesHidden, setIncludesHidden] = useState(false);
   const [preview, setPreview] = useState(false);
+  const [previewName, setPreviewName] = useState('');
   const [message, setMessage] = useState('');
   const [skipBadRules, setSkipBadRules] = useState(false);
   const [sent, setSent] = useState<number>();
@@ -65,7 +66,8 @@ export function PublishDialog({ site, chosen }: { site: Site; chosen: Entry[] })
     const { signal } = stop.current;
     setSent(0);
     try {
-      await publish(site, entries, { preview, message: message.trim(), skipBadRules }, signal, setSent);
+      const choices = { preview, previewName: preview ? previewName.trim() : '', message: message.trim(), skipBadRules };
+      await publish(site, entries, choices, signal, setSent);
     } catch (error) {
       // Stop closes the dialog, and nothing is published.
       if (!signal.aborted) throw error;
@@ -86,8 +88,9 @@ export function PublishDialog({ site, chosen }: { site: Site; chosen: Entry[] })
       <p>{(preview ? words.previewMeaning : words.publishMeaning)(suggestName(entries), size)}</p>
       {sent === undefined && (
         <>
-          <TextField label={words.message} hint={words.messageHint} value={message} onChange={setMessage} />
+          <LinesField label={words.message} hint={words.messageHint} value={message} onChange={setMessage} />
           {site.upload && <Checkbox label={words.asPreview} value={preview} onChange={setPreview} />}
+          {preview && <TextField label={words.previewName} hint={words.previewNameHint} value={previewName} onChange={setPreviewName} />}
           {hasRules && <Checkbox label={words.skipBadRules} value={skipBadRules} onChange={setSkipBadRules} />}
         </>
       )}

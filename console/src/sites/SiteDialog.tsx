@@ -25,6 +25,7 @@ export function SiteDialog({ site }: { site?: Site }) {
   const [owner, setOwner] = useState(site?.owner ?? '');
   const [keep, setKeep] = useState(String(site?.keep ?? DEFAULT_KEEP));
   const [ipns, setIpns] = useState(site?.ipns ?? false);
+  const [assetFallback, setAssetFallback] = useState(site?.assetFallback ?? true);
   const [follow, setFollow] = useState(site?.follow ?? '');
   const [chosenStyle, setChosenStyle] = useState<Style>();
   // Until the user chooses, the field shows what the cluster will use.
@@ -34,7 +35,7 @@ export function SiteDialog({ site }: { site?: Site }) {
 
   async function save() {
     const hosts = toLines(typedHosts.toLowerCase());
-    const settings = { owner, keep: Number(keep), ipns, follow: follow.trim(), style: chosenStyle };
+    const settings = { owner, keep: Number(keep), ipns, assetFallback, follow: follow.trim(), style: chosenStyle };
     if (!site) return route(links.site((await call('SiteService/CreateSite', { ...settings, name: name.trim(), hosts })).id));
     const addHosts = hosts.filter((host) => !site.hosts.includes(host));
     const removeHosts = site.hosts.filter((host) => !hosts.includes(host));
@@ -60,6 +61,7 @@ export function SiteDialog({ site }: { site?: Site }) {
         onChange={(value) => setChosenStyle(value as Style)}
       />
       <NumberField required min={1} label={words.keep} value={keep} onChange={setKeep} />
+      <Checkbox label={words.assetFallback} value={assetFallback} onChange={setAssetFallback} />
       <Checkbox label={words.wantsIpns} value={ipns} onChange={setIpns} />
       <TextField label={words.follows} hint={words.followHint} value={follow} onChange={setFollow} />
     </FormDialog>

@@ -32,6 +32,7 @@ interface Props {
 
 function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }) {
   const request = { name: site.id, version: version.id };
+  const number = String(version.shortNumber || version.number);
   const removal = (
     <FormDialog
       isDangerous
@@ -46,7 +47,7 @@ function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }
   return (
     <div class="row end">
       {isLink(version.url) && !version.served && (
-        <a class="button" href={version.url} target="_blank" rel="noreferrer">
+        <a class="button" href={version.namedUrl || version.url} target="_blank" rel="noreferrer">
           {words.openVersion}
         </a>
       )}
@@ -71,22 +72,34 @@ function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }
         </ActionButton>
       )}
       {mayPin.value && !version.served && (
-        <Button kind="quiet" icon={Trash2} label={words.removeVersion(version.number)} onClick={() => openDialog(removal)} />
+        <Button kind="quiet" icon={Trash2} label={words.removeVersion(number)} onClick={() => openDialog(removal)} />
       )}
     </div>
   );
 }
 
 function Summary({ version }: { version: SiteVersion }) {
-  const { restoredNumber, message, reason, errors, warnings } = version;
+  const { restoredNumber, rolledBack, previewName, message, reason, errors, warnings } = version;
+  const note = rolledBack ? words.isRolledBack : restoredNumber !== '0' ? words.isRollBack : previewName;
+  const [subject, ...body] = message.replaceAll('\t', ' ').split(/\n+/);
   return (
     <>
-      <VersionStatus version={version} /> {restoredNumber !== '0' && <small>{words.isRollBack}</small>}
-      {message && (
+      <VersionStatus version={version} />{' '}
+      {note && (
+        <small>
+          <UserText>{note}</UserText>
+        </small>
+      )}
+      {subject && (
         <p>
-          <UserText>{message}</UserText>
+          <UserText>{subject}</UserText>
         </p>
       )}
+      {body.map((line) => (
+        <p key={line} class="muted">
+          <UserText>{line}</UserText>
+        </p>
+      ))}
       {errors.length > 0 && <Findings lines={errors} />}
       {errors.length === 0 && reason && (
         <p class="muted">
@@ -138,6 +151,7 @@ export function Versions({ site, mayPublish }: Props) {
               rows={versions}
               rowKey={({ id }) => id}
               columns={[
+                { title: words.number, cell: ({ shortNumber }) => shortNumber || <Absent /> },
                 { title: words.published, cell: ({ createTime }) => <Time value={createTime} /> },
                 { title: text.columns.status, cell: (version) => <Summary version={version} /> },
                 { title: text.content.title, cell: ({ cid }) => <Content cid={cid} status={statuses.get(cid)} /> },

@@ -4,6 +4,7 @@ using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Events;
 using Cluster.Consensus.Figures;
 using Cluster.Consensus.Jobs;
+using Cluster.Consensus.Links;
 using Cluster.Consensus.Names;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peerset;
@@ -66,5 +67,6 @@ public static class FeatureRegistration
         services.AddBackup();
         services.AddReach();
         services.AddDeltas(options);
+        services.AddLinks();
     }
 }

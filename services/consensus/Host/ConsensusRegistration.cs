@@ -76,6 +76,7 @@ internal static class ConsensusRegistration
         parts.AddHostedService<PeerRpcHostedService>();
         parts.AddHostedService<Libp2pPeerListener>();
         parts.AddSingleton(p => ActivatorUtilities.CreateInstance<LocalIpfsGateway>(p, configuration));
+        parts.AddSingleton<OpenGatewayDiagnosis>();
         parts.AddHostedService<ContentProtocol>();
         parts.AddHostedService<PeeringHostedService>();
         mode.AddHostedServices(parts);

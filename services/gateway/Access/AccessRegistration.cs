@@ -16,6 +16,7 @@ internal static class AccessRegistration
             new KeyWatcher(provider.GetRequiredService<ServiceClients>(), provider.GetRequiredService<KeyRing>(), service.Logger("restapi"))
             {
                 OpenWarning = DescribePartlyOpen(service.Configuration),
+                GatewayNeedsKey = service.Configuration.ContentNeedsKey,
                 IsFollower = service.Configuration.Cluster.FollowerMode,
             });
     }

@@ -10,4 +10,8 @@ internal static partial class KeyLog
 
     [LoggerMessage(3061, LogLevel.Warning, "{Apis}. Set basic_auth_credentials there too, remove the section, or create a key")]
     internal static partial void PartlyOpen(ILogger logger, string apis);
+
+    [LoggerMessage(5540, LogLevel.Error,
+        "api.content.access is keys, but the cluster has no keys, so the content gateway refuses every pin. Create one with 'keys create'")]
+    internal static partial void NoKeysForContent(ILogger logger);
 }

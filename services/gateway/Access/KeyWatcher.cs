@@ -14,6 +14,9 @@ internal sealed class KeyWatcher(ServiceClients peer, KeyRing keys, ILogger logg
     /// <summary>Logged once, if the APIs are found open.</summary>
     public string? OpenWarning { get; set; }
 
+    /// <summary>Whether the content gateway can serve no pin until the cluster has a key.</summary>
+    public bool GatewayNeedsKey { get; init; }
+
     /// <summary>Whether the peer only follows. It has its own operator, so keys neither open nor close its APIs.</summary>
     public bool IsFollower { get; init; }
 
@@ -45,6 +48,8 @@ internal sealed class KeyWatcher(ServiceClients peer, KeyRing keys, ILogger logg
 
     private void Apply(WatchAccessResponse access)
     {
+        if (GatewayNeedsKey && !access.Closed && !keys.WhenKnown.IsCompleted)
+            KeyLog.NoKeysForContent(logger);
         keys.Apply(access);
         if (access.Closed || OpenWarning is null)
             return;

@@ -1,11 +1,13 @@
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Caching;
 using Cluster.Gateway.Content.Holders;
+using Cluster.Gateway.Content.Links;
 using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
 using Cluster.Model.Configuration;
 using Cluster.Web;
 using Cluster.Web.Routing;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Gateway.Content;
@@ -28,18 +30,22 @@ internal sealed class ContentGateway : IDisposable
         _responder = new(holders, new(holders, _connections, timeProvider), _cache, timeProvider, logger);
     }
 
+    public required ReaderGate Readers { get; init; }
+
     /// <summary>Handles <c>/routing/v1/</c> and requests for the IPNS record of a name, if blocks are served.</summary>
     public RequestHandler? Routing { get; init; }
 
     public async ValueTask HandleAsync(RequestContext context)
     {
-        ResponseHead.AllowAllOrigins(context.ResponseHeaders);
+        ResponseHead.AllowAllOrigins(context);
         Download? download = null;
         try
         {
             if (await FindRequestAsync(context) is { } request)
             {
                 download = new(context, request, await LocateAsync(context, request));
+                if (request.Link is { } link)
+                    download = await _responder.Links.EnterAsync(download, link);
                 await ServeAsync(download);
             }
         }
@@ -72,8 +78,8 @@ internal sealed class ContentGateway : IDisposable
         {
             // The headers may describe the content that could not be sent.
             context.ResponseHeaders.Clear();
-            ResponseHead.AllowAllOrigins(context.ResponseHeaders);
-            ResponseHead.HideVersion(download);
+            ResponseHead.AllowAllOrigins(context);
+            ResponseHead.Describe(download);
         }
 
         // A client that sends this header probes for content, and takes only this status for "not here".
@@ -105,6 +111,8 @@ internal sealed class ContentGateway : IDisposable
     {
         if (context.Method == "OPTIONS")
         {
+            if (_section.NeedsKey)
+                context.ResponseHeaders.Append("Access-Control-Allow-Headers", "Authorization");
             context.SendEmpty(200, json: false);
             return null;
         }
@@ -127,24 +135,29 @@ internal sealed class ContentGateway : IDisposable
         if (host.Kind == HostKind.Ipns && DnsLabels.FindCanonicalKey(host.Label) is { } key)
             Redirect(context, 301, $"{GetScheme(context)}://{key}.ipns.{_section.Domain}{host.Port}{path}{UrlPath.FormatQuery(query)}");
         else if (host.Kind is HostKind.Ipfs or HostKind.Ipns || await IsSiteAsync(host, context.Aborted))
-            return ContentRequest.FromHost(host, path);
+            return Protect(ContentRequest.FromHost(host, path));
+        else if (path.StartsWith(ReaderGate.LinksPath, StringComparison.Ordinal))
+            return await Readers.AdmitLinkAsync(context, path);
         else if (ContentRedirects.RemoveDoubledPrefix(path) is { } single)
             Redirect(context, 301, single + UrlPath.FormatQuery(query));
         else if (ContentRequest.FromPath(path) is { } request)
-            return await AdmitLinkAsync(context, host, request) ? request : null;
+            return await AdmitPathAsync(context, host, request = Protect(request)) ? request : null;
         else
             await RouteOwnPathAsync(context, path);
         return null;
     }
 
+    private ContentRequest Protect(ContentRequest request) =>
+        _section.NeedsKey && !request.IsSite ? request with { IsPrivate = true } : request;
+
     /// <summary>Returns whether a link by path is served as content. Otherwise it has been answered.</summary>
-    private async ValueTask<bool> AdmitLinkAsync(RequestContext context, ContentHost host, ContentRequest request)
+    private async ValueTask<bool> AdmitPathAsync(RequestContext context, ContentHost host, ContentRequest request)
     {
         var (format, query) = (ResponseFormats.Read(context).Format, context.Target.Query);
 
-        // No browser renders these formats, so they need no origin of their own.
+        // No browser renders these formats, so they need no origin of their own. Clients do not take a key along to another host.
         var isTrustless = format is ResponseFormat.Raw or ResponseFormat.Car or ResponseFormat.IpnsRecord;
-        if (!isTrustless && FindDomain(context, host) is { } domain)
+        if (!isTrustless && !request.IsPrivate && FindDomain(context, host) is { } domain)
             Redirect(context, 301, ContentRedirects.ToSubdomain(request, GetScheme(context), domain, query));
         else if (request.IsSite && format == ResponseFormat.IpnsRecord && _serve >= ServedContent.Blocks && Routing is not null)
             await Routing(context);
@@ -210,17 +223,21 @@ internal sealed class ContentGateway : IDisposable
         _ => _section.Tls is not null || _section.PublicUrl == "https://" + _section.Domain ? "https" : "http",
     };
 
-    private ValueTask<ContentLocation> LocateAsync(RequestContext context, ContentRequest request)
+    private async ValueTask<ContentLocation> LocateAsync(RequestContext context, ContentRequest request)
     {
         // Clients probe a gateway with the empty block, also one that serves only sites.
         if (request.IsProbe)
-            return new(new ContentLocation { Verdict = ServingVerdict.Unknown });
+            return new() { Verdict = ServingVerdict.Unknown };
+
+        // The pin of another user takes the way of a CID that is not pinned, so that the two answers cannot differ.
+        if (request is { IsPrivate: true, Link: null } && !await Readers.AdmitKeyAsync(context, request.Cid))
+            return new() { Verdict = ServingVerdict.Unknown };
         if (!request.IsSite && _serve == ServedContent.Sites)
             throw new ContentException(404, "this gateway serves only sites");
 
         // A search finds the blocks of a new pin also before this peer knows of the pin.
         var isSearched = _serve >= ServedContent.Blocks && request.IsRoot && ResponseFormats.Read(context).Format == ResponseFormat.Raw;
-        return _holders.LocateAsync(request.ToLookup(catchUp: !isSearched), context.Aborted);
+        return await _holders.LocateAsync(request.ToLookup(catchUp: !isSearched), context.Aborted);
     }
 
     private async ValueTask ServeAsync(Download download)
@@ -232,7 +249,7 @@ internal sealed class ContentGateway : IDisposable
         var isAdmitted = verdict is ServingVerdict.Pinned or ServingVerdict.Sharded
             || (_serve == ServedContent.Stored && (isUnpinned || verdict == ServingVerdict.Direct))
             || (format == ResponseFormat.Raw && (servesBlock || (request.IsRoot && verdict == ServingVerdict.Direct)));
-        ResponseHead.HideVersion(download);
+        ResponseHead.Describe(download);
         if (acceptedName is not null && format != ResponseFormat.Page && !context.Query.Has("format"))
         {
             var query = context.Target.Query + (context.Target.Query.Length > 0 ? "&format=" : "format=") + acceptedName;

@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Gateway.Content.Links;
 using Cluster.Web.Routing;
 using Ipld;
 
@@ -12,10 +13,19 @@ namespace Cluster.Gateway.Content;
 /// <param name="Origin">The host if the root has it for itself; null for a link by path, which shares its origin with all others.</param>
 internal sealed record ContentRequest(Cid Cid, string Name, string Path, ContentHost? Origin)
 {
+    /// <summary>The signed link that the reader has used, if any.</summary>
+    public VerifiedLink? Link { get; init; }
+
+    /// <summary>Whether the reader needs a key or a signed link for the answer.</summary>
+    public bool IsPrivate { get; init; }
+
     public bool IsSite => !Cid.IsDefined;
 
+    /// <summary>Whether every reader gets the same answer for ever, so that any cache may keep it.</summary>
+    public bool IsImmutable => !IsSite && !IsPrivate;
+
     /// <summary>The content path of the root as the reader knows it.</summary>
-    public string Prefix => (IsSite ? "/ipns/" : "/ipfs/") + Name;
+    public string Prefix => Link?.Prefix ?? (IsSite ? "/ipns/" : "/ipfs/") + Name;
 
     /// <summary>The part of the reader's URL that stands before the path below the root.</summary>
     public string LinkPrefix => Origin is null ? Prefix : "";
@@ -23,7 +33,7 @@ internal sealed record ContentRequest(Cid Cid, string Name, string Path, Content
     public bool IsRoot => Path is "" or "/";
 
     /// <summary>Whether it asks for the empty block, with which clients probe a gateway.</summary>
-    public bool IsProbe => IsRoot && Cid.Bytes is [1, (byte)Multicodec.Raw, 0, 0];
+    public bool IsProbe => IsRoot && !IsPrivate && Cid.Bytes is [1, (byte)Multicodec.Raw, 0, 0];
 
     /// <summary>Returns the one spelling of a path.</summary>
     /// <exception cref="ContentException">The path has a dot segment, a NUL or a bad escape.</exception>

@@ -10,8 +10,6 @@ namespace Cluster.Gateway.Content;
 /// <summary>A request whose root has been looked up. Shared reads may outlive the request, so they must not use its context.</summary>
 internal sealed class Download(RequestContext context, ContentRequest request, ContentLocation location)
 {
-    private bool _isCounted;
-
     public RequestContext Context => context;
 
     public ContentRequest Request => request;
@@ -38,10 +36,5 @@ internal sealed class Download(RequestContext context, ContentRequest request, C
 
     /// <summary>Counts the request as a running download. A small answer from memory ends at once, and is never counted.</summary>
     /// <exception cref="LimitException">The peer is busy.</exception>
-    public void BeginReading()
-    {
-        if (!_isCounted)
-            context.BeginDownload();
-        _isCounted = true;
-    }
+    public void BeginReading() => context.BeginDownload();
 }

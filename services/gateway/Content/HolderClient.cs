@@ -20,7 +20,7 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     // Kubo redirects for other parameters and headers, so only these are passed on.
-    private static readonly string[] ForwardedHeaders = ["Accept", "Range", "If-Range", "If-None-Match"];
+    private static readonly string[] ForwardedHeaders = ["Accept", "Range", "If-Range"];
 
     private static readonly string[] ForwardedParameters =
         ["format", "filename", "download", "dag-scope", "entity-bytes", "car-version", "car-order", "car-dups"];

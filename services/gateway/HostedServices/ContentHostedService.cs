@@ -9,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Gateway.HostedServices;
 
 /// <summary>Starts and stops the content gateway. Its clients and caches are created at the first request.</summary>
-internal sealed class ContentHostedService(ServiceContext context, ServiceClients peer, TimeProvider timeProvider)
+internal sealed class ContentHostedService(ServiceContext context, ServiceClients peer, KeyRing keys, TimeProvider timeProvider)
     : IHostedService, IAsyncDisposable
 {
     private const string Operation = "creating the content gateway";
@@ -27,6 +27,8 @@ internal sealed class ContentHostedService(ServiceContext context, ServiceClient
                 $"served pages would share cookies with the console at {shared}: give api.content a domain and public_url of its own");
         }
 
+        if (section.NeedsKey && context.Configuration.Cluster.FollowerMode)
+            throw new StartupException(Operation, "api.content.access is keys, but a follower accepts no keys: use serve: sites instead");
         try
         {
             var gateway = _gateway = new(CreateGateway);
@@ -60,6 +62,7 @@ internal sealed class ContentHostedService(ServiceContext context, ServiceClient
         var serve = section.GetServe(context.Options.Variable(ServiceOptions.IpfsNetworkVariable));
         return new(section, serve, peer.Holders, timeProvider, context.Logger("content"))
         {
+            Readers = new(peer.Consensus, keys, timeProvider),
             Routing = new RoutingHandler(peer, section.PublicUrl, timeProvider).HandleAsync,
         };
     }

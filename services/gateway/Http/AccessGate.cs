@@ -63,7 +63,7 @@ internal sealed class AccessGate(Authentication? passwords, KeyRing? keys, TimeP
     };
 
     /// <summary>Returns the key that a request has as its bearer token or as its password. The key alone says who the user is.</summary>
-    private static string? ReadKey(RequestContext context)
+    public static string? ReadKey(RequestContext context)
     {
         if (context.RequestHeaders.Authorization is not [{ } header, ..])
             return null;

@@ -231,7 +231,7 @@ public sealed class ApiServer : IHttpApplication<RequestContext>, IAsyncDisposab
         ReadOnlySpan<char> path = context.RawTarget;
         int end = path.Length < 2 ? -1 : path[1..].IndexOfAny('/', '?');
         Activity? span = Tracing.StartRequest($"{options.Name}/{context.Method} {(end < 0 ? path : path[..(end + 1)])}", context.RequestHeaders[Tracing.Header]);
-        return span?.SetTag("http.request.method", context.Method).SetTag("url.path", context.RawTarget.Split('?')[0]);
+        return span?.SetTag("http.request.method", context.Method).SetTag("url.path", context.LoggedTarget.Split('?')[0]);
     }
 
     private ValueTask HandleRequestAsync(RequestContext exchange)

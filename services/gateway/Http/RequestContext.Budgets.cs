@@ -30,9 +30,13 @@ public sealed partial class RequestContext
     /// <exception cref="LimitException">The peer stays busy.</exception>
     internal ValueTask BeginUploadAsync() => Lease.EnterAsync(Budgets.Uploads, Aborted);
 
-    /// <summary>Counts this request as one of the concurrent downloads of the content gateway.</summary>
+    /// <summary>Counts this request as one of the concurrent downloads of the content gateway, unless it is counted already.</summary>
     /// <exception cref="LimitException">The peer is busy.</exception>
-    internal void BeginDownload() => Lease.Enter(Budgets.Downloads);
+    internal void BeginDownload()
+    {
+        if (!Lease.HasSlot)
+            Lease.Enter(Budgets.Downloads);
+    }
 
     /// <summary>Releases the memory of a completed request, which an idle connection must not keep.</summary>
     internal void End()

@@ -34,6 +34,7 @@ internal static class PublicApiRegistration
             peer,
             new ContentRefreshHook(peer),
             new SiteUrlHook(configuration.RunsContentApi ? configuration.ContentApi : null),
+            new LinkUrlHook(peer, configuration.RunsContentApi ? configuration.ContentApi : null),
             new KeyRefreshHook(peer, provider.GetRequiredService<KeyRing>()));
         ApiService[] withHandlers =
         [
@@ -56,6 +57,7 @@ internal static class PublicApiRegistration
         [
             .. withHandlers.Select(service => service with { Relay = relay }),
             relay.CreateService(DenialService.Descriptor),
+            relay.CreateService(LinkService.Descriptor),
             relay.CreateService(PublicAccessService.Descriptor),
             relay.CreateService(SiteService.Descriptor),
             relay.CreateService(UserService.Descriptor),

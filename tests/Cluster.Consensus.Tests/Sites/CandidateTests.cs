@@ -214,12 +214,37 @@ public sealed class CandidateTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("a\nb", 1)]
-    [InlineData("a", 201)]
-    public Task A_message_is_one_short_line(string text, int times) => AssertFailsAsync(
+    [InlineData("a\u001bb", 1)]
+    [InlineData("a", 2001)]
+    public Task A_message_is_short_and_has_no_control_characters(string text, int times) => AssertFailsAsync(
         ClusterErrorKind.InvalidArgument,
-        "200 characters",
+        "2000 characters",
         _peer.PublishAsync(new VersionDraft(TestPeer.Cid(2)) { Message = string.Concat(Enumerable.Repeat(text, times)) }));
+
+    [Fact]
+    public async Task A_message_may_have_several_lines()
+    {
+        await PublishAsync(new(TestPeer.Cid(2)) { Message = "Subject\r\n\r\n\tBody\n" });
+        Assert.Equal("Subject\n\n\tBody", Newest.Message);
+    }
+
+    [Theory]
+    [InlineData("Feature//Log--in", "^docs--feature-log-in$")]
+    [InlineData("größer", "^docs--[a-z2-7]{12}$")]
+    [InlineData("a-branch-whose-name-is-longer-than-the-room-that-one-label-has", "^docs--[a-z2-7]{12}$")]
+    public async Task A_named_preview_replaces_the_last_one_under_the_same_host(string name, string pattern)
+    {
+        await PublishAsync(new(TestPeer.Cid(2)) { IsPreview = true, PreviewName = name });
+        var label = Describe(Newest).NamedHostLabel;
+        await PublishAsync(new(TestPeer.Cid(3)) { IsPreview = true, PreviewName = name });
+        await PublishAsync(new(TestPeer.Cid(4)) { IsPreview = true, PreviewName = "other" });
+
+        Assert.Matches(pattern, label);
+        Assert.Equal(TestPeer.Cid(3), _peer.Get<IServedNames>().FindByName(label)?.Root);
+        Assert.Equal(TestPeer.Cid(3), VersionRule.Find(_peer.GetVersions(), name)?.Cid);
+        await _peer.PruneAsync();
+        Assert.Equal([4, 3, 1], _peer.GetContents());
+    }
 
     [Fact]
     public void The_host_of_a_version_is_one_label_also_for_the_longest_name()

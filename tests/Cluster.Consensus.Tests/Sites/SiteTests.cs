@@ -70,7 +70,7 @@ public sealed class SiteTests : IAsyncLifetime
         await _peer.PromoteAsync();
         Assert.Equal([1, 2, 3, 2, 1], _peer.GetContents());
         Assert.Equal(1, _peer.GetServed());
-        await AssertFailsAsync(ClusterErrorKind.NotFound, "no version 5", _peer.RollBackAsync("5"));
+        await AssertFailsAsync(ClusterErrorKind.NotFound, "no version 6", _peer.RollBackAsync("6"));
     }
 
     [Fact]

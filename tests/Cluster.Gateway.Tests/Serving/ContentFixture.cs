@@ -4,6 +4,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content;
 using Cluster.Gateway.Content.Holders;
+using Cluster.Gateway.Http;
 using Cluster.Gateway.Tests.Http;
 using Cluster.Model.Configuration;
 using Cluster.Testing.Services;
@@ -30,6 +31,10 @@ internal sealed class ContentFixture : IAsyncDisposable
 
     public FakeServingService Serving { get; } = new();
 
+    public FakeReaders Readers { get; } = new();
+
+    public KeyRing Keys { get; private set; } = null!;
+
     public FakeHolder First { get; }
 
     public FakeHolder Second { get; }
@@ -44,7 +49,8 @@ internal sealed class ContentFixture : IAsyncDisposable
 
     /// <summary>Starts the gateway. Its default clock stands still, so that no time limit passes on a busy machine.</summary>
     public static async Task<ContentFixture> StartAsync(
-        TimeProvider? timeProvider = null, ServedContent serve = ServedContent.Pins, int maxDownloads = 1024, long cacheBytes = 256 << 10)
+        TimeProvider? timeProvider = null, ServedContent serve = ServedContent.Pins, int maxDownloads = 1024, long cacheBytes = 256 << 10,
+        bool needsKey = false)
     {
         var (fixture, time) = (new ContentFixture(), timeProvider ?? new FakeTimeProvider());
         await Task.WhenAll(fixture.First.StartAsync(), fixture.Second.StartAsync());
@@ -56,10 +62,15 @@ internal sealed class ContentFixture : IAsyncDisposable
         var section = new ContentApiSection
         {
             Domain = "example.net",
+            NeedsKey = needsKey,
             CacheBytes = cacheBytes,
             PeerGateways = fixture.Serving.Holders.ToDictionary(holder => holder.Description.Peer.ToPeerId(), holder => holder.Url),
         };
-        fixture._gateway = new(section, serve, fixture.Holders, time, NullLogger.Instance);
+        fixture.Keys = new(time);
+        fixture._gateway = new(section, serve, fixture.Holders, time, NullLogger.Instance)
+        {
+            Readers = new(channel.Intercept(fixture.Readers), fixture.Keys, time),
+        };
         fixture.Server = await TestApiServer.StartAsync(
             time,
             options => options with
@@ -81,11 +92,14 @@ internal sealed class ContentFixture : IAsyncDisposable
     }
 
     /// <summary>Sends a target, in which ROOT stands for the file, with headers as "Name: value". Returns when the head arrives.</summary>
-    public Task<HttpResponseMessage> GetAsync(string target, params string[] headers)
+    public Task<HttpResponseMessage> GetAsync(string target, params string[] headers) => SendAsync(HttpMethod.Get, target, headers);
+
+    /// <inheritdoc cref="GetAsync"/>
+    public Task<HttpResponseMessage> SendAsync(HttpMethod method, string target, params string[] headers)
     {
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         target = target.Replace("ROOT", $"{Root}");
-        var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{Server.Endpoint}{target}", options));
+        var request = new HttpRequestMessage(method, new Uri($"http://{Server.Endpoint}{target}", options));
         foreach (var header in headers.Where(line => line.Length > 0).Select(line => line.Split(": ", 2)))
             request.Headers.TryAddWithoutValidation(header[0], header[1]);
         return Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
@@ -110,6 +124,7 @@ internal sealed class ContentFixture : IAsyncDisposable
         Http.Dispose();
         await Server.DisposeAsync();
         _gateway.Dispose();
+        Keys.Dispose();
         await First.DisposeAsync();
         await Second.DisposeAsync();
         await _consensus.DisposeAsync();

@@ -113,7 +113,7 @@ public sealed class ContentGatewayTests
     [InlineData("docs.example.net", "/ipfs/a", "a")]
     [InlineData("docs-example-org.ipns.example.net", "/", "front")]
     [InlineData("127.0.0.1", "/ipns/docs.example.org/ipfs/a", "a")]
-    public async Task A_site_is_served_under_its_names_and_cached_for_a_minute(string host, string path, string text)
+    public async Task A_site_is_served_under_its_names_and_revalidated(string host, string path, string text)
     {
         await using var content = await ContentFixture.StartAsync(serve: ServedContent.Sites);
         content.Serving.Sites["docs.example.org"] = content.AddSite("health=up", "ipfs/a=a", "index.html=front");
@@ -121,7 +121,7 @@ public sealed class ContentGatewayTests
         using var response = await content.GetAsync(path, $"Host: {host}");
 
         Assert.Equal(text, await response.Content.ReadAsStringAsync());
-        Assert.Equal(("public, max-age=60", ""), (response.GetHeader("Cache-Control"), response.GetHeader("Last-Modified")));
+        Assert.Equal((ResponseHead.SiteCaching, ""), (response.GetHeader("Cache-Control"), response.GetHeader("Last-Modified")));
         Assert.Equal(host == "127.0.0.1", response.Headers.Contains("Content-Security-Policy"));
         Assert.Equal("200 ", await content.ReadAsync("/hosts?domain=docs.example.org"));
         Assert.StartsWith("404 this gateway serves only sites", await content.ReadAsync(Link));
@@ -147,6 +147,20 @@ public sealed class ContentGatewayTests
 
         Assert.StartsWith(verdict == ServingVerdict.Sharded ? "503 " : "404 ", await content.ReadAsync(Link));
         Assert.Empty(content.First.Requests);
+    }
+
+    [Theory]
+    [InlineData($"/ipfs/{RootV0}//a+b=%c3%b1%252C/?format=car", $"ipfs://{RootV1}/a%2Bb%3D%C3%B1%252C/")]
+    [InlineData("/ipns/Docs.example.org./a.txt", "ipns://docs.example.org/a.txt")]
+    [InlineData(Link, "ipfs://ROOT")]
+    public async Task Answers_and_errors_name_their_content_as_a_uri_that_pages_can_read(string target, string expected)
+    {
+        await using var content = await ContentFixture.StartAsync();
+
+        using var response = await content.GetAsync(target, "Origin: https://example.org");
+
+        Assert.Equal(expected.Replace("ROOT", $"{ContentFixture.Root}"), response.GetHeader("Ipfs-Uri"));
+        Assert.Contains("Ipfs-Uri", response.GetHeader("Access-Control-Expose-Headers"));
     }
 
     [Fact]

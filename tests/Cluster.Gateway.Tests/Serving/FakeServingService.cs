@@ -21,6 +21,8 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
 
     public ConcurrentDictionary<Cid, byte[]> Blocks { get; } = [];
 
+    public List<Cid> EarlierRoots { get; } = [];
+
     public bool HasWebStyle { get; set; }
 
     /// <summary>Whether it lacks <c>ListDenied</c>, as earlier releases do.</summary>
@@ -47,6 +49,7 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
             Holders = { Holders.Select(holder => holder.Description) },
             HasDenials = Denied.Count > 0,
             DenialsRevision = IsOlder ? 0 : (ulong)Denied.Count + 1,
+            EarlierRoots = { EarlierRoots.Where(_ => request.Cid.IsEmpty).Select(cid => cid.ToByteString()) },
             WebStyle = HasWebStyle && request.Cid.IsEmpty,
             Site = root.IsDefined ? request.Site : "",
             VersionHost = request.Site.Contains("--"),

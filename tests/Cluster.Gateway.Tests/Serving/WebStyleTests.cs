@@ -94,6 +94,73 @@ public sealed class WebStyleTests
         Assert.InRange(requests, 5, 15);
     }
 
+    [Theory]
+    [InlineData("a.html=same|_headers=/*\n  Content-Security-Policy: default-src 'none'")]
+    [InlineData("a.html=same|_headers=/*\n  ! Cache-Control")]
+    [InlineData("404.html=same")]
+    [InlineData("b.txt=same|_redirects=/a /b.txt 200")]
+    public async Task The_tag_changes_with_the_headers_the_status_and_the_type(string before)
+    {
+        await using var content = await StartAsync(before.Split('|'));
+        using var stored = await content.GetAsync("/a", Host);
+
+        content.AddSite("a.html=same");
+        content.Holders.ForgetLocations();
+
+        Assert.StartsWith($"\"{content.Stored.Paths["a.html"]}.", stored.GetHeader("ETag"));
+        Assert.Equal("200 same", await content.ReadAsync("/a", Host, $"If-None-Match: {stored.GetHeader("ETag")}"));
+    }
+
+    [Theory]
+    [InlineData("/old.js", "", "200 old")]
+    [InlineData("/old.js", "/* /index.html 200", "200 old")]
+    [InlineData("/old.js", "/old.js /both.js 200", "200 new")]
+    [InlineData("/old.js", "/old.js /index.html 410", "410 front")]
+    [InlineData("/old.js", "/* /index.html 404!", "404 front")]
+    [InlineData("/both.js", "", "200 new")]
+    [InlineData("/never.js", "", "404 ")]
+    [InlineData("/page.html", "", "404 ")]
+    [InlineData("/page", "", "404 ")]
+    [InlineData("/denied.js", "", "404 ")]
+    public async Task Only_an_asset_that_the_site_lacks_comes_from_an_earlier_version(string path, string rule, string expected)
+    {
+        await using var content =
+            await StartAsync("old.js=old", "both.js=old", "page.html=page", "denied.js=denied", "_redirects=/* /page.html 200");
+        content.Serving.EarlierRoots.Add(content.Serving.Sites["docs"]);
+        content.Serving.EarlierRoots.Insert(0, content.AddSite("index.html=between"));
+        content.Serving.Denied.Add(content.Stored.Paths["denied.js"]);
+        content.AddSite("index.html=front", "both.js=new", $"_redirects={rule}");
+
+        Assert.StartsWith(expected, await content.ReadAsync(path, Host));
+        Assert.NotEqual("200 old", await content.ReadAsync(path, Host, "Sec-Fetch-Dest: document"));
+    }
+
+    [Fact]
+    public async Task A_file_with_its_own_encoding_is_sent_as_it_is_and_an_error_page_without_it()
+    {
+        await using var content = await StartAsync($"a.js={Script}", "404.html=sorry", "_headers=/*.js\n  Content-Encoding: gzip");
+
+        using var found = await content.GetAsync("/a.js", Host, "Accept-Encoding: br, gzip");
+        using var missing = await content.GetAsync("/b.js", Host, "Accept-Encoding: br, gzip");
+
+        Assert.Equal(("gzip", Script), (found.GetHeader("Content-Encoding"), await found.Content.ReadAsStringAsync()));
+        Assert.Equal("", missing.GetHeader("Content-Encoding"));
+    }
+
+    [Theory]
+    [InlineData("a.TS", "video/mp2t")]
+    [InlineData("a.css", "text/css; charset=utf-8")]
+    [InlineData("a.wasm", "application/wasm")]
+    [InlineData("a.unknown", "application/octet-stream")]
+    public async Task The_extension_alone_decides_the_type(string name, string type)
+    {
+        await using var content = await StartAsync($"{name}=<html>");
+
+        using var response = await content.GetAsync($"/{name}", Host);
+
+        Assert.Equal(type, response.GetHeader("Content-Type"));
+    }
+
     private static async Task<ContentFixture> StartAsync(params string[] files)
     {
         var content = await ContentFixture.StartAsync(cacheBytes: 1 << 20);

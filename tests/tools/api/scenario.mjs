@@ -137,6 +137,7 @@ async function callUploads(call, key) {
   const { url } = await call('CreateUploadUrl', { key, maxBytes: '100' });
   const form = new FormData();
   form.append('file', new Blob(['from a browser']), 'c.txt');
-  await call('Upload', { form, secret: new URL(url).searchParams.get('secret') });
+  const { roots } = await call('Upload', { form, secret: new URL(url).searchParams.get('secret') });
+  await call('CreateLink', { key, cid: roots[0].cid, ttl: '60s' });
   await call('Upload', { form, secret: 'wrong' }, FAILS);
 }

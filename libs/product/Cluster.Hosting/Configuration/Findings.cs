@@ -44,9 +44,16 @@ public static class Findings
             }
         }
 
-        var content = configuration.ContentApi;
+        if (configuration.ContentNeedsKey && hasKeys == false)
+        {
+            yield return Create(
+                "access",
+                "api.content.access is keys, but the cluster has no keys: the content gateway refuses every pin",
+                "create a key, or remove api.content.access");
+        }
+
         if (configuration is { RunsContentApi: true, RunsRestApi: true, RestApi.BasicAuthCredentials: null } && hasKeys == false
-            && (content.PublicUrl.Length > 0 || !content.ListenAddresses.All(IsLocal)))
+            && IsExposed(configuration.ContentApi))
         {
             yield return Create(
                 "access",
@@ -54,6 +61,17 @@ public static class Findings
                 "create a key, or set api.restapi.basic_auth_credentials");
         }
     }
+
+    /// <summary>Returns the note for a private network with keys, if its gateway serves every pin to other machines; else null.</summary>
+    public static Finding? FindOpenGateway(ClusterConfiguration configuration) =>
+        configuration is { RunsContentApi: true, Cluster.FollowerMode: false, ContentApi: var content }
+        && content is { NeedsKey: false, Serve: not ServedContent.Sites } && IsExposed(content)
+            ? Create(
+                "access",
+                "the IPFS network is private and the APIs need keys, but the content gateway serves every pin to anyone who knows its CID",
+                "set api.content.access to keys, unless all pins are meant to be public",
+                isNote: true)
+            : null;
 
     /// <summary>Returns the APIs that run, with their listen addresses.</summary>
     public static IEnumerable<(string Name, IReadOnlyList<Multiaddr> Addresses, bool HasPasswords)> GetApis(
@@ -69,6 +87,8 @@ public static class Findings
         if (configuration is { RunsIpfsProxy: true, IpfsProxy: var proxy })
             yield return ("api.ipfsproxy", proxy.ListenAddresses, proxy.BasicAuthCredentials is not null);
     }
+
+    private static bool IsExposed(ContentApiSection content) => content.PublicUrl.Length > 0 || !content.ListenAddresses.All(IsLocal);
 
     private static bool IsLocal(Multiaddr address) =>
         address.IsLoopback || address.ToString().Split('/') is ["", "unix", ..] or ["", _, "localhost", ..];

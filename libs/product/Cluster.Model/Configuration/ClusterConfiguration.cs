@@ -121,12 +121,15 @@ public sealed record ClusterConfiguration
     /// <summary>Returns the configuration with the content gateway turned on.</summary>
     public ClusterConfiguration WithContentApi() => this with { Present = Present.Append("api.content").ToHashSet(StringComparer.Ordinal) };
 
+    /// <summary>Whether the peer runs a content gateway that serves pins only for keys and signed links.</summary>
+    public bool ContentNeedsKey => RunsContentApi && ContentApi.NeedsKey;
+
     /// <summary>Returns the gateways for links: those of <c>console.gateways</c>, or else the peer's own content gateway.</summary>
     /// <param name="hostName">The name of this machine.</param>
     public IReadOnlyList<string> GetLinkGateways(string hostName) =>
-        RestApi.Console.Gateways.Count == 0 && RunsContentApi && ContentApi.GetLinkUrl(hostName) is { } url
-            ? [url]
-            : RestApi.Console.Gateways;
+        ContentNeedsKey ? []
+        : RestApi.Console.Gateways.Count == 0 && RunsContentApi && ContentApi.GetLinkUrl(hostName) is { } url ? [url]
+        : RestApi.Console.Gateways;
 
     /// <summary>Returns the file as v1.1.6 writes it, without a final line end.</summary>
     public string ToJson() => ConfigurationWriter.Write(this, everything: false, display: false);

@@ -9,7 +9,7 @@ internal static class IpfsStyle
     {
         var found = FindEntry(request.Path, walk);
         if (found is not EntryRoute { Entry: var named })
-            return found ?? (request.AppliesRules ? ApplyRules(request, walk) : request.CreateNotFound());
+            return found ?? ReplaceMissing(request, walk);
         return walk.Load(named) switch
         {
             null => request.CreateNotFound(),
@@ -45,6 +45,13 @@ internal static class IpfsStyle
         var isIndex = entry.Node is { IsDirectory: true };
         var file = isIndex ? walk.Load(walk.FindChild(entry, SiteRouter.IndexName)) : entry;
         return file is { Node: { IsFile: true } or { IsSymbolicLink: true } } ? new(200, file, isIndex) : null;
+    }
+
+    private static Route ReplaceMissing(RouteRequest request, PathWalk walk)
+    {
+        var route = request.AppliesRules ? ApplyRules(request, walk) : request.CreateNotFound();
+        route.LacksFile = route is FileRoute { Status: 200 or 404 } or ErrorRoute { Status: 404 };
+        return route;
     }
 
     private static Route ApplyRules(RouteRequest request, PathWalk walk)

@@ -11,6 +11,9 @@ public abstract record Route
 
     /// <summary>The headers that <c>_headers</c> gives the answer.</summary>
     public IReadOnlyList<HeaderChange> Headers { get; internal set; } = [];
+
+    /// <summary>Whether the site has no file at the requested path, so that the answer is a 404 or a rewrite in its place.</summary>
+    public bool LacksFile { get; internal set; }
 }
 
 /// <summary>The router needs a block. Read and hash it, and route again.</summary>

@@ -25,6 +25,7 @@ internal static class WebStyle
             null when file is not null => properPath is null ? file : request.RedirectTo(properPath),
             _ => FindErrorPage(directory, walk) as Route ?? request.CreateNotFound(),
         };
+        route.LacksFile = file is null && match is null or { IsForced: false, Status: 200 or 404 };
         if (headers != HeaderRules.None)
         {
             var sent = !isDirect && route is FileRoute other ? UrlPath.ToText(other.File.Path) : null;

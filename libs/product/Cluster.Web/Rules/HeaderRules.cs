@@ -19,7 +19,7 @@ public sealed class HeaderRules
     // These describe the body or the connection, which only the gateway knows, or they reach other sites or a proxy in front of us.
     private static readonly FrozenSet<string> Unsupported = FrozenSet.Create(
         StringComparer.OrdinalIgnoreCase,
-        "Content-Length", "Content-Encoding", "Transfer-Encoding", "Trailer", "TE", "Accept-Ranges", "Content-Range", "Connection",
+        "Content-Length", "Transfer-Encoding", "Trailer", "TE", "Accept-Ranges", "Content-Range", "Connection",
         "Keep-Alive", "Proxy-Connection", "Upgrade", "Alt-Svc", "ETag", "Location", "Set-Cookie", "Basic-Auth", "X-Sendfile");
 
     private readonly PatternIndex<List<HeaderChange>> _index = new(SiteStyle.Web);
@@ -61,15 +61,20 @@ public sealed class HeaderRules
     /// <param name="path">The decoded path that the reader asked for, with its leading slash.</param>
     /// <param name="sentPath">
     /// The path of the page that a rewrite or an error sends instead, if any. <c>Cache-Control</c> comes from it, because otherwise the
-    /// fallback page for a missing asset would be cached as long as an asset.
+    /// fallback page for a missing asset would be cached as long as an asset. So does <c>Content-Encoding</c>, which
+    /// describes the stored bytes.
     /// </param>
     public IReadOnlyList<HeaderChange> Match(string host, string path, string? sentPath = null)
     {
         var changes = Combine(host, path);
-        return sentPath is null ? changes : [.. changes.Where(static c => !IsCaching(c)), .. Combine(host, sentPath).Where(IsCaching)];
+        return sentPath is null ? changes : [.. changes.Where(static c => !IsOfFile(c)), .. Combine(host, sentPath).Where(IsOfFile)];
     }
 
-    private static bool IsCaching(HeaderChange change) => change.Name.Equals(CacheControl, StringComparison.OrdinalIgnoreCase);
+    /// <summary>Returns whether a change is about <c>Content-Encoding</c>. The gateway does not compress such a file itself.</summary>
+    public static bool IsEncoding(HeaderChange change) => change.Name.Equals("Content-Encoding", StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsOfFile(HeaderChange change) =>
+        IsEncoding(change) || change.Name.Equals(CacheControl, StringComparison.OrdinalIgnoreCase);
 
     private static string? AddHeader(List<HeaderChange> block, string text)
     {

@@ -24,6 +24,9 @@ public sealed record ServedSite(string Name, Cid? Root)
 
     /// <summary>Whether the reader has named one version. <see cref="Root"/> is then the CID of that version.</summary>
     public bool IsVersionHost { get; init; }
+
+    /// <summary>The roots of the versions whose assets are served if <see cref="Root"/> lacks them, the newest first.</summary>
+    public IReadOnlyList<Cid> EarlierRoots { get; init; } = [];
 }
 
 /// <summary>The CIDs that must not be served. It reads only memory. Thread-safe.</summary>

@@ -81,6 +81,7 @@ internal static class AuditEvents
                 ("ipns", site.HasIpns ? "true" : ""),
                 ("follow", site.Follow),
                 ("style", site.HasWebStyle ? "web" : "ipfs"),
+                ("asset_fallback", site.HasAssetFallback ? "" : "false"),
             ];
         }
 

@@ -48,6 +48,7 @@ internal sealed class ContentLocator(
             HasDenials = Denials.Cids.Count > 0,
             DenialsRevision = Denials.Revision,
             Site = site?.Name ?? string.Empty,
+            EarlierRoots = { (site?.EarlierRoots ?? []).Select(static earlier => earlier.ToByteString()) },
             WebStyle = site is { HasWebStyle: true },
             VersionHost = site is { IsVersionHost: true },
         };
@@ -79,7 +80,7 @@ internal sealed class ContentLocator(
             .Take(MaxHolders);
     }
 
-    private static ServingVerdict Judge(Pin? pin) => pin switch
+    public static ServingVerdict Judge(Pin? pin) => pin switch
     {
         null => ServingVerdict.Unknown,
         { Type: PinType.Meta } => ServingVerdict.Sharded,

@@ -6,7 +6,7 @@ using Ipld;
 namespace Cluster.Consensus.Sites;
 
 /// <summary>Tells the content gateway what a name leads to and what is denied. It reads only memory. Thread-safe.</summary>
-internal sealed class ServedSites(PinStore state, ISiteNames names) : IServedNames, IDenials
+internal sealed class ServedSites(PinStore state, ISiteNames names, TimeProvider timeProvider) : IServedNames, IDenials
 {
     private volatile Tuple<object, DenialList>? _denials;
 
@@ -31,8 +31,15 @@ internal sealed class ServedSites(PinStore state, ISiteNames names) : IServedNam
 
     public bool IsDenied(Cid cid) => Catalog.FindDenial(cid) is not null;
 
-    private ServedSite? Describe(Site? site) =>
-        site is null ? null : new(site.Name, Catalog.GetServed(site.Id)?.Cid) { HasWebStyle = site.HasWebStyle };
+    private ServedSite? Describe(Site? site)
+    {
+        var catalog = Catalog;
+        return site is null ? null : new(site.Name, catalog.GetServed(site.Id)?.Cid)
+        {
+            HasWebStyle = site.HasWebStyle,
+            EarlierRoots = site.HasAssetFallback ? RollbackRule.ListRecent(catalog.GetVersions(site.Id), timeProvider.GetUtcNow()) : [],
+        };
+    }
 
     private ServedSite? FindVersion(string label) => VersionHost.Find(Catalog, label) is var (site, version)
         ? new(site.Name, version.Cid) { HasWebStyle = site.HasWebStyle, IsVersionHost = true }

@@ -46,7 +46,8 @@ internal sealed class SiteApiService(
         var draft = new VersionDraft(ParseCid(request.Cid))
         {
             Message = request.Message,
-            IsPreview = request.Preview,
+            IsPreview = request.Preview || request.PreviewName.Length > 0,
+            PreviewName = request.PreviewName,
             SkipsBadRules = request.SkipBadRules,
             EndsUpload = request.EndUpload,
         };
@@ -63,7 +64,12 @@ internal sealed class SiteApiService(
     {
         var site = await sites.GetAsync(context.GetScope(), request.Name, context.CancellationToken);
         var catalog = sites.Catalog;
-        return new() { Versions = { catalog.GetVersions(site.Id).Select(version => mapper.ToMessage(catalog, version)) } };
+        var versions = catalog.GetVersions(site.Id);
+        var list = new ListSiteVersionsResponse { Versions = { versions.Select(version => mapper.ToMessage(catalog, version)) } };
+        var rolledBack = RollbackRule.ListRolledBack(versions);
+        foreach (var version in list.Versions)
+            version.RolledBack = version is { State: SiteVersionState.Live, Served: false } && rolledBack.Contains(version.Number);
+        return list;
     }
 
     public override async Task<SiteVersion> GetSiteVersion(GetSiteVersionRequest request, ServerCallContext context)

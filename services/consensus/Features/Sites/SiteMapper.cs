@@ -21,6 +21,7 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
             ReplicationMax = site.Replication.Maximum,
             Ipns = site.HasIpns,
             Follow = site.Follow,
+            AssetFallback = site.HasAssetFallback,
             Style = site.HasWebStyle ? Api.SiteStyle.Web : Api.SiteStyle.Ipfs,
             CreateTime = site.Created.ToTimestamp(),
             Served = catalog.GetServed(site.Id) is { } served ? ToMessage(catalog, served) : null,
@@ -41,9 +42,11 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
     public Api.SiteVersion ToMessage(SiteCatalog catalog, SiteVersion version)
     {
         var failure = VersionRule.GetFailure(version, timeProvider.GetUtcNow());
+        var site = catalog.FindById(version.SiteId);
         return new()
         {
             Number = version.Number,
+            ShortNumber = VersionRule.GetShortNumber(catalog.GetVersions(version.SiteId), version),
             Id = version.Id.ToString(),
             Cid = version.Cid.ToString(),
             State = failure is not null ? Api.SiteVersionState.Failed
@@ -59,7 +62,9 @@ internal sealed class SiteMapper(TimeProvider timeProvider, ISiteNames names)
             Preview = version.IsPreview,
             Errors = { version.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries) },
             Warnings = { version.Warnings.Split('\n', StringSplitOptions.RemoveEmptyEntries) },
-            HostLabel = (catalog.FindById(version.SiteId) is { } site ? VersionHost.GetLabel(site, version) : null) ?? string.Empty,
+            HostLabel = (site is null ? null : VersionHost.GetLabel(site, version)) ?? string.Empty,
+            PreviewName = version.PreviewName,
+            NamedHostLabel = (site is null ? null : VersionHost.GetNamedLabel(site, version)) ?? string.Empty,
         };
     }
 }

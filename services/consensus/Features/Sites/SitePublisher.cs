@@ -43,9 +43,9 @@ internal sealed class SitePublisher(
             () =>
             {
                 var site = GetPublishable(scope, name);
-                var old = target.Length > 0 ? GetVersion(site, target) : VersionRule.FindPrevious(sites.Catalog.GetVersions(site.Id));
+                var old = target.Length > 0 ? GetVersion(site, target) : RollbackRule.FindPrevious(sites.Catalog.GetVersions(site.Id));
                 if (old is null)
-                    throw Rejected($"the site {site.Name} has no earlier version with other content: see 'sites versions'");
+                    throw Rejected($"the site {site.Name} has no earlier version that was not rolled back: see 'sites versions'");
                 if (old.IsPreview)
                     throw Rejected($"the version {old.Number} is a preview: make it live with 'sites promote'");
                 if (!old.IsLive)
@@ -119,21 +119,19 @@ internal sealed class SitePublisher(
 
     private async Task<Publication> AddAsync(PinScope scope, Site site, VersionDraft draft)
     {
-        if (draft.Message.EnumerateRunes().Count() > VersionRule.MaxMessageLength || draft.Message.Any(char.IsControl))
-        {
-            throw new ClusterException(
-                ClusterErrorKind.InvalidArgument, $"a message is one line of at most {VersionRule.MaxMessageLength} characters");
-        }
-
+        draft = draft.Normalize();
         if (state.Find(draft.Cid) is { Type: not PinType.Data })
             throw Rejected("a sharded file cannot be a site, because no peer has all of it: add it without --shard");
         var (versions, now) = (sites.Catalog.GetVersions(site.Id), timeProvider.GetUtcNow());
         var version = new SiteVersion(pins.Requests.CreateId(), site.Id, VersionRule.GetNextNumber(versions, now), draft.Cid)
         {
             Author = scope.Author ?? string.Empty,
+            ShortNumber = VersionRule.GetNextShortNumber(versions),
             RestoredNumber = draft.RestoredNumber,
+            RolledBackNumbers = string.Join(' ', RollbackRule.ListRolledBack(versions)),
             Message = draft.Message,
             IsPreview = draft.IsPreview,
+            PreviewName = draft.PreviewName,
             SkipsBadRules = draft.SkipsBadRules,
             HasWebStyle = site.HasWebStyle,
         };

@@ -38,6 +38,7 @@ internal static class SiteSettingsRule
             ReplicationMax = request.ReplicationMax,
             Ipns = request.Ipns,
             Follow = request.Follow,
+            AssetFallback = !request.HasAssetFallback || request.AssetFallback,
 
             // The content of a followed name was made for IPFS gateways.
             Style = request.Style != Api.SiteStyle.Unspecified ? request.Style
@@ -61,6 +62,7 @@ internal static class SiteSettingsRule
                 change.HasReplicationMax ? change.ReplicationMax : site.Replication.Maximum),
             HasIpns = change.HasIpns ? change.Ipns : site.HasIpns,
             Follow = change.HasFollow ? ParseFollow(change.Follow) : site.Follow,
+            HasAssetFallback = change.HasAssetFallback ? change.AssetFallback : site.HasAssetFallback,
             HasWebStyle = change.Style switch
             {
                 Api.SiteStyle.Unspecified => site.HasWebStyle,

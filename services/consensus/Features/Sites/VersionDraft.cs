@@ -7,11 +7,17 @@ namespace Cluster.Consensus.Sites;
 /// <param name="Cid">The content.</param>
 internal sealed record VersionDraft(Cid Cid)
 {
+    private const int MaxMessageLength = 2000;
+    private const int MaxNameLength = 200;
+
     /// <inheritdoc cref="SiteVersion.Message"/>
     public string Message { get; init; } = string.Empty;
 
     /// <inheritdoc cref="SiteVersion.IsPreview"/>
     public bool IsPreview { get; init; }
+
+    /// <inheritdoc cref="SiteVersion.PreviewName"/>
+    public string PreviewName { get; init; } = string.Empty;
 
     /// <inheritdoc cref="SiteVersion.SkipsBadRules"/>
     public bool SkipsBadRules { get; init; }
@@ -21,6 +27,22 @@ internal sealed record VersionDraft(Cid Cid)
 
     /// <summary>Whether the version replaces the caller's short-lived pin of the content.</summary>
     public bool EndsUpload { get; init; }
+
+    /// <summary>Returns the draft with its message as it is stored: with line feeds as line ends, and without space around it.</summary>
+    /// <exception cref="ClusterException">The message or the name cannot be used.</exception>
+    public VersionDraft Normalize()
+    {
+        var message = Message.ReplaceLineEndings("\n").Trim();
+        if (message.EnumerateRunes().Count() > MaxMessageLength || message.Any(static c => char.IsControl(c) && c is not ('\n' or '\t')))
+            throw Invalid($"a message has at most {MaxMessageLength} characters, and no control characters except line ends and tabs");
+        if (PreviewName.Length > MaxNameLength || PreviewName.Any(char.IsControl))
+            throw Invalid($"the name of a preview is one line of at most {MaxNameLength} characters");
+        if (PreviewName.Length > 0 && PreviewName.All(char.IsAsciiDigit))
+            throw Invalid($"this name of a preview would be taken for the number of a version: use one such as pr-{PreviewName}");
+        return this with { Message = message };
+    }
+
+    private static ClusterException Invalid(string text) => new(ClusterErrorKind.InvalidArgument, text);
 }
 
 /// <summary>The result of publishing.</summary>

@@ -24,8 +24,6 @@ internal static class VersionRule
     /// <summary>The rejected versions that a site keeps, so that a build that keeps failing does not fill it.</summary>
     public const int KeptRejections = 10;
 
-    public const int MaxMessageLength = 200;
-
     public static readonly TimeSpan PreviewTtl = TimeSpan.FromDays(7);
 
     /// <summary>The time after which a version no longer becomes live.</summary>
@@ -39,6 +37,13 @@ internal static class VersionRule
 
     public static long GetNextNumber(IReadOnlyList<SiteVersion> versions, DateTimeOffset now) =>
         Math.Max(now.ToUnixTimeMilliseconds(), versions.Count > 0 ? versions[0].Number + 1 : 1);
+
+    public static int GetNextShortNumber(IReadOnlyList<SiteVersion> versions) =>
+        versions.Select(static version => version.ShortNumber).DefaultIfEmpty().Max() + 1;
+
+    /// <summary>Returns the short number of a version; 0 if it has none, or if a concurrent publication has got the same one.</summary>
+    public static int GetShortNumber(IReadOnlyList<SiteVersion> versions, SiteVersion version) =>
+        versions.Any(other => other.ShortNumber == version.ShortNumber && other.Id != version.Id) ? 0 : version.ShortNumber;
 
     /// <summary>Returns why a version has failed; null if it is live or may still become so.</summary>
     public static string? GetFailure(SiteVersion version, DateTimeOffset now) => version switch
@@ -59,17 +64,17 @@ internal static class VersionRule
             ? versions.FirstOrDefault(static version => version.IsPreview)
             : versions.FirstOrDefault(version => !version.IsPreview && GetFailure(version, now) is null);
         return newest is not null && GetFailure(newest, now) is null && newest.Cid == wanted.Cid && newest.HasWebStyle == wanted.HasWebStyle
-            && (newest.IsReady || newest.SkipsBadRules == wanted.SkipsBadRules)
+            && (newest.IsReady || newest.SkipsBadRules == wanted.SkipsBadRules) && newest.PreviewName == wanted.PreviewName
             && !(newest.IsPreview && now - newest.Created >= PreviewTtl)
                 ? newest
                 : null;
     }
 
-    /// <summary>Returns the version with a number or an ID; null if there is none.</summary>
+    /// <summary>Returns the version with a short or long number or an ID, or the newest preview of a name; otherwise null.</summary>
     public static SiteVersion? Find(IReadOnlyList<SiteVersion> versions, string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? versions.FirstOrDefault(version => version.Number == number)
-            : versions.FirstOrDefault(version => version.Id.ToString() == text);
+            ? versions.FirstOrDefault(version => version.Number == number || (number > 0 && GetShortNumber(versions, version) == number))
+            : versions.FirstOrDefault(version => version.Id.ToString() == text || (text.Length > 0 && version.PreviewName == text));
 
     /// <summary>
     /// Returns the version that the next upload builds on; null if there is none. That is the newest content, even after a rollback and
@@ -79,13 +84,6 @@ internal static class VersionRule
         versions.Where(static version => version is { IsReady: true, RestoredNumber: 0 }).Reverse()
             .DistinctBy(static version => version.Cid).LastOrDefault()
         ?? versions.FirstOrDefault(static version => version.Failure is null);
-
-    /// <summary>Returns the newest live version whose content is not that of the served one; null if there is none.</summary>
-    public static SiteVersion? FindPrevious(IReadOnlyList<SiteVersion> versions)
-    {
-        SiteVersion[] live = [.. versions.Where(static version => version.IsLive)];
-        return live.FirstOrDefault(version => version.Cid != live[0].Cid);
-    }
 
     /// <summary>
     /// Returns the versions that a site no longer needs, the highest number first. The served version is never among them, because no
@@ -97,8 +95,18 @@ internal static class VersionRule
     public static IEnumerable<SiteVersion> ListSurplus(Site? site, IReadOnlyList<SiteVersion> versions, DateTimeOffset now)
     {
         var (liveAbove, previewsAbove, rejectedAbove) = (0, 0, 0);
+        var namesAbove = new HashSet<string>();
         foreach (var version in versions)
         {
+            // A name keeps only its newest readable preview, so that a busy branch does not push out the previews of the others.
+            if (namesAbove.Contains(version.PreviewName))
+            {
+                yield return version;
+                continue;
+            }
+
+            if (version is { IsReady: true, PreviewName.Length: > 0 })
+                namesAbove.Add(version.PreviewName);
             var age = now - version.Created;
             var isReplaced = version.IsPreview ? previewsAbove >= KeptPreviews || age >= PreviewTtl : liveAbove >= site?.Keep;
             var isAbandoned = (!version.HadCopies && age >= UnfinishedTtl) || (version.IsRejected && rejectedAbove >= KeptRejections);

@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Cluster.Consensus.Users;
 
 /// <summary>The contract <c>ipfscluster.v1.SigningService</c>.</summary>
-public sealed class SigningApiService(UploadSigner signer, PinStore state, TimeProvider timeProvider) : SigningService.SigningServiceBase
+public sealed class SigningApiService(UrlSigner signer, PinStore state, TimeProvider timeProvider) : SigningService.SigningServiceBase
 {
     public override Task<SignedUpload> SignUpload(UploadTerms request, ServerCallContext context)
     {

@@ -20,7 +20,7 @@ internal static class UsersRegistration
         services.AddSingleton(provider =>
         {
             var consensus = provider.GetRequiredService<IConsensus>();
-            return new UploadSigner(identity.Key, options.Secret, peer => consensus.IsTrusted(peer) && consensus.IsMember(peer));
+            return new UrlSigner(identity.Key, options.Secret, peer => consensus.IsTrusted(peer) && consensus.IsMember(peer));
         });
         services.AddGrpcService<SigningApiService>();
         if (options.FollowerMode)

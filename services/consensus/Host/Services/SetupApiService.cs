@@ -15,7 +15,7 @@ namespace Cluster.Consensus.Services;
 /// <summary>The gRPC service behind <c>doctor</c> and <c>invite</c>.</summary>
 internal sealed class SetupApiService(
     ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry,
-    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names)
+    Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, Serving.OpenGatewayDiagnosis openGateway)
     : SetupService.SetupServiceBase
 {
     private const int MaxLocalAddresses = 8;
@@ -32,6 +32,8 @@ internal sealed class SetupApiService(
             response.Findings.Add(waiting);
         if (await gateway.DiagnoseAsync(context.CancellationToken) is { } unserved)
             response.Findings.Add(unserved);
+        if (await openGateway.RunAsync(context.CancellationToken) is { } open)
+            response.Findings.Add(open);
         response.Findings.Add(await names.RunAsync(context.CancellationToken));
         return response;
     }

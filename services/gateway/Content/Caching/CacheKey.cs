@@ -17,7 +17,7 @@ internal enum CacheForm
     WebRedirects,
     Headers,
 
-    /// <summary>The type that Kubo gives the file under a name with some extension.</summary>
+    /// <summary>The type that Kubo finds in the bytes of the file.</summary>
     MediaType,
 
     /// <summary>Whether the block, or a path below it, is on Kubo's denylist.</summary>
@@ -27,5 +27,5 @@ internal enum CacheForm
 /// <summary>The key of an entry of the cache.</summary>
 /// <param name="Cid">The content.</param>
 /// <param name="Form">The thing that is kept about it.</param>
-/// <param name="Detail">The extension of a <see cref="CacheForm.MediaType"/>, or the path of a <see cref="CacheForm.Listing"/>.</param>
+/// <param name="Detail">The path of a <see cref="CacheForm.Listing"/>.</param>
 internal readonly record struct CacheKey(Cid Cid, CacheForm Form, string Detail = "");

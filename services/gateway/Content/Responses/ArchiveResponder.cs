@@ -1,6 +1,6 @@
 using System.Text;
 using Cluster.Gateway.Content.Reading;
-using Cluster.Gateway.PublicApi.Content;
+using Cluster.Gateway.Http;
 using Ipld;
 
 namespace Cluster.Gateway.Content.Responses;
@@ -15,11 +15,10 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
         var context = download.Context;
         if (top.Codec is not (Multicodec.Raw or Multicodec.DagPb))
             throw new ContentException(406, $"{top} is neither a file nor a directory: request it with ?format=car");
-        var tag = $"\"{top}.x-tar\"";
-        var isKnown = FileSelection.FromHeaders(context.RequestHeaders, tag, 0).Status == 304;
-        ResponseHead.Begin(download, isKnown ? 304 : 200, ResponseFormats.TarType, "W/" + tag, roots);
+        var tag = $"W/\"{top}.x-tar\"";
+        ResponseHead.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), ResponseFormats.TarType, tag, roots);
         ResponseHead.SetAttachment(download, $"{top}.tar");
-        if (isKnown || context.Method == "HEAD")
+        if (context.Status == 304 || context.Method == "HEAD")
             return;
 
         await using var body = new ResponseBody(context);
@@ -85,9 +84,10 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
             throw new ContentException(501, $"no peer has all of {root}, so only its whole CAR is served: omit the path and the scope");
         }
 
-        ResponseHead.Begin(download, 200, $"{ResponseFormats.CarType}; version=1; order=dfs; dups=n", $"W/\"{root}.car\"", roots);
+        var (type, tag) = ($"{ResponseFormats.CarType}; version=1; order=dfs; dups=n", $"W/\"{root}.car\"");
+        ResponseHead.Begin(download, Preconditions.Evaluate(context.RequestHeaders, tag), type, tag, roots);
         ResponseHead.SetAttachment(download, $"{root}.car");
-        if (context.Method == "HEAD")
+        if (context.Status == 304 || context.Method == "HEAD")
             return;
         await using var body = new ResponseBody(context);
         var checkAsync = takedowns.CreateArchiveCheck(download);

@@ -1,5 +1,6 @@
 using Cluster.Gateway.Content.Caching;
 using Cluster.Gateway.Content.Holders;
+using Cluster.Gateway.Content.Links;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Web;
 using Cluster.Web.Routing;
@@ -18,6 +19,7 @@ internal sealed class ContentResponder
     private readonly BlockResponder _blocks;
     private readonly ArchiveResponder _archives;
     private readonly KuboAnswers _kubo;
+    private readonly EarlierAssets _earlier;
 
     public ContentResponder(HolderFinder holders, HolderClient client, ContentCache cache, TimeProvider timeProvider, ILogger logger)
     {
@@ -33,15 +35,19 @@ internal sealed class ContentResponder
         _blocks = new(reader, relay, timeProvider);
         _archives = new(client, walks, _takedowns, timeProvider);
         _kubo = new(client, relay, _takedowns, timeProvider);
+        _earlier = new(holders, _routes, _takedowns);
+        Links = new(_routes, _takedowns);
     }
+
+    public LinkResolver Links { get; }
 
     public static void Redirect(Download download, int status, string location)
     {
         var headers = download.Context.ResponseHeaders;
         download.Context.SendEmpty(status, json: false);
         headers.Location = location;
-        if (download.Request.IsSite)
-            headers.CacheControl = ResponseHead.SiteCaching;
+        if (!download.Request.IsImmutable)
+            headers.CacheControl = ResponseHead.GetCaching(download.Request);
         if (download.Style == SiteStyle.Ipfs)
             headers.Vary = "Accept";
     }
@@ -62,6 +68,8 @@ internal sealed class ContentResponder
         };
         var route = await _routes.ResolveAsync(download, routed, isPage);
         await RequireAllowedAsync(download, route, format, isBelowRoot: true);
+        if (EarlierAssets.IsMissing(download, route) && await _earlier.FindAsync(download, routed) is var (version, asset))
+            (download, route) = (version, asset);
         var outerRoots = "";
         if (route is ForeignRoute { Rest.Length: > 0 } foreign)
         {

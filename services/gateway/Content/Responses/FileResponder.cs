@@ -5,6 +5,7 @@ using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Content;
 using Cluster.Web;
 using Cluster.Web.Routing;
+using Cluster.Web.Rules;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
@@ -24,32 +25,40 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
         var (context, file) = (download.Context, route.File);
         var isWeb = download.Style == SiteStyle.Web;
         var chosenName = isWeb ? "" : context.GetParameter("filename");
+        if (chosenName.Length == 0 && file.Parent is null && download.Request.Link is { } link)
+            chosenName = link.Name;
         var type = await types.GetAsync(download, file, chosenName.Length > 0 ? chosenName : file.Name);
         var size = file.Node!.Size;
 
         // The specification tags an index page with the CID of its directory.
         var tagged = route.IsIndex && !isWeb ? file.Parent! : file;
-        var name = tagged.Cid.ToString();
-        var varies = isWeb && size is >= MinCompressedBytes and <= FileBodies.MaxCompressedBytes && FileTypes.IsCompressible(type);
+        var name = tagged.Cid + (isWeb ? FileTag.GetSuffix(route, download.Request.Path, type) : "");
+
+        // A rollback brings older files back, so their times say nothing about the answers of a site.
+        DateTimeOffset? modified = !download.Request.IsSite && file.Node.Fields.Mtime is ( > 0 and <= uint.MaxValue and var seconds, _)
+            ? DateTimeOffset.FromUnixTimeSeconds(seconds)
+            : null;
+        var varies = isWeb && size is >= MinCompressedBytes and <= FileBodies.MaxCompressedBytes && FileTypes.IsCompressible(type)
+            && !route.Headers.Any(HeaderRules.IsEncoding);
         var coding = varies ? ChooseCoding(context.RequestHeaders) : null;
-        var selection = Select(context, route.Status, GetTag(name, coding), size);
-        using var compressed = coding is null || selection.Status == 304
+        var selection = Select(context, route.Status, FileTag.Format(name, coding), size, modified);
+        using var compressed = coding is null || selection.Status is 304 or 412
             ? null
             : await bodies.GetCompressedAsync(download, file, coding == "br" ? CacheForm.Brotli : CacheForm.Gzip);
         if (compressed is { Bytes.Length: var length })
             selection = selection with { Length = length };
         else if (coding is not null && selection.Status != 304)
-            (coding, selection) = (null, Select(context, route.Status, GetTag(name, null), size));
+            (coding, selection) = (null, Select(context, route.Status, FileTag.Format(name, null), size, modified));
 
         var roots = isWeb ? "" : outerRoots + (tagged.Parent is null ? name : $"{ResponseHead.FormatRoots(tagged.Parent)},{name}");
-        var headers = ResponseHead.Begin(download, selection.Status, type, GetTag(name, coding), roots);
+        var headers = ResponseHead.Begin(download, selection.Status, type, FileTag.Format(name, coding), roots);
         ResponseHead.SetRange(headers, selection, size);
         if (compressed is not null)
             headers.ContentEncoding = coding;
         if (chosenName.Length > 0)
             headers.ContentDisposition = ResponseHead.FormatDisposition(IsDownload(context) ? "attachment" : "inline", chosenName);
-        if (!download.Request.IsSite && file.Node.Fields.Mtime is ( > 0 and <= uint.MaxValue and var seconds, _))
-            headers.LastModified = DateTimeOffset.FromUnixTimeSeconds(seconds).ToString("R", CultureInfo.InvariantCulture);
+        if (modified is { } time)
+            headers.LastModified = time.ToString("R", CultureInfo.InvariantCulture);
         if (selection.Status != 416)
             ResponseHead.Apply(headers, route.Headers);
         if (varies)
@@ -91,11 +100,11 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
 
     private static bool IsDownload(RequestContext context) => context.GetParameter("download") == "true";
 
-    private static string GetTag(string cid, string? coding) => coding is null ? $"\"{cid}\"" : $"\"{cid}.{coding}\"";
-
     /// <summary>Conditions and ranges do not apply to an error page.</summary>
-    private static FileSelection Select(RequestContext context, int status, string etag, long size) =>
-        status == 200 ? FileSelection.FromHeaders(context.RequestHeaders, etag, size, takesFirstRange: true) : new(status, 0, size);
+    private static FileSelection Select(RequestContext context, int status, string etag, long size, DateTimeOffset? modified) =>
+        status == 200
+            ? FileSelection.FromHeaders(context.RequestHeaders, etag, size, takesFirstRange: true, modified)
+            : new(status, 0, size);
 
     private async Task StreamAsync(Download download, SiteEntry file, FileSelection selection)
     {

@@ -11,7 +11,6 @@ namespace Cluster.Gateway.Content.Responses;
 internal sealed class FileTypes(HolderClient client, FileBodies bodies, ContentCache cache, TimeProvider timeProvider)
 {
     private const string Utf8 = "; charset=utf-8";
-    private const int MaxExtensionLength = 16;
 
     private readonly SharedReads<string> _reads = new(timeProvider);
 
@@ -25,54 +24,27 @@ internal sealed class FileTypes(HolderClient client, FileBodies bodies, ContentC
     {
         if (file.Node!.IsSymbolicLink)
             return "inode/symlink";
-        var written = Path.GetExtension(name);
-        var isUsable = written.Length <= MaxExtensionLength && written.Skip(1).All(char.IsAsciiLetterOrDigit);
-        var extension = isUsable ? written.ToLowerInvariant() : "";
+        var isWeb = download.Style == SiteStyle.Web;
 
         // Kubo leaves the character set of a page to the page, and existing links rely on that.
-        if (extension is ".html" or ".htm")
-            return download.Style == SiteStyle.Web ? "text/html" + Utf8 : "text/html";
-        if (FindByExtension(extension) is { } listed)
-            return listed;
-        var key = new CacheKey(file.Cid, CacheForm.MediaType, extension);
+        if (ExtensionTypes.Find(name) is { } listed)
+            return !isWeb && listed.StartsWith("text/html", StringComparison.Ordinal) ? "text/html" : AddCharset(listed);
+        if (isWeb && Path.HasExtension(name))
+            return MediaTypes.Binary;
+        var key = new CacheKey(file.Cid, CacheForm.MediaType);
         if (!cache.TryGet<string>(key, out var type))
             type = await AskAsync(download, file, key);
-        return download.Style == SiteStyle.Web && type.StartsWith("text/", StringComparison.Ordinal) && !type.Contains(';')
-            ? type + Utf8
-            : type;
+        return isWeb ? AddCharset(type) : type;
     }
 
-    private static string? FindByExtension(string extension) => extension switch
-    {
-        "" => null,
-        ".css" => "text/css" + Utf8,
-        ".js" or ".mjs" or ".cjs" => "text/javascript" + Utf8,
-        ".txt" => "text/plain" + Utf8,
-        ".md" => "text/markdown" + Utf8,
-        ".csv" => "text/csv" + Utf8,
-        ".vtt" => "text/vtt" + Utf8,
-        ".ics" => "text/calendar" + Utf8,
-        ".map" => "application/json",
-        ".webmanifest" => "application/manifest+json",
-        ".xml" => "application/xml",
-        ".rss" => "application/rss+xml",
-        ".atom" => "application/atom+xml",
-        ".xhtml" => "application/xhtml+xml",
-        ".wasm" => "application/wasm",
-        ".woff" => "font/woff",
-        ".woff2" => "font/woff2",
-        ".ttf" => "font/ttf",
-        ".otf" => "font/otf",
-        ".zip" => "application/zip",
-        ".gz" => "application/gzip",
-        _ => MediaTypes.FindByName(extension),
-    };
+    private static string AddCharset(string type) =>
+        type.StartsWith("text/", StringComparison.Ordinal) && !type.Contains(';') ? type + Utf8 : type;
 
+    /// <summary>Kubo is not told the name, because it would look the extension up in a table of its machine.</summary>
     private Task<string> AskAsync(Download download, SiteEntry file, CacheKey key) => _reads.RunAsync(key, download, async token =>
     {
         if (!download.HasHolders)
             return MediaTypes.Guess((await bodies.ReadStartAsync(download, file, MediaTypes.SampleLength, token)).Span);
-        var query = key.Detail.Length > 0 ? $"?filename=file{key.Detail}" : "";
         var (_, head) = await client.AskAsync(download, AskAtAsync, token);
         using (head)
         {
@@ -84,7 +56,7 @@ internal sealed class FileTypes(HolderClient client, FileBodies bodies, ContentC
         // A holder that can answer has the start of the file, so it is asked about its copy only if it fails.
         async Task<HttpResponseMessage> AskAtAsync(Contracts.V1.ContentHolder holder, CancellationToken cancellationToken)
         {
-            var response = await client.SendAsync(holder, HolderClient.CreateRequest(HttpMethod.Head, file.Cid, query), cancellationToken);
+            var response = await client.SendAsync(holder, HolderClient.CreateRequest(HttpMethod.Head, file.Cid, ""), cancellationToken);
             if (response.StatusCode == HttpStatusCode.OK)
                 return response;
             response.Dispose();

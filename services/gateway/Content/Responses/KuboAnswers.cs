@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Gateway.Content.Reading;
+using Cluster.Gateway.Http;
 using Cluster.Hosting.Workers;
 using Cluster.Web.Routing;
 using Ipld;
@@ -21,6 +22,8 @@ internal sealed class KuboAnswers(HolderClient client, ContentRelay relay, Taked
         var status = (int)response.StatusCode;
         if (status is not (200 or 206 or 304))
             throw new ContentException(status >= 400 ? status : 502, await ReadErrorAsync(download, response, timeProvider));
+        if (Preconditions.Evaluate(download.Context.RequestHeaders, GetSafe(response, "ETag")) is not 200 and var unmet)
+            status = unmet;
         var headers = ResponseHead.Begin(download, status, GetSafe(response, "Content-Type"), GetSafe(response, "ETag"), roots);
         foreach (var name in RelayedHeaders)
         {
@@ -29,7 +32,7 @@ internal sealed class KuboAnswers(HolderClient client, ContentRelay relay, Taked
         }
 
         // The page that describes a block changes with Kubo's version, so Kubo does not call it immutable.
-        if (!download.Request.IsSite && status != 304)
+        if (download.Request.IsImmutable && status != 304)
             headers.CacheControl = GetSafe(response, "Cache-Control") is { Length: > 0 } caching ? caching : "no-cache";
         return status != 304 && download.Context.Method != "HEAD";
     }

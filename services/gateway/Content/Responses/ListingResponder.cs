@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Cluster.Gateway.Content.Reading;
+using Cluster.Gateway.Http;
 using Cluster.Web.Routing;
 using Ipld;
 using Microsoft.Net.Http.Headers;
@@ -23,13 +24,16 @@ internal sealed class ListingResponder(DagWalks walks, Takedowns takedowns)
 
         // Any listing of the directory is as good as this one, including one that Kubo has made.
         var end = $"_CID-{directory.Cid}\"";
-        var isKnown = EntityTagHeaderValue.TryParseList(context.RequestHeaders.IfNoneMatch, out var tags)
-            && tags.Any(tag => tag.Tag == "*" || tag.Tag.EndsWith(end, StringComparison.Ordinal));
-        var headers = ResponseHead.Begin(download, isKnown ? 304 : 200, "text/html; charset=utf-8", $"\"DirIndex-1{end}", roots);
-        if (!download.Request.IsSite)
+        var known = EntityTagHeaderValue.TryParseList(context.RequestHeaders.IfNoneMatch, out var tags)
+            ? tags.FirstOrDefault(tag => tag.Tag.EndsWith(end, StringComparison.Ordinal))?.Tag.Value
+            : null;
+        var own = $"\"DirIndex-1{end}";
+        var status = Preconditions.Evaluate(context.RequestHeaders, known ?? own);
+        var headers = ResponseHead.Begin(download, status, "text/html; charset=utf-8", own, roots);
+        if (download.Request.IsImmutable)
             headers.CacheControl = Caching;
         ResponseHead.HideVersion(download);
-        if (isKnown || context.Method == "HEAD")
+        if (status == 304 || context.Method == "HEAD")
             return;
 
         download.BeginReading();
@@ -48,7 +52,7 @@ internal sealed class ListingResponder(DagWalks walks, Takedowns takedowns)
 
     private static string FormatTop(ContentRequest request)
     {
-        var title = "Index of " + WebUtility.HtmlEncode(request.Prefix + UrlPath.ToText(request.Path));
+        var title = "Index of " + WebUtility.HtmlEncode((request.Link?.Name ?? request.Prefix) + UrlPath.ToText(request.Path));
         var up = request.Path == "/" ? "" : "<tr><td><a href=\"../\">..</a></td><td></td><td></td></tr>\n";
         return $"""
             <!DOCTYPE html>

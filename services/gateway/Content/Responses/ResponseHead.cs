@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Content;
 using Cluster.Web;
 using Cluster.Web.Routing;
@@ -14,7 +15,12 @@ internal static class ResponseHead
     /// <summary>The policy for links by path, which all share one origin. Their scripts run, without storage or service workers.</summary>
     public const string Sandbox = "sandbox allow-scripts allow-forms allow-popups allow-downloads";
 
-    public const string SiteCaching = "public, max-age=60";
+    /// <summary>A browser asks before each use, so that it never combines a page of one version with the files of another.</summary>
+    public const string SiteCaching = "public, max-age=0, must-revalidate";
+
+    /// <summary>The right to read can end at any time, so a browser must ask before each use.</summary>
+    public const string PrivateCaching = "private, no-cache";
+
     public const string Immutable = "public, max-age=29030400, immutable";
 
     private static readonly string[] AllowedMethods = ["GET", "HEAD", "OPTIONS"];
@@ -22,6 +28,8 @@ internal static class ResponseHead
 
     private static readonly string[] ExposedHeaders =
         ["Content-Length", "Content-Range", "X-Chunked-Output", "X-Ipfs-Path", "X-Ipfs-Roots", "X-Stream-Output"];
+
+    private static readonly string[] ExposedToPages = [.. ExposedHeaders, IpfsUri.Header];
 
     /// <summary>Returns a header as it was received, or nothing.</summary>
     public static string GetHeader(this HttpResponseMessage response, string name) =>
@@ -31,13 +39,31 @@ internal static class ResponseHead
             : "";
 
     /// <summary>Lets pages of every origin read the response, as other IPFS gateways do.</summary>
-    public static void AllowAllOrigins(IHeaderDictionary headers)
+    public static void AllowAllOrigins(RequestContext context)
     {
+        var headers = context.ResponseHeaders;
         headers.AccessControlAllowOrigin = "*";
         headers.AccessControlAllowMethods = AllowedMethods;
         headers.AccessControlAllowHeaders = AllowedHeaders;
-        headers.AccessControlExposeHeaders = ExposedHeaders;
+        headers.AccessControlExposeHeaders = context.RequestHeaders.Origin.Count > 0 ? ExposedToPages : ExposedHeaders;
     }
+
+    /// <summary>Sets the headers that every answer about a root has, including redirects and errors.</summary>
+    public static void Describe(Download download)
+    {
+        var (request, headers) = (download.Request, download.Context.ResponseHeaders);
+        HideVersion(download);
+        if (request.IsPrivate)
+            headers["Referrer-Policy"] = "no-referrer";
+        if (ShowsAddress(download) && IpfsUri.Format(request) is { } uri)
+            headers[IpfsUri.Header] = uri;
+    }
+
+    public static string GetCaching(ContentRequest request) =>
+        request.IsImmutable ? Immutable : request.IsPrivate ? PrivateCaching : SiteCaching;
+
+    public static ContentException CreateUnmet() =>
+        new(412, "the content is not the one that If-Match or If-Unmodified-Since asks for: request it again from its start");
 
     /// <summary>Sets the status and the headers of an answer with content. The length stays open.</summary>
     /// <param name="download">The request.</param>
@@ -45,27 +71,30 @@ internal static class ResponseHead
     /// <param name="type">The media type.</param>
     /// <param name="etag">The entity tag; empty if there is none.</param>
     /// <param name="roots">The CID of each segment of the path.</param>
+    /// <exception cref="ContentException">The status says that a condition of the request is not met.</exception>
     public static IHeaderDictionary Begin(Download download, int status, string type, string etag, string roots)
     {
+        if (status == 412)
+            throw CreateUnmet();
         var (request, headers) = (download.Request, download.Context.ResponseHeaders);
         download.Context.SendEmpty(status, json: false);
         headers.ContentLength = null;
 
         // The range of one reader must not become the answer for others.
-        headers.CacheControl = status == 416 ? "no-store" : request.IsSite ? SiteCaching : Immutable;
+        headers.CacheControl = status == 416 ? "no-store" : GetCaching(request);
         if (etag.Length > 0)
             headers.ETag = etag;
 
         // The headers of a 304 replace the stored ones, and it has no type.
         if (status != 304 && type.Length > 0)
             headers.ContentType = type;
-        if (status != 304 && request.Origin is null && !HasViewer(type))
+        if (status != 304 && (request.Origin is null || request.IsPrivate) && !HasViewer(type))
             headers.ContentSecurityPolicy = Sandbox;
 
-        // Browser extensions load a page with X-Ipfs-Path from a local gateway instead, which would not apply the style web.
         if (download.Style == SiteStyle.Ipfs)
-        {
             headers.Vary = "Accept";
+        if (ShowsAddress(download))
+        {
             headers["X-Ipfs-Path"] = request.Prefix + request.Path;
             headers["X-Ipfs-Roots"] = roots;
         }
@@ -118,6 +147,9 @@ internal static class ResponseHead
         if (download.Location.VersionHost)
             download.Context.ResponseHeaders["X-Robots-Tag"] = "noindex";
     }
+
+    // Browser extensions load a page with an IPFS address from a local gateway instead, which knows neither the style web nor links.
+    private static bool ShowsAddress(Download download) => download.Style == SiteStyle.Ipfs && download.Request.Link is null;
 
     // Browsers run scripts in XML of any media type.
     private static bool HasViewer(string type) => MediaTypes.HasViewer(type) && !type.Contains("xml", StringComparison.OrdinalIgnoreCase);

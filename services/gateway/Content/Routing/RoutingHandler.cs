@@ -142,6 +142,12 @@ internal sealed class RoutingHandler(ServiceClients clients, string publicUrl, T
         headers.ContentDisposition = ResponseHead.FormatDisposition("attachment", fileName);
         headers.Expires = record.Expiry.ToString("R", CultureInfo.InvariantCulture);
         headers.ETag = $"\"{Convert.ToHexStringLower(SHA256.HashData(record.Bytes.Span), 0, 16)}\"";
+        if (Preconditions.Evaluate(context.RequestHeaders, headers.ETag.ToString()) is not 200 and var status)
+        {
+            context.SendEmpty(status == 304 ? status : throw ResponseHead.CreateUnmet(), json: false);
+            return;
+        }
+
         using var body = new PooledBufferWriter();
         body.Append(record.Bytes.Span);
         await context.SendAsync(200, IpnsRecord.MediaType, body);

@@ -74,6 +74,12 @@ internal sealed class ContentRoutes(ServiceClients peer, ContentLinks links, Can
             return;
         }
 
+        if (Preconditions.Evaluate(context.RequestHeaders, etag: "") is not 200 and var status)
+        {
+            context.SendEmpty(status, json: false);
+            return;
+        }
+
         // The read explains why anything else cannot be sent as a file, so HEAD starts it too.
         var (type, extension) = request.Car ? ("application/vnd.ipld.car", ".car") : ("application/x-tar", ".tar");
         await SendBodyAsync(context, target, request, SetArchiveHeaders, cancellationToken);

@@ -37,6 +37,7 @@ internal sealed class OverviewApi(
             : new Overview { CreateTime = clients.Time.GetUtcNow().ToTimestamp() };
         overview.Caller = new() { User = CurrentCaller.Value?.User ?? string.Empty, Role = CallerRole.ToString().ToLowerInvariant() };
         overview.Gateways.Add(configuration.GetLinkGateways(Environment.MachineName));
+        overview.GatewayNeedsKey = configuration.ContentNeedsKey;
         overview.PinningServiceUrl = SeesCluster ? GetPinningServiceUrl?.Invoke() ?? string.Empty : string.Empty;
         overview.Release = Hosting.Release.Description;
         overview.Follower = configuration.Cluster.FollowerMode;

@@ -67,6 +67,8 @@ internal sealed class SiteUrlHook(ContentApiSection? gateway) : IRelayHook
     {
         if (version is { HostLabel.Length: > 0 })
             version.Url = SiteUrlBuilder.Build(gateway, version.HostLabel, host: null);
+        if (version is { NamedHostLabel.Length: > 0 })
+            version.NamedUrl = SiteUrlBuilder.Build(gateway, version.NamedHostLabel, host: null);
     }
 
     /// <summary>Returns the host of the links to pins, if a site with this name or with one of these hosts is served under it.</summary>

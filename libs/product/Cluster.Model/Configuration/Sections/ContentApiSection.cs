@@ -21,6 +21,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
         new("listen_multiaddress", SettingKind.TextOrList),
         new("ipfs_gateway_multiaddress", SettingKind.Text, OmitWhen.WhenEmpty),
         new("serve", SettingKind.Text, OmitWhen.WhenEmpty),
+        new("access", SettingKind.Text, OmitWhen.WhenEmpty),
         new("cache_bytes", SettingKind.Integer, OmitWhen.WhenDefault),
         new("public_url", SettingKind.Text),
         new("domain", SettingKind.Text),
@@ -44,6 +45,9 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
 
     /// <summary>The value in the file; null if the network decides. See <see cref="GetServe"/>.</summary>
     public ServedContent? Serve { get; init; }
+
+    /// <summary>Whether <c>access</c> is <c>keys</c>, so that pins are served only for keys and signed links. Sites stay public.</summary>
+    public bool NeedsKey { get; init; }
 
     /// <summary>The memory for directories and small files, including those that are being read or sent.</summary>
     public long CacheBytes { get; init; } = 64 << 20;
@@ -87,7 +91,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
     /// <summary>Returns what is served. Blocks reveal what bitswap reveals, so they are the default only in the public network.</summary>
     /// <param name="network">The network of the peer's own Kubo; null for another IPFS daemon.</param>
     public ServedContent GetServe(string? network) =>
-        Serve ?? (network == IpfsNetworks.Public ? ServedContent.Blocks : ServedContent.Pins);
+        Serve ?? (network == IpfsNetworks.Public && !NeedsKey ? ServedContent.Blocks : ServedContent.Pins);
 
     /// <summary>Returns the URL to which links append <c>/ipfs/CID</c>; null if there is none, or if only sites are served.</summary>
     /// <param name="hostName">The name of this machine, for a gateway that listens on all interfaces.</param>
@@ -126,6 +130,12 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
                 ? MultiaddrSettings.Parse(gateway, "error parsing content.ipfs_gateway_multiaddress")
                 : null,
             Serve = ParseServe(raw.Text("serve")),
+            NeedsKey = raw.Text("access") switch
+            {
+                "" or "open" => false,
+                "keys" => true,
+                var text => throw new ConfigurationException($"content.access: {GoQuote.Quote(text)} is unknown; use open or keys"),
+            },
             CacheBytes = raw.Integer("cache_bytes") switch
             {
                 0 => CacheBytes,
@@ -147,6 +157,13 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
             IdleTimeout = ReadDuration(raw, "idle_timeout", IdleTimeout),
             MaxHeaderBytes = raw.IntOr("max_header_bytes", MaxHeaderBytes),
         };
+        if (section is { NeedsKey: true, Serve: >= ServedContent.Blocks })
+        {
+            throw new ConfigurationException(
+                "content.access: keys cannot be combined with serve: blocks or stored, which serve content that belongs to no user's pin; "
+                + "set serve to pins");
+        }
+
         return section.MaxHeaderBytes is < MinHeaderBytes or > 1 << 20
             ? throw new ConfigurationException("content.max_header_bytes is out of range; use 4096 to 1048576")
             : section;
@@ -157,6 +174,7 @@ public sealed record ContentApiSection : ISection<ContentApiSection>
         ["listen_multiaddress"] = MultiaddrSettings.ToTexts(ListenAddresses),
         ["ipfs_gateway_multiaddress"] = IpfsGatewayAddress?.ToString() ?? "",
         ["serve"] = Serve?.ToString().ToLowerInvariant() ?? "",
+        ["access"] = NeedsKey ? "keys" : "",
         ["cache_bytes"] = CacheBytes,
         ["public_url"] = PublicUrl,
         ["domain"] = Domain,

@@ -32,6 +32,9 @@ public sealed record Site(Guid Id, string Name, DateTimeOffset Created)
     /// <summary>Whether it is served as static hosts serve sites. Otherwise it has the style <c>ipfs</c>, as all older sites do.</summary>
     public bool HasWebStyle { get; init; }
 
+    /// <summary>Whether an asset that the served version lacks is taken from the versions of the last day.</summary>
+    public bool HasAssetFallback { get; init; } = true;
+
     /// <summary>The CID of the site's record. It is the parent of the hidden requests of its versions.</summary>
     public Cid RecordCid => SiteRecordCodec.GetSiteCid(Id);
 }

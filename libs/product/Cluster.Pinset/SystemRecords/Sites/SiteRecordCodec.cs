@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using Cluster.Model;
 using Cluster.Model.PinningService;
@@ -31,7 +32,7 @@ public static class SiteRecordCodec
             ("max", site.Replication.Maximum),
             ("ipns", site.HasIpns ? 1 : 0),
             ("follow", site.Follow),
-            .. OmitEmpty(("style", site.HasWebStyle ? WebStyle : "")),
+            .. OmitEmpty(("style", site.HasWebStyle ? WebStyle : ""), ("fallback", site.HasAssetFallback ? "" : "0")),
         ]);
 
     public static Pin ToPin(this SiteVersion version) => CreateSince(
@@ -48,6 +49,9 @@ public static class SiteRecordCodec
             ("live", version.HadCopies ? 1 : 0),
             ("restored", version.RestoredNumber),
             .. OmitEmpty(
+                ("short", version.ShortNumber > 0 ? version.ShortNumber.ToString(CultureInfo.InvariantCulture) : ""),
+                ("rolledback", version.RolledBackNumbers),
+                ("previewname", version.PreviewName),
                 ("message", version.Message),
                 ("preview", version.IsPreview ? "1" : ""),
                 ("style", version.HasWebStyle ? WebStyle : ""),
@@ -76,6 +80,7 @@ public static class SiteRecordCodec
                 Replication = new((int)minimum, (int)maximum),
                 HasIpns = ReadText(pin, "ipns") == "1",
                 Follow = ReadText(pin, "follow"),
+                HasAssetFallback = ReadText(pin, "fallback") != "0",
                 HasWebStyle = ReadText(pin, "style") == WebStyle,
             }
             : null;
@@ -90,6 +95,9 @@ public static class SiteRecordCodec
                 Author = ReadText(pin, "author"),
                 HadCopies = ReadText(pin, "live") == "1",
                 RestoredNumber = ReadNumber(pin, "restored", 0, MaxMilliseconds) ?? 0,
+                ShortNumber = (int)(ReadNumber(pin, "short", 1, int.MaxValue - 1) ?? 0),
+                RolledBackNumbers = ReadText(pin, "rolledback"),
+                PreviewName = ReadText(pin, "previewname"),
                 Message = ReadText(pin, "message"),
                 IsPreview = ReadText(pin, "preview") == "1",
                 HasWebStyle = ReadText(pin, "style") == WebStyle,

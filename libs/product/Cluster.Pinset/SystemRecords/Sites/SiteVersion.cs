@@ -13,6 +13,9 @@ public sealed record SiteVersion(PinningRequestId Id, Guid SiteId, long Number, 
     /// <summary>The failure of a version whose request was removed, for example through a peer that does not know sites.</summary>
     public const string RequestRemoved = "the request that kept its content was removed; publish the content again";
 
+    /// <summary>A number for people, counted from 1 within the site; 0 if an older peer has written the record.</summary>
+    public int ShortNumber { get; init; }
+
     /// <summary>The user who published it; empty if there is none.</summary>
     public string Author { get; init; } = string.Empty;
 
@@ -21,6 +24,9 @@ public sealed record SiteVersion(PinningRequestId Id, Guid SiteId, long Number, 
 
     /// <summary>Whether it is read only under its own host, and never becomes the served version.</summary>
     public bool IsPreview { get; init; }
+
+    /// <summary>The name of a preview, such as a branch; empty if it has none.</summary>
+    public string PreviewName { get; init; } = string.Empty;
 
     /// <summary>The style of the site at its publication. Peers that disagree about the site's style still check it alike.</summary>
     public bool HasWebStyle { get; init; }
@@ -39,6 +45,12 @@ public sealed record SiteVersion(PinningRequestId Id, Guid SiteId, long Number, 
 
     /// <summary>The number of the version that a roll-back has brought back; 0 for any other version.</summary>
     public long RestoredNumber { get; init; }
+
+    /// <summary>
+    /// The numbers of the kept versions that had been rolled back at its publication, separated by spaces. They thus stay rolled back when
+    /// somebody drops the rollback itself.
+    /// </summary>
+    public string RolledBackNumbers { get; init; } = string.Empty;
 
     /// <summary>The reason why the cluster does not keep the content; null if it does. It is derived locally and not replicated.</summary>
     public string? Failure { get; init; }

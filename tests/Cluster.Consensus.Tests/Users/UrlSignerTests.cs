@@ -7,7 +7,7 @@ using Libp2p;
 
 namespace Cluster.Consensus.Tests.Users;
 
-public sealed class UploadSignerTests
+public sealed class UrlSignerTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(1);
     private static readonly byte[] Secret = [1, 2, 3];
@@ -30,8 +30,8 @@ public sealed class UploadSignerTests
     public void Neither_a_follower_nor_a_stranger_can_sign()
     {
         var follower = CreatePeer(PrivateKey.GenerateEd25519());
-        var trustingAll = new UploadSigner(_issuer, Secret, _ => true);
-        var withoutSecret = new UploadSigner(PrivateKey.GenerateEd25519(), default, _ => true);
+        var trustingAll = new UrlSigner(_issuer, Secret, _ => true);
+        var withoutSecret = new UrlSigner(PrivateKey.GenerateEd25519(), default, _ => true);
 
         Assert.Null(CreatePeer(_issuer).Verify(follower.Sign(Terms, Key), [Key], Now));
         Assert.Null(trustingAll.Verify(withoutSecret.Sign(Terms, Key), [Key], Now));
@@ -41,7 +41,7 @@ public sealed class UploadSignerTests
     [Fact]
     public void No_changed_byte_of_a_url_gives_other_terms()
     {
-        var (peer, random) = (new UploadSigner(_issuer, Secret, _ => true), new Random(1));
+        var (peer, random) = (new UrlSigner(_issuer, Secret, _ => true), new Random(1));
         var signed = peer.Sign(Terms, Key);
         for (var i = 0; i < 60; i++)
         {
@@ -58,5 +58,5 @@ public sealed class UploadSignerTests
         }
     }
 
-    private UploadSigner CreatePeer(PrivateKey identity) => new(identity, Secret, peer => peer == _issuer.PeerId);
+    private UrlSigner CreatePeer(PrivateKey identity) => new(identity, Secret, peer => peer == _issuer.PeerId);
 }

@@ -1,0 +1,98 @@
+using System.Text;
+using Cluster.Consensus.Links;
+using Cluster.Consensus.Serving;
+using Cluster.Consensus.Tests.Users;
+using Cluster.Consensus.Users;
+using Cluster.Contracts;
+using Cluster.Fuzzing;
+using Cluster.Pinset.SystemRecords;
+using Libp2p;
+using Microsoft.Extensions.Logging.Abstractions;
+using static Cluster.Consensus.Tests.Users.UserActions;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Consensus.Tests.Links;
+
+/// <summary>Links of alice. She and bob both keep the content 1, and bob alone keeps the content 2.</summary>
+public sealed class SignedLinkTests : IAsyncLifetime
+{
+    private static readonly ApiKey Key = new(KeySecret.Hash("cmk_1"), Alice.Name, Alice.Created, Alice.Created);
+
+    private readonly TestPeer _peer = new();
+    private readonly PrivateKey _issuer = PrivateKey.GenerateEd25519();
+
+    public async Task InitializeAsync()
+    {
+        foreach (var record in new[] { Alice.ToPin(), Bob.ToPin(), Key.ToPin() })
+            await _peer.ForceAsync(record);
+        _peer.HaveFreeSpace(0, 1, 2);
+        await Alice.PinAsync(_peer, 1);
+        await Bob.PinAsync(_peer, 1);
+        await Bob.PinAsync(_peer, 2);
+    }
+
+    public async Task DisposeAsync() => await _peer.DisposeAsync();
+
+    [Fact]
+    public async Task Another_peer_accepts_a_link_for_a_day()
+    {
+        var (token, other) = (await CreateAsync(_issuer, path: "a b//ü.pdf/"), CreatePeer(PrivateKey.GenerateEd25519()));
+
+        var verified = await other.VerifyAsync(token, default);
+        Assert.Equal(("/a%20b/%C3%BC.pdf", "ü.pdf", Key.Hash), (verified.Terms.Path, verified.Name, verified.KeyHash));
+        _peer.Clock.Advance(TimeSpan.FromDays(1));
+        Assert.False(await IsValidAsync(token));
+    }
+
+    [Fact]
+    public async Task A_link_ends_when_its_user_unpins_although_another_keeps_the_content()
+    {
+        var token = await CreateAsync(_issuer);
+        Assert.True(await IsValidAsync(token));
+        await Alice.UnpinAsync(_peer, 1);
+        Assert.False(await IsValidAsync(token));
+    }
+
+    [Fact]
+    public async Task A_link_needs_a_pin_of_its_user_a_path_inside_it_and_a_bounded_time()
+    {
+        await AssertFailsAsync(ClusterErrorKind.NotFound, "", CreateAsync(_issuer, content: 2));
+        await AssertFailsAsync(ClusterErrorKind.InvalidArgument, "path", CreateAsync(_issuer, path: "a/../b"));
+        await AssertFailsAsync(ClusterErrorKind.InvalidArgument, "a year", CreateAsync(_issuer, seconds: 366 * 86400));
+        await AssertFailsAsync(ClusterErrorKind.InvalidArgument, "a year", CreateAsync(_issuer, seconds: 0));
+    }
+
+    [Fact]
+    public async Task No_altered_token_no_token_of_a_follower_and_no_upload_url_is_a_link()
+    {
+        var token = await CreateAsync(_issuer);
+
+        for (var index = 0; index < token.Length; index++)
+            Assert.False(await IsValidAsync(token.Remove(index, 1).Insert(index, token[index] == 'A' ? "B" : "A")), $"{index}");
+        Assert.False(await IsValidAsync(await CreateAsync(PrivateKey.GenerateEd25519())));
+        var upload = new Contracts.V1.UploadTerms { Expires = DateTimeOffset.MaxValue.ToMessage() };
+        Assert.False(await IsValidAsync(LinkToken.Format(CreateSigner(_issuer).Sign(upload, Key))));
+        Assert.Null(CreateSigner(_issuer).Verify(LinkToken.Parse(token)!, [Key], default));
+    }
+
+    [Fact]
+    public async Task No_text_makes_the_parser_of_tokens_throw() => FuzzRunner.Run(
+        data => LinkToken.Parse(Encoding.Latin1.GetString(data)), [Encoding.ASCII.GetBytes(await CreateAsync(_issuer))], 1000, 1);
+
+    private UrlSigner CreateSigner(PrivateKey identity) => new(identity, default, peer => peer == _issuer.PeerId);
+
+    private SignedLinks CreatePeer(PrivateKey identity)
+    {
+        var catchUp = new SharedCatchUp(_peer.Consensus, TimeProvider.System, NullLogger.Instance);
+        return new(CreateSigner(identity), new(_peer.State, catchUp), _peer.State, catchUp, _peer.Clock);
+    }
+
+    private async Task<string> CreateAsync(PrivateKey identity, int content = 1, string path = "", long? seconds = null)
+    {
+        var request = new Api.CreateLinkRequest { Cid = $"{TestPeer.Cid(content)}", Path = path };
+        request.Ttl = seconds is { } given ? new() { Seconds = given } : null;
+        return (await CreatePeer(identity).CreateAsync(Key.Id, request, default)).Path["/link/".Length..];
+    }
+
+    private async Task<bool> IsValidAsync(string token) => (await CreatePeer(_issuer).VerifyAsync(token, default)).Terms is not null;
+}

@@ -1,0 +1,205 @@
+using System.Text;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Content.Responses;
+using Cluster.Gateway.Http;
+using Ipld;
+
+namespace Cluster.Gateway.Tests.Serving;
+
+/// <summary>A gateway with <c>access: keys</c>. The pin belongs to alice, who has made links to a folder and to a file in it.</summary>
+public sealed class PrivateReadingTests : IAsyncLifetime
+{
+    private readonly FakeTimeProvider _timeProvider = new();
+    private ContentFixture _content = null!;
+    private Cid _pin;
+
+    public async Task InitializeAsync()
+    {
+        _content = await ContentFixture.StartAsync(_timeProvider, cacheBytes: 1 << 20, needsKey: true);
+        _pin = _content.AddSite("salaries.txt=secret", "out/a.html=page", "out/out=namesake", "out/_redirects=/up /../salaries.txt 200");
+        _content.Readers.Owners.Add(("alice", _pin));
+        SetKeys("alice", "bob", "read", "revoked");
+        SetKeys("alice", "bob", "read");
+        AddLink("folder", "/out", "alice");
+        AddLink("file", "/out/a.html", "alice");
+        AddLink("revoked", "", "revoked");
+    }
+
+    public async Task DisposeAsync() => await _content.DisposeAsync();
+
+    [Theory]
+    [InlineData("", "401")]
+    [InlineData("revoked", "401")]
+    [InlineData("bob", "404")]
+    public async Task No_route_tells_a_caller_without_the_right_whether_a_pin_exists(string user, string status)
+    {
+        Assert.Equal("200 secret", await _content.ReadAsync($"/ipfs/{_pin}/salaries.txt", As("alice")));
+        var (lookups, requests) = (_content.Serving.Lookups, _content.First.Requests.Count);
+        Assert.StartsWith(status, await _content.ReadAsync($"/ipfs/{_pin}/salaries.txt", As(user)));
+        Assert.Equal(lookups, _content.Serving.Lookups);
+
+        var whilePinned = await WalkAsync(user);
+        _content.Serving.Pins.Clear();
+        _content.Holders.ForgetLocations();
+
+        Assert.Equal(whilePinned, await WalkAsync(user));
+        Assert.All(whilePinned, answer => Assert.Matches("^(301|302|40[0134]|412) ", answer));
+        Assert.Equal(requests, _content.First.Requests.Count);
+        if (user == "bob")
+            Assert.Equal(whilePinned, await WalkAsync("read"));
+    }
+
+    [Theory]
+    [InlineData("/ipfs/PIN/out/a.html", "alice")]
+    [InlineData("/ipfs/PIN/out/", "read")]
+    [InlineData("/ipfs/PIN?format=car", "read")]
+    [InlineData("/link/folder/", "")]
+    [InlineData("/link/folder/a.html", "")]
+    [InlineData("/link/folder/?format=tar", "")]
+    [InlineData("/link/file?format=raw", "")]
+    public async Task An_answer_for_a_key_or_a_link_is_private_and_sandboxed(string target, string user)
+    {
+        using var response = await _content.GetAsync(target.Replace("PIN", $"{_pin}"), As(user), "Host: example.net");
+
+        string[] names = ["Cache-Control", "Referrer-Policy", "Content-Security-Policy"];
+        Assert.Equal(200, (int)response.StatusCode);
+        Assert.Equal(["private, no-cache", "no-referrer", ResponseHead.Sandbox], names.Select(response.GetHeader));
+    }
+
+    [Theory]
+    [InlineData("/link/folder", "^301 .*Location: /link/folder/")]
+    [InlineData("/link/folder/", "^200 .*Index of out/.*a.html")]
+    [InlineData("/link/folder/out", "^200 .*namesake$")]
+    [InlineData("/link/folder/?format=car", "^200 .*page")]
+    [InlineData("/link/folder/?format=tar", "^200 .*page")]
+    [InlineData("/link/folder?format=raw", "^200 .*a.html")]
+    [InlineData("/link/folder/up", "^404 ")]
+    [InlineData("/link/folder/..%2fsalaries.txt", "^400 ")]
+    [InlineData("/link/file", "^200 .*text/html.*page$")]
+    [InlineData("/link/file/a.html", "^200 .*page$")]
+    [InlineData("/link/file/out", "^404 ")]
+    public async Task A_link_opens_what_it_names_and_nothing_above(string target, string expected)
+    {
+        var answer = await DescribeAsync(HttpMethod.Get, target);
+
+        Assert.Matches("(?s)" + expected, answer);
+        string[] hidden = ["secret", $"{_pin}", "href=\"../", Encoding.Latin1.GetString(_content.Stored.Paths["salaries.txt"].Bytes)];
+        Assert.All(hidden, text => Assert.DoesNotContain(text, answer, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("expired", "403 ")]
+    [InlineData("revoked", "403 ")]
+    [InlineData("withdrawn", "403 ")]
+    [InlineData("unpinned", "403 ")]
+    [InlineData("denied above", "410 ")]
+    [InlineData("listed", "410 ")]
+    public async Task A_link_to_a_cached_page_ends(string reason, string expected)
+    {
+        Assert.Equal("200 page", await _content.ReadAsync("/link/file/a.html"));
+        Action change = reason switch
+        {
+            "expired" => () => _timeProvider.Advance(TimeSpan.FromMinutes(1)),
+            "revoked" => () => SetKeys("bob"),
+            "withdrawn" => _content.Readers.Links.Clear,
+            "unpinned" => _content.Serving.Pins.Clear,
+            "denied above" => () => _content.Serving.Denied.Add(_content.Stored.Paths["out"]),
+            _ => () => _content.First.Listed.Add($"/ipfs/{_pin}/out/a.html"),
+        };
+
+        change();
+        _timeProvider.Advance(TimeSpan.FromSeconds(reason == "revoked" ? 0 : 2));
+
+        Assert.StartsWith(expected, await _content.ReadAsync("/link/file/a.html", "If-None-Match: *"));
+    }
+
+    [Fact]
+    public async Task A_hot_page_of_a_link_needs_no_other_process()
+    {
+        Assert.Equal("200 page", await _content.ReadAsync("/link/folder/a.html"));
+        var before = Count();
+
+        Assert.Equal("200 page", await _content.ReadAsync("/link/folder/a.html"));
+        Assert.Equal(before, Count());
+
+        (int, int, int) Count() => (_content.Readers.Calls, _content.Serving.Lookups, _content.First.Requests.Count);
+    }
+
+    [Fact]
+    public async Task A_cluster_without_keys_serves_its_sites_and_no_pin()
+    {
+        _content.Keys.Apply(new());
+
+        Assert.Matches("^401 .*has no keys", await _content.ReadAsync($"/ipfs/{_pin}/out/a.html"));
+        Assert.Equal("200 page", await _content.ReadAsync("/out/a.html", "Host: docs.example.net"));
+    }
+
+    [Fact]
+    public void The_log_has_no_token()
+    {
+        Assert.Equal("/link/***/a.pdf?download=true", QuerySecrets.Remove($"/link/{new string('x', 200)}/a.pdf?download=true"));
+        Assert.Equal("/link/about", QuerySecrets.Remove("/link/about"));
+    }
+
+    private static string As(string user) => user == "" ? "" : $"Authorization: Bearer {KeySecret.Prefix}{user}";
+
+    private void SetKeys(params string[] users) => _content.Keys.Apply(new()
+    {
+        Closed = true,
+        Grants =
+        {
+            users.Select(user => new WatchAccessResponse.Types.Grant
+            {
+                Hash = KeySecret.Hash(KeySecret.Prefix + user),
+                Caller = new() { User = user, Role = user is "alice" or "bob" ? Role.Pin : Role.Read },
+            }),
+        },
+    });
+
+    private void AddLink(string token, string path, string user) => _content.Readers.Links[token] = new()
+    {
+        Terms = new() { Cid = _pin.ToByteString(), Path = path, Expires = _timeProvider.GetUtcNow().ToUnixTimeSeconds() + 60 },
+        KeyHash = KeySecret.Hash(KeySecret.Prefix + user),
+        Name = path.Split('/')[^1],
+    };
+
+    /// <summary>Asks for the pin in every way in which a request can name it, and returns the whole answers.</summary>
+    private async Task<List<string>> WalkAsync(string user)
+    {
+        (string Target, string Host)[] names =
+        [
+            ($"/ipfs/{_pin}?", ""), ($"/ipfs/{_pin}/salaries.txt?", ""), ($"/ipfs/{_pin}/absent?", ""), ($"/ipfs/ipfs/{_pin}?", ""),
+            ($"/ipfs/{_pin}/?", "Host: example.net"), ("/salaries.txt?", $"Host: {_pin}.ipfs.example.net"), ($"/ipns/{_pin}?", ""),
+            ($"/ipfs/?uri=ipfs://{_pin}&", ""), ($"/routing/v1/providers/{_pin}?", ""), ($"/hosts?domain={_pin}.ipfs.example.net&", ""),
+            ($"/link/{_pin}?", ""), ("/link/revoked/salaries.txt?", ""),
+        ];
+        string[] formats = ["raw", "car", "tar", "dag-json", "dag-cbor", "json", "cbor", "ipns-record"];
+        string[] headers =
+        [
+            "", "Range: bytes=0-1", "Range: bytes=999-", "If-None-Match: *", "If-Match: \"other\"", "Cache-Control: only-if-cached",
+            "Accept: application/vnd.ipld.raw", "Service-Worker: script",
+        ];
+        var answers = new List<string>();
+        foreach (var method in (HttpMethod[])[HttpMethod.Get, HttpMethod.Head])
+        {
+            foreach (var (target, host) in names)
+            {
+                foreach (var format in formats)
+                    answers.Add(await DescribeAsync(method, $"{target}format={format}", host, As(user)));
+                foreach (var header in headers)
+                    answers.Add(await DescribeAsync(method, target, host, header, As(user)));
+            }
+        }
+
+        return answers;
+    }
+
+    private async Task<string> DescribeAsync(HttpMethod method, string target, params string[] headers)
+    {
+        using var response = await _content.SendAsync(method, target, headers);
+        response.Headers.Date = null;
+        var body = Encoding.Latin1.GetString(await response.Content.ReadAsByteArrayAsync());
+        return $"{(int)response.StatusCode} {response.Headers}{response.Content.Headers}{body}";
+    }
+}
