@@ -39,7 +39,7 @@ x-service: &service
 
 services:
   ipfs:
-    image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.1}
+    image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.2}
     restart: unless-stopped
     ports: ["${GATEWAY_LISTEN:-127.0.0.1:8080}:8080"]
     environment:

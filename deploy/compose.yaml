@@ -2,7 +2,7 @@
 #   docker compose up -d
 #   docker compose exec cluster0 ipfs-cluster-ctl peers ls
 x-ipfs: &ipfs
-  image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.1}
+  image: ${IPFS_IMAGE:-docker.io/ipfs/kubo:v0.43.2}
   restart: unless-stopped
   environment:
     IPFS_PROFILE: server

@@ -34,7 +34,7 @@ spec:
       # A sidecar: it starts before the peer and stops after it.
       initContainers:
         - name: ipfs
-          image: docker.io/ipfs/kubo:v0.43.1
+          image: docker.io/ipfs/kubo:v0.43.2
           restartPolicy: Always
           # The command of the image would open the API, which needs no password, to all pods.
           command:

@@ -22,11 +22,18 @@ internal static class DoctorCommand
 
               ipfs-cluster-service --config /var/lib/ipfs-cluster doctor
             """,
+        Options = [Option.Boolean("list the known faults of Kubo's versions and their cures instead", "kubo-faults")],
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext context, CancellationToken cancellationToken)
     {
+        if (invocation.Boolean("kubo-faults"))
+        {
+            await invocation.Output.WriteAsync(VersionDiagnosis.ListFaults());
+            return 0;
+        }
+
         if (!ConfigurationFolder.MayExist(context.Folder.Configuration))
         {
             throw new StartupException(

@@ -58,6 +58,16 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         return findings;
     }
 
+    /// <summary>Names the ports on which an IPFS daemon listens. The port in a relayed address is that of the relay.</summary>
+    internal static string NamePorts(IpfsId daemon)
+    {
+        var ports = daemon.Addresses.Take(MaxAddresses).Select(static address => address.Split('/'))
+            .Where(static parts => parts is ["", _, _, "tcp" or "udp", _, ..] && !parts.Contains("p2p-circuit"))
+            .Where(static parts => parts[4].All(char.IsAsciiDigit))
+            .Select(static parts => $"{parts[3].ToUpperInvariant()} port {parts[4]}");
+        return string.Join(" or ", ports.Distinct().Order(StringComparer.Ordinal).DefaultIfEmpty("the swarm port (4001 by default)"));
+    }
+
     private static CallOptions Limit(CancellationToken cancellationToken) => new(null, DateTime.UtcNow + CallTimeout, cancellationToken);
 
     private async Task<IpfsId> IdentifyAsync(CancellationToken cancellationToken)
@@ -76,7 +86,19 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
     {
         var agent = (await _connector.AgentAsync(new(), Limit(cancellationToken))).Agent;
         var bootstrap = await _connector.ConfigKeyAsync(new() { Path = "Bootstrap" }, Limit(cancellationToken));
-        return [VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap.Json))];
+        return VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap.Json), await ReadProvideAsync(cancellationToken));
+    }
+
+    private async Task<string> ReadProvideAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await _connector.ConfigKeyAsync(new() { Path = "Provide" }, Limit(cancellationToken))).Json;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.NotFound)
+        {
+            return "null";
+        }
     }
 
     private async Task<Finding?[]> CheckStorageAsync(KuboRepository? repository, CancellationToken cancellationToken)
@@ -117,10 +139,10 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         var errors = await Task.WhenAll(peer.Ipfs.Addresses.Take(MaxAddresses).Select(address => DialAsync(address, cancellationToken)));
         return errors.Any(static error => error is null) ? null : Findings.Create(
             "swarm",
-            $"the IPFS daemon cannot reach that of {name}, so it cannot fetch content there: {errors.FirstOrDefault("it has no address")}",
+            $"the IPFS daemon cannot reach that of {name}, so copies from there are delayed: {errors.FirstOrDefault("it has no address")}",
             errors.Any(static error => KuboErrorClassifier.Classify(error!) == KuboErrorCause.AddressFiltered)
                 ? "Kubo filters that address: remove its range from Swarm.AddrFilters and Addresses.NoAnnounce on both machines"
-                : "open its swarm port (4001 by default) in the firewalls between the machines; both need the same swarm.key, or none");
+                : $"open {NamePorts(peer.Ipfs)} of that machine in the firewalls on the way; both need the same swarm.key, or none");
     }
 
     /// <summary>Returns the reason why the IPFS daemon cannot connect, or null.</summary>

@@ -1,48 +1,45 @@
+using System.Text.Json.Nodes;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Configuration;
+using KuboRpc;
 
 namespace Cluster.Service.Doctor;
 
-/// <summary>Judges the version of the IPFS daemon.</summary>
+/// <summary>Judges the version of the IPFS daemon by the table of Kubo's faults.</summary>
 internal static class VersionDiagnosis
 {
-    /// <summary>
-    /// The lowest supported version of Kubo. Healing needs <c>repo verify --drop</c> from 0.39, and before 0.38 the name of a pin cannot be
-    /// read, so that a healed pin loses it.
-    /// </summary>
-    public static readonly Version MinKubo = new(0, 39);
-
-    /// <summary>
-    /// The lowest version that is advised in the public network. Kubo 0.41 and 0.43 fix crashes during DHT look-ups, and ways for a
-    /// stranger to exhaust Kubo's memory.
-    /// </summary>
-    public static readonly Version MinPublicKubo = new(0, 43);
-
-    private const string Cure = "install a newer Kubo from https://docs.ipfs.tech/install/command-line/, then restart the IPFS daemon";
-
-    /// <summary>
-    /// Returns a finding for a Kubo that is too old. Other IPFS daemons have their own version numbers and are not judged.
-    /// </summary>
+    /// <summary>Returns a finding for each fault that can harm this peer. IPFS daemons other than Kubo are not judged.</summary>
     /// <param name="agent">The agent version of the IPFS daemon, such as <c>kubo/0.40.1/39f8a65</c>.</param>
     /// <param name="isPublic">Whether the IPFS daemon is in the public network.</param>
-    public static Finding? Check(string agent, bool isPublic)
+    /// <param name="provideJson">Its setting <c>Provide</c>.</param>
+    public static Finding[] Check(string agent, bool isPublic, string provideJson = "null")
     {
-        if (agent.Split('/') is not ["kubo" or "go-ipfs", var text, ..] || !Version.TryParse(text.Split('-')[0], out var version))
-            return null;
-        if (version < MinKubo)
+        if (KuboVersion.FromAgent(agent) is not { } version)
+            return [];
+        var strategy = (JsonNode.Parse(provideJson) as JsonObject)?["Strategy"]?.ToString() ?? "";
+        var faults = KuboFaults.All.Where(fault => fault.Affects(version) && fault.Scope switch
         {
-            return Findings.Create(
+            KuboFaultScope.Unsupported => true,
+            KuboFaultScope.RemoteCrash or KuboFaultScope.PublicNetwork => isPublic,
+            KuboFaultScope.ProvidesPins => strategy.Split('+').Any(static part => part is "pinned" or "roots"),
+            _ => false,
+        });
+        return
+        [
+            .. faults.Select(fault => Findings.Create(
                 "version",
-                $"Kubo {version} is older than {MinKubo}, the lowest supported version: it cannot heal every damaged block",
-                Cure);
-        }
-
-        return isPublic && version < MinPublicKubo
-            ? Findings.Create(
-                "version",
-                $"Kubo {version} is in the public network, where versions before {MinPublicKubo} can crash or be made to run out of memory",
-                Cure,
-                isNote: true)
-            : null;
+                $"Kubo {version.Number} has a fault that {fault.FixedIn} fixes: {fault.Description}",
+                GetCure(fault),
+                isNote: fault.Scope != KuboFaultScope.Unsupported)),
+        ];
     }
+
+    /// <summary>Returns the whole table as text.</summary>
+    public static string ListFaults() => string.Concat(KuboFaults.All.Select(static fault =>
+        $"Kubo {(fault.Since is { Major: 0, Minor: 0 } ? "" : $"from {fault.Since} and ")}before {fault.FixedIn}: {fault.Description}\n"
+        + $"  cure: {GetCure(fault)}\n"));
+
+    private static string GetCure(KuboFault fault) =>
+        $"install Kubo {KuboFaults.Advised} or later and restart it"
+        + (fault.Workaround.Length > 0 ? $". Until then, {fault.Workaround}" : "");
 }

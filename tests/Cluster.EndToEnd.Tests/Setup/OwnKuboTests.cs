@@ -61,6 +61,7 @@ public sealed partial class OwnKuboTests
         var findings = await two.RunAsync(Doctor, exitCode: 1);
         Assert.Equal(["swarm"], GetTopics(findings));
         Assert.Contains("cannot reach that of one", findings);
+        Assert.Contains("open TCP port 4001", findings);
 
         await Task.WhenAll(one.RunAsync("nft delete table inet wall"), two.RunAsync("nft delete table inet wall"));
         await two.ObserveAsync(Doctor, static text => text.Contains("no problems"));
@@ -78,7 +79,7 @@ public sealed partial class OwnKuboTests
 
         Assert.Equal("kept", (await one.RunAsync("curl -s " + link)).Trim());
         Assert.Contains("IPFS network: public", await one.RunAsync("ipfs-cluster-service invite"));
-        var isOld = Version.Parse((await one.RunAsync("ipfs version --number | cut -d- -f1")).Trim()) < new Version(0, 43);
+        var isOld = Version.Parse((await one.RunAsync("ipfs version --number | cut -d- -f1")).Trim()) < new Version(0, 43, 2);
         Assert.Equal(isOld, (await one.RunAsync(Doctor + " || true")).Contains("note [version] Kubo"));
     }
 

@@ -68,14 +68,14 @@ public sealed class PackagedKuboTests : IDisposable
     [InlineData("kubo/0.42.0", """["/dnsaddr/bootstrap.libp2p.io/p2p/Qm"]""", true)]
     [InlineData("kubo/0.40.1/39f8a65", """["/ip4/10.0.0.1/tcp/4001/p2p/Qm"]""", false)]
     [InlineData("kubo/0.40.1/39f8a65", "null", false)]
-    [InlineData("kubo/0.43.0-rc1/", """["auto"]""", false)]
+    [InlineData("kubo/0.43.2/", """["auto"]""", false)]
     [InlineData("js-ipfs/0.40.1", """["auto"]""", false)]
     public void Doctor_advises_an_upgrade_of_Kubo_only_in_the_public_network(string agent, string bootstrap, bool advises)
     {
-        var finding = VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap));
+        var findings = VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap));
 
-        Assert.Equal(advises, finding is not null);
-        Assert.True(finding is null or { IsNote: true });
+        Assert.Equal(advises, findings.Length > 0);
+        Assert.All(findings, static finding => Assert.True(finding.IsNote));
     }
 
     private string Create(string name)

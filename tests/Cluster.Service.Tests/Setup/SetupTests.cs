@@ -178,7 +178,7 @@ public sealed class SetupTests : IDisposable
     [InlineData("js-ipfs/0.18.1", false)]
     [InlineData("", false)]
     public void Doctor_names_a_Kubo_that_is_too_old(string agent, bool isTooOld) =>
-        Assert.Equal(isTooOld ? "version" : null, VersionDiagnosis.Check(agent, isPublic: false)?.Topic);
+        Assert.Equal(isTooOld ? "version" : null, VersionDiagnosis.Check(agent, isPublic: false).SingleOrDefault()?.Topic);
 
     [KuboFact]
     public async Task A_lost_repository_is_made_again_only_with_init_and_stays_private()

@@ -3,18 +3,11 @@ namespace KuboRpc;
 /// <summary>Derives the part of an IPFS daemon in the public network from its version and its settings.</summary>
 public static class KuboTraits
 {
-    /// <summary>In earlier versions a data race in <c>routing/findprovs</c> can end the whole process.</summary>
-    private static readonly Version FirstWithSafeSearch = new(0, 43);
-
     /// <summary>Returns whether a search for providers cannot crash the IPFS daemon. One that does not name itself may be Kubo.</summary>
     /// <param name="agent">Its agent version, such as <c>kubo/0.40.1/39f8a65</c>.</param>
-    public static bool SearchesSafely(string agent) => agent.Split('/') switch
-    {
-        ["kubo" or "go-ipfs", var text, ..] => Version.TryParse(text.Split('-')[0], out var version) && version >= FirstWithSafeSearch
-            && !text.StartsWith($"{FirstWithSafeSearch}.0-", StringComparison.Ordinal),
-        ["kubo" or "go-ipfs" or ""] => false,
-        _ => true,
-    };
+    public static bool SearchesSafely(string agent) => KuboVersion.FromAgent(agent) is { } version
+        ? !KuboFaults.SearchCrash.Affects(version)
+        : agent.Split('/') is not (["kubo" or "go-ipfs", ..] or [""]);
 
     /// <summary>
     /// Returns whether the setting <c>Bootstrap</c>, given as JSON, names the public nodes. The API of an IPFS daemon does not reveal a
