@@ -48,6 +48,8 @@ public static class ErrorText
         IOException { HResult: NoSpaceLeft or QuotaExceeded } => "Free some space, then try again.",
         IOException { HResult: ReadOnlyFileSystem } => "Choose a folder that can be written.",
         SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => "Stop the other program, or configure another port.",
+        DllNotFoundException when OperatingSystem.IsWindows() =>
+            "Install the Microsoft Visual C++ Redistributable, which connections over libp2p need, or give an HTTP address.",
         DllNotFoundException => "Install the program again, with all files of its folder.",
         // None of these has a cause that a user could remove.
         NullReferenceException or InvalidCastException or IndexOutOfRangeException or ArgumentException or KeyNotFoundException or NotImplementedException =>

@@ -7,14 +7,34 @@ internal static class RocksDbLibrary
 {
     internal const string Name = "rocksdb";
 
-    private static readonly Lazy<bool> Loaded = new(() => NativeLibrary.TryLoad(Name, typeof(RocksDbLibrary).Assembly, null, out _));
+    private const string FileName = "librocksdb.so";
+
+    private static readonly Lazy<string?> Error = new(() =>
+        NativeLibrary.TryLoad(Name, typeof(RocksDbLibrary).Assembly, null, out _) ? null : FindLoadError(AppContext.BaseDirectory));
 
     /// <summary>Throws a typed error when the library cannot be loaded.</summary>
     internal static void Ensure()
     {
-        if (!Loaded.Value)
-            throw new StorageException(
-                StorageErrorKind.EngineMissing,
-                $"librocksdb.so cannot be loaded; it belongs beside the program, in {AppContext.BaseDirectory}: copy the whole folder that ./build wrote");
+        if (Error.Value is { } error)
+            throw new StorageException(StorageErrorKind.EngineMissing, error);
+    }
+
+    /// <summary>Loads the library by its path, because a search by name buries the loader's reason among those of other paths.</summary>
+    internal static string? FindLoadError(string folder)
+    {
+        var path = Path.Combine(folder, FileName);
+        if (!File.Exists(path))
+            return $"{FileName} cannot be loaded; it belongs beside the program, in {folder}: copy the whole folder that ./build wrote";
+        try
+        {
+            NativeLibrary.Load(path);
+            return null;
+        }
+        catch (Exception error) when (error is DllNotFoundException or BadImageFormatException)
+        {
+            // The runtime puts general advice first, and the loader's own words on the last line.
+            return $"{FileName} cannot be loaded: {error.Message.TrimEnd().Split('\n')[^1]}. "
+                + "Check that this system has the libraries which docs/start/install.md names, and that the file is undamaged";
+        }
     }
 }
