@@ -199,7 +199,10 @@ public sealed partial class PinTracker : IDisposable
     public void ReportProgress(ulong id, PinProgress progress)
     {
         lock (_lock)
+        {
             _core.Progressed(id, _time.GetUtcNow(), (long)progress.Bytes, (long)progress.Nodes, progress.Batched, progress.TakenOver);
+            _core.SetRoute(id, progress.Route);
+        }
     }
 
     /// <inheritdoc cref="OperationTracker.GetRunningPins"/>

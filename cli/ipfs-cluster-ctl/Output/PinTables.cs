@@ -78,7 +78,20 @@ internal sealed class PinTables(CtlContext context, TextWriter output, int width
             var cause = TerminalText.Escape(PeerErrors.Describe(failed.Key));
             await output.WriteAsync($"\n{string.Join(", ", failed)}: {cause}\n");
         }
+
+        foreach (var (peer, copy) in status.PeerMap ?? [])
+        {
+            if (DescribeRoute(copy.FetchRoute) is { } route)
+                await output.WriteAsync($"\n{TextOutput.PeerLabel(copy.PeerName, $"{peer}")}: {route}\n");
+        }
     }
+
+    private static string? DescribeRoute(string route) => route switch
+    {
+        "reconnect" => "The fetch stalled, so the peer reconnected the IPFS daemons.",
+        "cluster" => "The fetch stalled, so blocks came over the cluster's connection. Run \"ipfs-cluster-service doctor\" there.",
+        _ => null,
+    };
 
     private static List<Holder> GetHolders(GlobalPinInfo status, Api.PinStatus? count)
     {

@@ -41,7 +41,10 @@ internal static class TextOutput
             if (status.Error.Length > 0)
                 text.Append(": ").Append(TerminalText.EscapeLines(status.Error.TrimEnd('\n'))); // Errors of Kubo may end with one.
             text.Append(" | ").Append(status.Timestamp).Append(" | Attempts: ").Append(status.AttemptCount);
-            text.Append(" | Priority: ").Append(status.PriorityPin ? "true" : "false").Append('\n');
+            text.Append(" | Priority: ").Append(status.PriorityPin ? "true" : "false");
+            if (status.FetchRoute.Length > 0)
+                text.Append(" | Route: ").Append(TerminalText.Escape(status.FetchRoute));
+            text.Append('\n');
         }
 
         return text.ToString();

@@ -39,6 +39,14 @@ public sealed partial class KuboClient
         await answer.ReadBytesAsync(64 * 1024);
     }
 
+    /// <summary>Closes all connections of the IPFS daemon to a node.</summary>
+    public async Task SwarmDisconnectAsync(PeerId node, CancellationToken cancellationToken = default)
+    {
+        using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var answer = await _transport.PostAsync($"swarm/disconnect?arg=/p2p/{node}", limit);
+        await answer.ReadBytesAsync(MaxShortAnswer);
+    }
+
     /// <summary>
     /// Makes the IPFS daemon stay connected to the nodes at some multiaddresses until it stops. Does nothing if it lacks the command.
     /// </summary>

@@ -62,5 +62,11 @@ internal static class ConnectorMapper
         Bytes = (ulong)Math.Max(0, progress.Bytes),
         Batched = progress.IsBatched,
         TakenOver = progress.IsTakenOver,
+        Route = progress.Help switch
+        {
+            KuboFetchHelp.Reconnected => FetchRoute.Reconnect,
+            KuboFetchHelp.BlocksSupplied => FetchRoute.Cluster,
+            _ => FetchRoute.Unspecified,
+        },
     };
 }

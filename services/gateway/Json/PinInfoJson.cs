@@ -79,6 +79,12 @@ public static class PinInfoJson
             json.Number(peer.AttemptCount);
             json.Raw(",\"priority_pin\":"u8);
             json.Boolean(peer.PriorityPin);
+            if (peer.FetchRoute is FetchRoute.Reconnect or FetchRoute.Cluster)
+            {
+                json.Raw(",\"fetch_route\":"u8);
+                json.String(peer.FetchRoute == FetchRoute.Cluster ? "cluster" : "reconnect");
+            }
+
             json.Raw((byte)'}');
         }
 

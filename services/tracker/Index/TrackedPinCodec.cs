@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Cluster.Tracker.Operations;
 using Ipld;
+using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
 namespace Cluster.Tracker.Index;
 
@@ -23,6 +24,10 @@ internal static class TrackedPinCodec
     private const byte UrgentCopyFlag = 1;
     private const byte LostCopyFlag = 2;
     private const byte NoSpaceCopyFlag = 4;
+
+    // The route takes two bits of the copy's flags, which earlier releases ignore.
+    private const int RouteShift = 3;
+    private const int RouteMask = 3;
     private const int CopyLength = 8 + 8 + 1;
     private const int FixedLength = 3 + 8 + 8;
 
@@ -50,7 +55,7 @@ internal static class TrackedPinCodec
             flags |= VerificationFlag;
         if (pin.NeededVersions.Count > 0)
             flags |= VersionsFlag;
-        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost || pin.LacksSpace)
+        if (pin.Size > 0 || pin.CheckedAt is not null || pin.IsCheckUrgent || pin.MayBeLost || pin.LacksSpace || pin.Route != default)
             flags |= CopyFlag;
 
         var head = target.GetSpan(FixedLength);
@@ -91,7 +96,7 @@ internal static class TrackedPinCodec
             BinaryPrimitives.WriteInt64LittleEndian(copy, pin.Size);
             BinaryPrimitives.WriteInt64LittleEndian(copy[8..], pin.CheckedAt?.UtcTicks ?? 0);
             copy[16] = (byte)((pin.IsCheckUrgent ? UrgentCopyFlag : 0) | (pin.MayBeLost ? LostCopyFlag : 0)
-                | (pin.LacksSpace ? NoSpaceCopyFlag : 0));
+                | (pin.LacksSpace ? NoSpaceCopyFlag : 0) | (((int)pin.Route & RouteMask) << RouteShift));
             target.Advance(CopyLength);
         }
 
@@ -168,6 +173,7 @@ internal static class TrackedPinCodec
             IsCheckUrgent = !copy.IsEmpty && (copy[16] & UrgentCopyFlag) != 0,
             MayBeLost = !copy.IsEmpty && (copy[16] & LostCopyFlag) != 0,
             LacksSpace = !copy.IsEmpty && (copy[16] & NoSpaceCopyFlag) != 0,
+            Route = copy.IsEmpty ? default : (FetchRoute)((copy[16] >> RouteShift) & RouteMask),
             Error = error.IsEmpty ? string.Empty : Encoding.UTF8.GetString(error),
             Details = row[at..].ToArray(),
         };

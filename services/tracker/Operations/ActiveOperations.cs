@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Ipld;
+using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
 namespace Cluster.Tracker.Operations;
 
@@ -15,7 +16,8 @@ internal sealed class ActiveOperations
     public void Add(Operation operation)
     {
         if (operation.Kind != OperationType.Release)
-            _views[operation.Cid] = new View(operation.Id, operation.Kind, operation.Since, operation.Attempts, operation.Priority);
+            _views[operation.Cid] =
+                new View(operation.Id, operation.Kind, operation.Since, operation.Attempts, operation.Priority, operation.Route);
     }
 
     public void Remove(Operation operation)
@@ -41,11 +43,11 @@ internal sealed class ActiveOperations
             && view.Type == (pin.State == TrackedPinState.PinQueued ? OperationType.Pin : OperationType.Unpin))
         {
             var state = view.Type == OperationType.Pin ? TrackedPinState.Pinning : TrackedPinState.Unpinning;
-            return new PinStatus(state, view.Since, view.Attempts, view.Priority, string.Empty, pin);
+            return new PinStatus(state, view.Since, view.Attempts, view.Priority, string.Empty, pin) { Route = view.Route };
         }
 
         return new PinStatus(pin.State, pin.Since, pin.Attempts, pin.Priority, pin.Error, pin);
     }
 
-    private sealed record View(ulong Id, OperationType Type, DateTimeOffset Since, int Attempts, bool Priority);
+    private sealed record View(ulong Id, OperationType Type, DateTimeOffset Since, int Attempts, bool Priority, FetchRoute Route);
 }

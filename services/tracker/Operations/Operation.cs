@@ -1,4 +1,5 @@
 using Ipld;
+using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
 namespace Cluster.Tracker.Operations;
 
@@ -43,6 +44,9 @@ internal sealed class Operation(ulong id, OperationType kind, Cid cid, ulong sou
 
     /// <summary>Blocks of the last progress.</summary>
     public long Blocks { get; set; }
+
+    /// <summary>The way by which its blocks arrive.</summary>
+    public FetchRoute Route { get; set; }
 
     /// <summary>Whether it made no progress for some time and does not count as active.</summary>
     public bool Stalled { get; set; }
@@ -100,7 +104,11 @@ public sealed record CancelOperation(ulong Id) : TrackerCommand(Id);
 /// <param name="State">As a user sees it.</param>
 /// <param name="Since">When the state was entered.</param>
 /// <param name="Pin">The row of the index; null when the CID is unknown.</param>
-public readonly record struct PinStatus(TrackedPinState State, DateTimeOffset Since, int Attempts, bool Priority, string Error, TrackedPin? Pin);
+public readonly record struct PinStatus(TrackedPinState State, DateTimeOffset Since, int Attempts, bool Priority, string Error, TrackedPin? Pin)
+{
+    /// <summary>The way by which the blocks of a running pin arrive.</summary>
+    public FetchRoute Route { get; init; }
+}
 
 /// <summary>The progress of a running pin.</summary>
 public sealed record RunningPin(int Attempts, long Bytes, long Blocks, DateTimeOffset ProgressAt);

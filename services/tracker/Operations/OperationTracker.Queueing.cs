@@ -113,10 +113,11 @@ public sealed partial class OperationTracker
         _actions.Add(new CancelOperation(operation.Id));
     }
 
-    private void MarkPinned(TrackedPin pin, long bytes, DateTimeOffset startedAt, DateTimeOffset now)
+    private void MarkPinned(TrackedPin pin, long bytes, DateTimeOffset startedAt, DateTimeOffset now, Contracts.V1.FetchRoute route)
     {
         var isUrgent = pin.IsCheckUrgent || SpansRestart(pin, startedAt);
-        index.Replace(pin, WithStateOfCopy(pin with { Since = now, Size = pin.Size > 0 ? pin.Size : bytes, IsCheckUrgent = isUrgent }));
+        var size = pin.Size > 0 ? pin.Size : bytes;
+        index.Replace(pin, WithStateOfCopy(pin with { Since = now, Size = size, IsCheckUrgent = isUrgent, Route = route }));
         UnpinEarlierVersions(pin, now);
     }
 

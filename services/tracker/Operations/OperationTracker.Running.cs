@@ -126,7 +126,9 @@ public sealed partial class OperationTracker
         switch (operation.Kind)
         {
             case OperationType.Pin:
-                MarkPinned(pin, operation.Bytes, operation.Since, now);
+                // A record that is only written again fetches nothing, and its copy keeps the route.
+                var route = operation is { Blocks: 0, Route: 0 } ? pin.Route : operation.Route;
+                MarkPinned(pin, operation.Bytes, operation.Since, now, route);
                 break;
             case OperationType.Unpin:
                 index.Replace(pin, null);

@@ -1,4 +1,5 @@
 using Ipld;
+using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
 namespace Cluster.Tracker.Operations;
 
@@ -36,6 +37,15 @@ public sealed partial class OperationTracker
         operation.Stalled = false;
         _stalled.Remove(operation);
         _runningOf[(int)OperationType.Pin]++;
+    }
+
+    /// <summary>Notes the way by which the blocks of a running pin arrive.</summary>
+    public void SetRoute(ulong id, FetchRoute route)
+    {
+        if (route == FetchRoute.Unspecified || !_running.TryGetValue(id, out var operation) || operation.Cancelled)
+            return;
+        operation.Route = route;
+        _active.Add(operation);
     }
 
     private void ScheduleStallCheck(DateTimeOffset now) =>

@@ -149,7 +149,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
             if (operation is not { Kind: OperationType.Pin, Running: false, WasBlocked: false } || !pin.IsSatisfiedBy(kind))
                 return;
             Cancel(operation, now);
-            MarkPinned(pin, 0, now, now);
+            MarkPinned(pin, 0, now, now, pin.Route);
             StartNext(now);
             return;
         }
@@ -185,7 +185,10 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         if (pin.State is (TrackedPinState.PinQueued or TrackedPinState.UnpinQueued) && _byCid.TryGetValue(cid, out var operation) && operation.Running)
         {
             var state = pin.State == TrackedPinState.PinQueued ? TrackedPinState.Pinning : TrackedPinState.Unpinning;
-            return new PinStatus(state, operation.Since, operation.Attempts, operation.Priority, string.Empty, pin);
+            return new PinStatus(state, operation.Since, operation.Attempts, operation.Priority, string.Empty, pin)
+            {
+                Route = operation.Route,
+            };
         }
 
         return new PinStatus(pin.State, pin.Since, pin.Attempts, pin.Priority, pin.Error, pin);

@@ -1,4 +1,5 @@
 using Ipld;
+using FetchRoute = Cluster.Contracts.V1.FetchRoute;
 
 namespace Cluster.Tracker.Operations;
 
@@ -53,6 +54,9 @@ public sealed record TrackedPin
 
     /// <summary>Bytes of the local copy; 0 until a fetch or a verification has counted them.</summary>
     public long Size { get; init; }
+
+    /// <summary>The way by which the blocks of the copy arrived.</summary>
+    public FetchRoute Route { get; init; }
 
     /// <summary>Time at which the copy was last hashed, or else fetched; null if that is <see cref="Since"/>.</summary>
     public DateTimeOffset? CheckedAt { get; init; }

@@ -53,6 +53,7 @@ public sealed class PinInfoFactory(PinTracker tracker, ConnectorConnection link,
                 // Settled: as old as the pin itself, with nothing counted (13.4).
                 info.Timestamp = info.Created;
                 ResolveStatus(info, pin!, answer);
+                info.FetchRoute = info.Status == TrackerStatus.Pinned ? pin!.Route : default;
                 break;
             case TrackedPinState.Remote or TrackedPinState.Retained or TrackedPinState.Sharded:
                 info.Timestamp = info.Created;
@@ -63,6 +64,7 @@ public sealed class PinInfoFactory(PinTracker tracker, ConnectorConnection link,
                 info.Error = view.Error;
                 info.AttemptCount = view.Attempts;
                 info.PriorityPin = view.Priority;
+                info.FetchRoute = view.Route;
                 break;
         }
 

@@ -57,7 +57,24 @@ public sealed record KuboPinRequest
 /// <param name="Bytes">Number of fetched bytes; 0 if not reported.</param>
 /// <param name="IsBatched">Whether the content was stored already and has been pinned in a batch.</param>
 /// <param name="IsTakenOver">Whether an import had just made the pin, so that it has cost no request.</param>
-public readonly record struct KuboPinProgress(long Nodes, long Bytes, bool IsBatched = false, bool IsTakenOver = false);
+public readonly record struct KuboPinProgress(long Nodes, long Bytes, bool IsBatched = false, bool IsTakenOver = false)
+{
+    /// <summary>The help that the caller has given to this fetch.</summary>
+    public KuboFetchHelp Help { get; init; }
+}
+
+/// <summary>The ways in which a caller can help a fetch that has stalled.</summary>
+public enum KuboFetchHelp
+{
+    /// <summary>The IPFS daemon fetches by itself.</summary>
+    None,
+
+    /// <summary>The IPFS daemon was reconnected to a node that has the content.</summary>
+    Reconnected,
+
+    /// <summary>The caller has stored missing blocks.</summary>
+    BlocksSupplied,
+}
 
 /// <summary>Way in which a CID was pinned.</summary>
 public enum KuboPinOutcome

@@ -18,7 +18,7 @@ public static class IdempotentMethods
         .. Qualify(Internal, "AccessService", "CensusService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
         .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
-        .. Qualify(Internal, "ReaderService", "SetupService", "SigningService", "SizeService", "State", "Tracker"),
+        .. Qualify(Internal, "ReaderService", "SetupService", "SigningService", "SizeService", "State", "Tracker", "HolderService"),
         .. Qualify(Internal, "ExposureService", "IpnsService", "RestoreService", "RoutingService", "StoredBlockService"),
         .. Qualify(Internal, "BlockListService", "DeltaService", "ServingService", "TunnelService"),
     ];

@@ -83,6 +83,7 @@ public static partial class ApiJsonReader
                 case "timestamp": info = info with { Timestamp = GoJsonFields.Time(value) }; break;
                 case "error": info = info with { Error = fields.Text(value, name) }; break;
                 case "attempt_count": info = info with { AttemptCount = (int)fields.Integer(value, name) }; break;
+                case "fetch_route": info = info with { FetchRoute = fields.Text(value, name) }; break;
                 case "priority_pin": info = info with { PriorityPin = fields.Boolean(value, name) }; break;
             }
         }

@@ -196,5 +196,10 @@ public static partial class ApiJsonWriter
         json.Number(info.AttemptCount);
         json.Raw(",\"priority_pin\":"u8);
         json.Boolean(info.PriorityPin);
+        if (info.FetchRoute.Length > 0)
+        {
+            json.Raw(",\"fetch_route\":"u8);
+            json.String(info.FetchRoute);
+        }
     }
 }

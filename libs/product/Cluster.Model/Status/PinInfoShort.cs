@@ -23,4 +23,7 @@ public sealed record PinInfoShort
     public int AttemptCount { get; init; }
 
     public bool PriorityPin { get; init; }
+
+    /// <summary>The help that a stalled fetch has needed: <c>reconnect</c> or <c>cluster</c>. Omitted if empty.</summary>
+    public string FetchRoute { get; init; } = string.Empty;
 }

@@ -48,6 +48,7 @@ internal static class PinInfoSplitter
                 case V1.PinInfo.ErrorFieldNumber:
                 case V1.PinInfo.AttemptCountFieldNumber:
                 case V1.PinInfo.PriorityPinFieldNumber:
+                case V1.PinInfo.FetchRouteFieldNumber:
                     entry?.Raw(fields.RawField);
                     break;
             }

@@ -15,7 +15,7 @@ namespace Cluster.Consensus.PeerRpc;
 internal sealed class PinInfoMsgpackReader : IDisposable
 {
     // In the order of v1.1.6's declaration, for items encoded as lists.
-    private static readonly string[] Names = ["c", "m", "p", "o", "g", "t", "md", "pn", "i", "ia", "st", "ts", "e", "a", "y"];
+    private static readonly string[] Names = ["c", "m", "p", "o", "g", "t", "md", "pn", "i", "ia", "st", "ts", "e", "a", "y", "fr"];
 
     private static readonly byte[][] Keys = [.. Names.Select(Encoding.UTF8.GetBytes)];
 
@@ -90,6 +90,7 @@ internal sealed class PinInfoMsgpackReader : IDisposable
                 case 12: _item.Field(V1.PinInfo.ErrorFieldNumber, reader.Raw()); break;
                 case 13: _item.Number(V1.PinInfo.AttemptCountFieldNumber, Unsigned(reader.Int32())); break;
                 case 14: _item.Number(V1.PinInfo.PriorityPinFieldNumber, reader.Bool() ? 1UL : 0UL); break;
+                case 15 when named: _item.Number(V1.PinInfo.FetchRouteFieldNumber, Unsigned(reader.Int32())); break;
                 default: reader.Skip(); break;
             }
         }

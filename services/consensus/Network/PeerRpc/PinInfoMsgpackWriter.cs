@@ -33,7 +33,7 @@ internal sealed class PinInfoMsgpackWriter
     internal void Write(ReadOnlySpan<byte> item, MsgpackWriter output)
     {
         ReadOnlySpan<byte> cid = default, name = default, timestamp = default, error = default, created = default;
-        ulong status = 0, attempts = 0, priority = 0, inPinset = 0;
+        ulong status = 0, attempts = 0, priority = 0, inPinset = 0, route = 0;
         int allocations = 0, origins = 0, metadata = 0;
         var fields = new ProtobufReader(item);
         while (fields.Next())
@@ -52,6 +52,7 @@ internal sealed class PinInfoMsgpackWriter
                 case V1.PinInfo.CreatedFieldNumber: created = fields.Content; break;
                 case V1.PinInfo.MetadataFieldNumber: metadata++; break;
                 case V1.PinInfo.InPinsetFieldNumber: inPinset = fields.Number; break;
+                case V1.PinInfo.FetchRouteFieldNumber: route = fields.Number; break;
             }
         }
 
@@ -62,7 +63,8 @@ internal sealed class PinInfoMsgpackWriter
         var changed = Time(timestamp);
         output.MapHeader(
             2 + Count(!name.IsEmpty) + Count(hasAllocations) + Count(hasOrigins) + Count(!createdTime.IsZero) + Count(metadata > 0) + _identityFields
-            + Count(status != 0) + Count(!changed.IsZero) + Count(!error.IsEmpty) + Count(attempts != 0) + Count(priority != 0));
+            + Count(status != 0) + Count(!changed.IsZero) + Count(!error.IsEmpty) + Count(attempts != 0) + Count(priority != 0)
+            + Count(route != 0));
         Key(output, "c"u8);
         if (cid.IsEmpty)
             output.Nil();
@@ -117,6 +119,13 @@ internal sealed class PinInfoMsgpackWriter
         {
             Key(output, "y"u8);
             output.Bool(true);
+        }
+
+        // This key is our own. Older peers and v1.1.6 skip the keys that they do not know.
+        if (route != 0)
+        {
+            Key(output, "fr"u8);
+            output.Signed((long)route);
         }
     }
 
