@@ -52,6 +52,36 @@ release_number() { run_program ipfs-cluster-service version --release | cut -d '
 # kubo_version PROGRAM: prints a number such as 0.43.1, and nothing if the program is no Kubo.
 kubo_version() { "${emulator[@]}" "$1" version | sed -n 's/^ipfs version //p'; }
 
+# go_modules PROGRAM: prints the path and version of each module that Go has compiled in. A line "=>" replaces the module before it.
+go_modules() {
+  { LC_ALL=C grep -aP '^(dep|=>)\t\S+\tv' "$1" || [ $? = 1 ]; } |
+    awk '$1 == "dep" && last { print last } { last = $2 " " $3 } END { if (last) print last }' | sort -u
+}
+
+# list_libraries FILE...: prints the libraries that the files load, without the prefix $system.
+list_libraries() {
+  local file
+  for file; do "${emulator[@]}" "$system$loader" --list "$file"; done | sed -nE 's|.*=> (/.+) \(0x.*|\1|p' | sort -u |
+    while read -r file; do echo "${file#"$system"}"; done
+}
+
+# needed_version PREFIX FILE...: prints the highest version of symbols, such as those of GLIBC, that the files import.
+needed_version() {
+  local file
+  for file in "${@:2}"; do
+    # Some builds of Kubo have headers about which readelf warns.
+    [ -z "$(architecture_of "$file")" ] || readelf -VW "$file" 2>/dev/null
+  done | sed -nE "s/.*Name: $1_([0-9.]+) +Flags.*/\1/p" | sort -V | tail -1
+}
+
+# is_below VERSION OTHER: a prerelease such as 0.43.0-rc1 is below its release.
+is_below() { ! printf '%s\n' "$2" "${1/-/\~}" | sort -CV; }
+
+# The table that "ipfs-cluster-service doctor" uses too.
+kubo_faults=libs/general/KuboRpc/Versions/faults.txt
+
+advised_kubo() { grep -v '^#' $kubo_faults | cut -d '|' -f 3 | sort -V | tail -1; }
+
 # copy_programs TARGET [KUBO]: without what debuggers need, and without earlier packages.
 copy_programs() {
   install -d "$1"

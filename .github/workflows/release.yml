@@ -11,11 +11,14 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 360
     # The scripts install Debian's packages as root, and create namespaces and containers.
     container:
       image: node:20-bookworm
       options: --privileged --init
+      # The store of podman cannot lie on the overlay of this container.
+      volumes:
+        - /var/lib/containers
     steps:
       - uses: actions/checkout@v4
         with:
@@ -29,11 +32,25 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # It fails if it finds no Kubo for one of the architectures: see docs/internals/releasing.md.
-      - run: ./build --release
+      # Go downloads the modules of Kubo for their licences.
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - run: deploy/release/download-kubo "$GITHUB_SERVER_URL/ipfs/kubo/releases/download" /tmp/kubo >>"$GITHUB_ENV"
+      # The tests run beside the Kubo that is packed.
+      - run: dirname "$KUBO_AMD64" >>"$GITHUB_PATH"
+      - run: ./build --release /tmp/release
+      - run: CLUSTER_RELEASE=/tmp/release ./test long
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-logs
+          path: .test/*.log
+          include-hidden-files: true
       - uses: actions/upload-artifact@v4
         with:
           name: release
-          path: out/release
+          path: /tmp/release
           compression-level: 0
           if-no-files-found: error

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Cluster.Deployment.Tests;
 
-/// <summary>The archive for other systems, in a root file system that holds nothing but the C library.</summary>
+/// <summary>The archive for other systems, in a root file system that holds nothing but the C library and its libgcc_s.</summary>
 [Trait("Category", "Long")]
 [Collection(nameof(Containers))]
 public sealed class ArchiveTests(Containers containers) : IAsyncLifetime
@@ -19,7 +19,7 @@ public sealed class ArchiveTests(Containers containers) : IAsyncLifetime
         await Command.RunAsync("deploy/package", [Command.Programs, folder], new Dictionary<string, string> { ["DPKG_DEB_COMPRESSOR_TYPE"] = "none" });
         Directory.CreateDirectory(Path.Combine(Root, "opt"));
         await Command.RunAsync("tar", ["-xzf", Assert.Single(Directory.GetFiles(folder, "*.tar.gz")), "-C", Path.Combine(Root, "opt"), "--strip-components=1"]);
-        await Command.RunAsync("sh", ["-c", "dpkg -L libc6 | grep '^/lib.*/' | tar -C / --no-recursion -cf - -T - 2>/dev/null | tar -C \"$0\" -xf -", Root]);
+        await Command.RunAsync("sh", ["-c", "dpkg -L libc6 libgcc-s1 | grep '^/lib.*/' | tar -C / --no-recursion -cf - -T - 2>/dev/null | tar -C \"$0\" -xf -", Root]);
         await containers.PodmanAsync("run", "-d", "--name", Ipfs, containers.IpfsImage);
     }
 
@@ -33,6 +33,8 @@ public sealed class ArchiveTests(Containers containers) : IAsyncLifetime
     [ContainerFact]
     public async Task The_archive_needs_no_more_than_the_C_library()
     {
+        Assert.Contains("needs GLIBC_2.", await Command.RunAsync("deploy/release/requirements", [folder]));
+        Assert.True(File.Exists($"{Root}/opt/share/doc/cluster-micro/licenses/kubo/github.com/libp2p/go-libp2p/LICENSE"));
         await RunAsync("--rm", "init");
         await RunAsync("-d", "daemon");
         await containers.UntilAsync(Containers.Cid, "exec", name, "/opt/ipfs-cluster-ctl", "pin", "add", "--replication", "1", Containers.Cid);

@@ -52,7 +52,7 @@ public sealed class BuildGuideTests : IAsyncLifetime
             """;
         await Command.RunAsync(Scripts + "base-image", ["tools", "localhost/tools"], Variables);
         await Command.RunAsync(Scripts + "base-image", ["node", "localhost/node"], Variables);
-        await Command.RunAsync(Scripts + "ipfs-image", ["localhost/ipfs/kubo:v0.43.1"], Variables);
+        await Command.RunAsync(Scripts + "ipfs-image", ["localhost/ipfs/kubo:v0.43.2"], Variables);
 
         await GuideReader.CheckAsync(GuidePart.Image, async (_, command) =>
         {

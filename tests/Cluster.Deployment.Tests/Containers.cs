@@ -19,6 +19,9 @@ public sealed class Containers : IAsyncLifetime
     /// <summary>The image of the programs.</summary>
     public string ClusterImage { get; } = $"localhost/cluster-micro-{unique}";
 
+    /// <summary>The image that takes the place of v1.1.6's, on a base of Debian's BusyBox unless <c>BASE_IMAGE</c> names one.</summary>
+    public string DropInImage { get; } = $"localhost/drop-in-{unique}";
+
     /// <summary>An image that takes the place of Kubo's, with the installed program.</summary>
     public string IpfsImage { get; } = $"localhost/ipfs-{unique}";
 
@@ -40,14 +43,16 @@ public sealed class Containers : IAsyncLifetime
         var settings = Path.Combine(folder, "containers.conf");
         await File.WriteAllTextAsync(settings, Settings);
         Variables["CONTAINERS_CONF"] = settings;
+        Variables["BASE_IMAGE"] = Environment.GetEnvironmentVariable("BASE_IMAGE") ?? "debian-busybox";
         await Task.WhenAll(
+            Command.RunAsync("deploy/container/build", ["--drop-in", Command.Programs, DropInImage], Variables),
             Command.RunAsync("deploy/container/build", [Command.Programs, ClusterImage], Variables),
             Command.RunAsync("tests/Cluster.Deployment.Tests/ipfs-image", [IpfsImage], Variables));
     }
 
     public async Task DisposeAsync()
     {
-        await PodmanAsync("rmi", "--force", ClusterImage, IpfsImage);
+        await PodmanAsync("rmi", "--force", ClusterImage, DropInImage, IpfsImage);
         Directory.Delete(folder, recursive: true);
     }
 

@@ -30,7 +30,7 @@ public sealed class ArmTests(Containers containers)
         Assert.Equal("ok\n", await machines.RunAsUserAsync(
             "pi", $"{Qemu} system/usr/bin/setsid --version >&2 && {Qemu} system/usr/bin/sh -c 'echo ok'"));
 
-        // The package depends on the system's OpenSSL and GCC library, which the image keeps beside its programs.
+        // The package depends on the system's OpenSSL, which the image keeps beside its programs.
         foreach (var (root, options) in new[] { ("system", ""), ("package", "-E LD_LIBRARY_PATH=system/usr/lib/ipfs-cluster") })
         {
             await machines.RunAsUserAsync("pi", $"{Qemu} {options} {root}/usr/bin/ipfs-cluster-service --config {root}-peer init");

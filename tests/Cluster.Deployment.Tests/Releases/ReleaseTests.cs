@@ -25,7 +25,7 @@ public sealed class ReleaseTests(Containers containers) : IAsyncLifetime
         var version = (string)bill["metadata"]!["component"]!["version"]!;
 
         var expected = await Command.RunAsync("bash", ["-c", """
-            printf '%s\n' cluster-micro_$0_{amd,arm}64.deb cluster-micro-$0-{linux,image}-{amd,arm}64.tar.gz \
+            printf '%s\n' cluster-micro_$0_{amd,arm}64.deb cluster-micro-$0-{linux,image,drop-in}-{amd,arm}64.tar.gz \
               ipfs-cluster-ctl-$0-{{linux,macos}-{amd,arm}64,windows-amd64.exe} cluster-micro-$0{.cdx.json,-licenses.tar.gz} CHANGELOG.md \
               Cluster.Micro.{Ctl,Contracts,Model,Ipld,Libp2p,Libp2p.Core}.$0.nupkg
             """, version]);
@@ -33,7 +33,11 @@ public sealed class ReleaseTests(Containers containers) : IAsyncLifetime
 
         Assert.Equal(expected.TrimEnd().Split('\n').Select(static name => name + ": OK").Order(), sums.TrimEnd().Split('\n').Order());
         Assert.Superset(
-            new HashSet<string> { "Kubo", "github.com/libp2p/go-libp2p", "Microsoft.NETCore.App", "RocksDB", "zlib", "preact", "libc6" },
+            new HashSet<string>
+            {
+                "Kubo", "github.com/libp2p/go-libp2p", "stdlib", "Microsoft.NETCore.App", "RocksDB", "librocksdb", "zlib", "preact",
+                "libc6", "tini",
+            },
             bill["components"]!.AsArray().Select(static component => (string)component!["name"]!).ToHashSet());
     }
 
