@@ -1,4 +1,7 @@
+using System.Text;
+using Cluster.Fuzzing;
 using Cluster.Web.Checks;
+using Cluster.Web.Routing;
 using Cluster.Web.Tests.Routing;
 using Ipld;
 
@@ -31,12 +34,45 @@ public sealed class SiteCheckTests
     [InlineData("_redirects=https://other.example/* /", false, "_redirects:1: the rule has no effect until other.example")]
     [InlineData("a/b/link->/etc/passwd", false, "a/b/link: the symbolic link answers 404")]
     [InlineData("loop\u001b->loop\u001b", false, "loop?: the symbolic link answers 404")]
+    [InlineData("a/b.html=\n<a href='../Page.html?x#y'><a href=/Page.html>", false, "a/b.html:2: the link to /Page.html does not find")]
+    [InlineData("a/b.html=<base href=\"/\"><A HREF=PAGE>", false, "a/b.html:1: the link to /PAGE does not find /page.html")]
+    [InlineData("é.html=<img srcset=\"a.png 1x, %C3%89.html 2x\">", false, "é.html:1: the link to /É.html does not find /é.html")]
+    [InlineData("a.css=@import url( 'A.css' );", false, "a.css:1: the link to /A.css does not find /a.css")]
+    [InlineData("netlify.toml=\uFEFF[[headers]]\r\nfor = '/*'", false, "netlify.toml: its rules have no effect")]
+    [InlineData("vercel.json={\"rewrites\": [\n{}]}", false, "vercel.json: its rules have no effect")]
+    [InlineData("_headers=/index.html\n  X-A: b", false, "_headers:1: the rule for /index.html does not apply to /.")]
+    [InlineData("_headers=/*.html\n  X-A: b", false, "_headers:1: the rule for /index.html does not apply to /.")]
+    [InlineData("_redirects=/index.html /page 302!", false, "_redirects:1: the rule for /index.html does not apply to /.")]
     public async Task A_fault_is_named_with_its_file_and_line(string entry, bool isError, string text)
     {
         var finding = Assert.Single(await CheckAsync(SiteStyle.Web, "index.html", "page.html", entry));
         Assert.StartsWith(text, finding.ToString());
         Assert.Equal(isError, finding.IsError);
     }
+
+    [Theory]
+    [InlineData("a.html=<a href=/page><a href=/gone><a href=//example.net/Page.html><a href=mailto:Page>")]
+    [InlineData("a.html=<a href=Page.html><a href=page.html>", "Page.html")]
+    [InlineData("a.html=<a href=/Page>", "_redirects=/Page /page")]
+    [InlineData("netlify.toml=[build]\n# [[redirects]]", "vercel.json={\"headers\": []}")]
+    [InlineData("_headers=/index.html\n  X-A: b\n/\n  X-A: b", "_redirects=/index.html / 301!")]
+    public async Task What_works_as_on_other_hosts_gets_no_warning(params string[] entries) =>
+        Assert.Empty(await CheckAsync(SiteStyle.Web, ["index.html", "page.html", .. entries]));
+
+    [Fact]
+    public async Task A_fallback_page_does_not_hide_a_link_in_the_wrong_letter_case() =>
+        Assert.Single(await CheckAsync(SiteStyle.Web, "index.html=<script src=App.js>", "app.js", "_redirects=/* /index.html 200"));
+
+    [Fact]
+    public void Fuzzed_pages_give_only_normalized_paths() => FuzzRunner.Run(
+        data => Assert.All(
+            PageLinks.Find("/a/b.html", Encoding.UTF8.GetString(data)), link => Assert.Equal(UrlPath.Normalize(link.Path), link.Path)),
+        [
+            [.. "<base href='/é/'><a href=\"../%41&amp;?x\"> srcset='a 1x,//b:1/c 2x' url(http://[::1]/)"u8],
+            [.. @"<base href=file:///c:/a> src=\\a\b <base href=mailto:a@b> src=//é src=c|\a src=http:a src=/&#xD800;"u8],
+        ],
+        10_000,
+        34);
 
     [Fact]
     public async Task The_style_ipfs_warns_of_what_only_the_style_web_can_do()

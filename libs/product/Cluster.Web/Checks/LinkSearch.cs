@@ -3,8 +3,11 @@ using Ipld;
 
 namespace Cluster.Web.Checks;
 
-/// <summary>Warns of the symbolic links that the gateway will not follow. It searches the upper directories first.</summary>
-internal sealed class LinkSearch(SiteStyle style, CheckedContent content, FindingList findings)
+/// <summary>
+/// Warns of the symbolic links that the gateway will not follow. It searches the upper directories first, and reports every entry to
+/// <c>onEntry</c>, so that no other check has to walk the site again.
+/// </summary>
+internal sealed class LinkSearch(SiteStyle style, CheckedContent content, FindingList findings, Action<SiteEntry> onEntry)
 {
     /// <summary>The most nodes that are read. Files that are a raw block do not count, because their CID shows what they are.</summary>
     public const int MaxNodes = 20_000;
@@ -37,11 +40,12 @@ internal sealed class LinkSearch(SiteStyle style, CheckedContent content, Findin
     {
         await foreach (var link in content.ListAsync(directory.Node!, cancellationToken))
         {
+            var unread = new SiteEntry(directory, UrlPath.Encode(link.NameBytes.Span), link.Cid, null);
+            onEntry(unread);
             if (link.Cid.Codec != Multicodec.DagPb)
                 continue;
             if (++_nodes > MaxNodes || content.IsFull)
                 return false;
-            var unread = new SiteEntry(directory, UrlPath.Encode(link.NameBytes.Span), link.Cid, null);
             var entry = await content.FindAsync(walk => walk.Load(unread), cancellationToken);
             if (entry is { Node.IsDirectory: true } && depth < SiteRouter.MaxBlocks)
                 _directories.Enqueue((entry, depth + 1));

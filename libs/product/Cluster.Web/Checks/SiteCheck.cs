@@ -45,7 +45,7 @@ public sealed class SiteCheck
     }
 
     /// <summary>
-    /// Adds warnings about the front page, the targets of the rules, and symbolic links. It follows <see cref="CheckRulesAsync"/>. It may
+    /// Adds warnings about the front page, the rules, symbolic links and links in pages. It follows <see cref="CheckRulesAsync"/>. It may
     /// read thousands of blocks, and what it has found stays valid if it is cancelled.
     /// </summary>
     /// <param name="isHost">Returns whether readers can reach the site under a host name.</param>
@@ -62,7 +62,28 @@ public sealed class SiteCheck
         WarnOfOtherHosts(RedirectRules.FileName, _content.Redirects.Rules.Select(static rule => (rule.Line, rule.From)), isHost);
         WarnOfOtherHosts(HeaderRules.FileName, _headers.Patterns, isHost);
         await new TargetCheck(front, _content, Findings).RunAsync(cancellationToken);
-        await new LinkSearch(_style, _content, Findings).RunAsync(cancellationToken);
+        await new IndexRuleCheck(front, _content, _headers, Findings).RunAsync(cancellationToken);
+        foreach (var name in ForeignRules.FileNames)
+            await WarnOfForeignRulesAsync(name, cancellationToken);
+        var letterCase = new LetterCaseCheck(front, _content, Findings);
+        await new LinkSearch(_style, _content, Findings, letterCase.Add).RunAsync(cancellationToken);
+        await letterCase.RunAsync(cancellationToken);
+    }
+
+    private async Task WarnOfForeignRulesAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await _content.FindAsync(walk => walk.Follow(walk.Root, name), cancellationToken) is { Node.IsFile: true } file
+                && ForeignRules.HasRules(await _content.ReadFileAsync(file.Cid, ForeignRules.MaxBytes, cancellationToken)))
+            {
+                Findings.AddWarning(name, 0, ForeignRules.Warning);
+            }
+        }
+        catch (Exception error) when (error is InvalidDataException or IpldDecodeException)
+        {
+            Findings.AddWarning(name, 0, $"the file is malformed: {Finding.Quote(error.Message)}");
+        }
     }
 
     private void WarnOfOtherHosts(string file, IEnumerable<(int Line, PathPattern Pattern)> patterns, Func<string, bool> isHost)
