@@ -62,6 +62,7 @@ public static class CtlProgram
                     with { Default = Connection.DefaultHost, Environment = Connection.HostVariable },
                 Option.Text("Cluster secret in hex, for a --host with /p2p/ID", "secret") with { IsSecret = true },
                 Option.Boolean("Connect with TLS, as a --host that ends in /https does", "https", "s"),
+                Option.Text("Also trust the certificate authorities in this `FILE`", "ca-file") with { Environment = "CLUSTER_API_CA_FILE" },
                 Option.Boolean("Accept any TLS certificate", "no-check-certificate"),
                 Option.Text("Print results as text or json", "encoding", "enc") with { Default = "text" },
                 Option.Integer("Give up a request or a wait after this many seconds; 0: never", "timeout", "t"),

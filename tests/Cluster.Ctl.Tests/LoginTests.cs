@@ -80,7 +80,6 @@ public sealed class LoginTests : IDisposable
     [InlineData("--host http://cluster.invalid --key hunter2 id", "unencrypted")]
     [InlineData("--key hunter2 login http://cluster.invalid", "unencrypted")]
     [InlineData("--host https://me:hunter2@cluster.invalid id", "--basic-auth")]
-    [InlineData("--host https://cluster.invalid/api id", "write https://cluster.invalid without a path")]
     [InlineData("--host ftp://cluster.invalid id", "write it as https://")]
     [InlineData("login cluster.invalid", "\"login https://cluster.invalid\"")]
     public async Task A_wrong_URL_is_rejected_before_any_request(string command, string advice)

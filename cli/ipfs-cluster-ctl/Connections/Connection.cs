@@ -10,7 +10,8 @@ namespace Cluster.Ctl.Connections;
 /// <param name="Key">The key; empty for none.</param>
 /// <param name="ForceHttp">Whether credentials may travel without TLS.</param>
 /// <param name="SkipCertificateCheck">Whether any TLS certificate is accepted.</param>
-internal sealed record Connection(string Host, string Key, bool ForceHttp, bool SkipCertificateCheck)
+/// <param name="CaFile">The full path of a file with further certificate authorities; empty for none.</param>
+internal sealed record Connection(string Host, string Key, bool ForceHttp, bool SkipCertificateCheck, string CaFile)
 {
     public const string DefaultHost = "/ip4/127.0.0.1/tcp/9094";
 
@@ -23,8 +24,12 @@ internal sealed record Connection(string Host, string Key, bool ForceHttp, bool 
     private const string SecretAdvice = ". --secret takes the 64 hex digits of cluster.secret in service.json";
 
     /// <summary>Returns the connection that the options and variables describe.</summary>
-    public static Connection FromOptions(Invocation invocation) =>
-        new(invocation.Text("host"), invocation.Text("key"), invocation.Boolean("force-http"), invocation.Boolean("no-check-certificate"));
+    public static Connection FromOptions(Invocation invocation) => new(
+        invocation.Text("host"),
+        invocation.Text("key"),
+        invocation.Boolean("force-http"),
+        invocation.Boolean("no-check-certificate"),
+        invocation.Text("ca-file") is { Length: > 0 } path ? Path.GetFullPath(path) : string.Empty);
 
     /// <summary>Returns the same, completed by the stored login. Its key and its exceptions from TLS hold for its own URL only.</summary>
     /// <exception cref="CommandException">The login cannot be read.</exception>
@@ -41,7 +46,8 @@ internal sealed record Connection(string Host, string Key, bool ForceHttp, bool 
             login.Host,
             invocation.IsGiven("key") || invocation.IsGiven("basic-auth") ? given.Key : login.Key,
             invocation.IsGiven("force-http") ? given.ForceHttp : login.ForceHttp,
-            invocation.IsGiven("no-check-certificate") ? given.SkipCertificateCheck : login.SkipCertificateCheck);
+            invocation.IsGiven("no-check-certificate") ? given.SkipCertificateCheck : login.SkipCertificateCheck,
+            invocation.IsGiven("ca-file") ? given.CaFile : login.CaFile);
     }
 
     /// <summary>Removes the byte order mark and the line end that a key has if it was read from a file.</summary>
@@ -68,6 +74,7 @@ internal sealed record Connection(string Host, string Key, bool ForceHttp, bool 
         {
             Https = invocation.Boolean("https") || (sendsSecret && !ForceHttp),
             SkipCertificateCheck = SkipCertificateCheck,
+            Authorities = CaFile.Length > 0 ? AuthorityFile.Read(CaFile) : [],
             Environment = invocation.Channels.Environment,
         };
         var libp2p = new Lazy<Libp2pTransport>(() => secret.Length is 0 or 64
@@ -112,7 +119,7 @@ internal sealed record Connection(string Host, string Key, bool ForceHttp, bool 
             throw new CommandException(string.Empty, $"{ApiUrl.Format(url)} would get your credentials unencrypted. {Advice}");
         }
 
-        return EndpointResolver.FromUrl(url, options);
+        return EndpointResolver.FromUrl(url, options) with { BasePath = ApiUrl.GetBasePath(url) };
     }
 
     private static async Task<IReadOnlyList<RestEndpoint>> ResolveMultiaddressAsync(

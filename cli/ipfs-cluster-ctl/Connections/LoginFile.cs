@@ -38,7 +38,8 @@ internal sealed record LoginFile(string Location)
                 ApiUrl.Format(ApiUrl.Parse(url)),
                 (string?)json?["key"] ?? string.Empty,
                 (bool?)json?["force_http"] ?? false,
-                (bool?)json?["no_check_certificate"] ?? false);
+                (bool?)json?["no_check_certificate"] ?? false,
+                (string?)json?["ca_file"] ?? string.Empty);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -63,6 +64,7 @@ internal sealed record LoginFile(string Location)
             json.WriteString("key", login.Key);
             json.WriteBoolean("force_http", login.ForceHttp);
             json.WriteBoolean("no_check_certificate", login.SkipCertificateCheck);
+            json.WriteString("ca_file", login.CaFile);
             json.WriteEndObject();
         }
 

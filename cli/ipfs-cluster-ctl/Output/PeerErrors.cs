@@ -28,7 +28,10 @@ internal static class PeerErrors
             "No peer is running at that address. Start it with \"ipfs-cluster-service daemon\", or name another one with --host.",
         RequestFailure.UnknownHost => UnknownHostAdvice,
         RequestFailure.NoTls => "The peer does not use TLS. Leave --https out, or write http://; with credentials, add --force-http.",
-        RequestFailure.BadCertificate => "Use the name in the peer's certificate for --host, or add --no-check-certificate.",
+        RequestFailure.BadCertificate =>
+            "Use the name in the peer's certificate for --host, name its authority with --ca-file, or add --no-check-certificate.",
+        RequestFailure.ProxyFailed => "Check the proxy in HTTPS_PROXY or HTTP_PROXY, or add the peer to NO_PROXY.",
+        RequestFailure.Redirected => "If the API has moved to that address and you trust it, give it to --host or \"login\".",
         RequestFailure.NotNegotiated => "Check the peer ID in --host and --secret, and that the API has a libp2p_listen_multiaddress.",
         RequestFailure.TimedOut => "The request took longer than --timeout allows. It may still have had its effect.",
         RequestFailure.DownloadFailed => "The URL to add could not be downloaded. Check it, or download the file yourself and add that.",

@@ -23,12 +23,19 @@ public sealed partial class ClusterClient
     /// <param name="asTar">Whether to read an archive.</param>
     /// <param name="read">Reads the bytes. The stream throws an <see cref="IOException"/> if the response breaks off.</param>
     /// <param name="cancellationToken">Cancels the download.</param>
+    /// <param name="offset">The bytes of a file to skip.</param>
     public async Task ReadContentAsync(
-        Ipld.Cid cid, string path, bool asTar, Func<Stream, CancellationToken, Task> read, CancellationToken cancellationToken)
+        Ipld.Cid cid,
+        string path,
+        bool asTar,
+        Func<Stream, CancellationToken, Task> read,
+        CancellationToken cancellationToken,
+        long offset = 0)
     {
         ArgumentNullException.ThrowIfNull(read);
         using var limited = WithTimeout(cancellationToken);
-        var target = $"/api/v1/content/{cid}?path={Uri.EscapeDataString(path)}{(asTar ? "&tar=true" : "")}";
+        var target = $"/api/v1/content/{cid}?path={Uri.EscapeDataString(path)}{(asTar ? "&tar=true" : "")}"
+            + (offset > 0 ? $"&offset={offset}" : "");
         var response = await OpenAsync(new HttpRequest("GET", target), cancellationToken);
         await using var content = new ResponseStream(response);
         if (response.Status != 200)

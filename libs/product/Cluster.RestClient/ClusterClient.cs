@@ -271,7 +271,7 @@ public sealed partial class ClusterClient
             : _options.Key.Length > 0 ? [("Authorization", "Bearer " + _options.Key)] : [];
         try
         {
-            return await HttpSender.SendAsync(endpoint, request with { Headers = headers }, elsewhere: null, cancel);
+            return await HttpSender.SendAsync(endpoint, request with { Headers = headers }, isDownload: false, cancel);
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
         {
@@ -345,7 +345,7 @@ public sealed partial class ClusterClient
             ? error with { Code = 500 }
             : error;
 
-    private static string UrlOf(RestEndpoint endpoint, HttpRequest request) => $"{endpoint.Scheme}://{endpoint.Authority}{request.Target}";
+    private static string UrlOf(RestEndpoint endpoint, HttpRequest request) => $"{endpoint.Scheme}://{endpoint.Authority}{endpoint.BasePath}{request.Target}";
 
     private CancellationTokenSource WithTimeout(CancellationToken cancel)
     {

@@ -1,8 +1,5 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
-using System.Text;
 using Libp2p;
 
 namespace Cluster.RestClient;
@@ -13,6 +10,9 @@ public static class EndpointResolver
     private const int DefaultPort = 80;
 
     private const int TlsPort = 443;
+
+    /// <summary>The time for finding the host, connecting, passing a proxy and starting TLS.</summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether an address needs libp2p, which this library does not include: it ends with a peer id or resolves to such addresses.</summary>
     public static bool IsLibp2p(Multiaddr address)
@@ -55,7 +55,7 @@ public static class EndpointResolver
         try
         {
             var found = await Dns.GetHostAddressesAsync(host, family, cancel);
-            return [.. found.Select(ip => Create(ip.ToString(), port, options, withPort: true))];
+            return [.. found.Select(ip => Create(ip.ToString(), port, options, withPort: true, host))];
         }
         catch (SocketException e)
         {
@@ -74,57 +74,41 @@ public static class EndpointResolver
     private static string Name(Multiaddr address, int index) =>
         index < address.Components.Count ? address.Components[index].Protocol.ToString() ?? string.Empty : string.Empty;
 
-    private static RestEndpoint Create(string host, int port, EndpointOptions options, bool withPort)
+    private static RestEndpoint Create(string host, int port, EndpointOptions options, bool withPort, string? resolvedName = null)
     {
-        var shown = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;
-        var authority = withPort ? $"{shown}:{port}" : shown;
+        var shown = TcpDialer.FormatHost(host);
         var scheme = options.Https ? "https" : "http";
-        var target = $"{shown}:{port}";
-        var proxy = HttpProxy.For(scheme, host, options.Environment);
-        if (proxy is null)
+        var proxy = HttpProxy.For(scheme, [host, resolvedName ?? host], port, options.Environment);
+        return new RestEndpoint(scheme, withPort ? $"{shown}:{port}" : shown, cancel => DialAsync(host, port, proxy, options, cancel))
         {
-            return new RestEndpoint(scheme, authority, async cancel =>
-            {
-                var stream = await DialTcpAsync(host, port, target, cancel);
-                return options.Https ? await EncryptAsync(stream, host, options, cancel) : stream;
-            });
-        }
-
-        if (!options.Https)
-        {
-            return new RestEndpoint(scheme, authority, cancel => DialTcpAsync(proxy.Host, proxy.Port, $"{proxy.Host}:{proxy.Port}", cancel))
-            {
-                NeedsAbsoluteTarget = true, ProxyAuthorization = proxy.Authorization,
-            };
-        }
-
-        return new RestEndpoint(scheme, authority, async cancel =>
-        {
-            var stream = await DialTcpAsync(proxy.Host, proxy.Port, $"{proxy.Host}:{proxy.Port}", cancel);
-            await proxy.ConnectAsync(stream, target, cancel);
-            return await EncryptAsync(stream, host, options, cancel);
-        });
+            Options = options,
+            NeedsAbsoluteTarget = proxy is not null && !options.Https,
+            ProxyAuthorization = options.Https ? null : proxy?.Authorization,
+        };
     }
 
-    private static async Task<Stream> DialTcpAsync(string host, int port, string shown, CancellationToken cancel)
+    private static async Task<Stream> DialAsync(string host, int port, HttpProxy? proxy, EndpointOptions options, CancellationToken cancel)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        using var timeout = new CancellationTokenSource(ConnectTimeout, options.Time);
+        using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        var target = $"{TcpDialer.FormatHost(host)}:{port}";
+        Stream? stream = null;
         try
         {
-            await socket.ConnectAsync(host, port, cancel);
-            return new NetworkStream(socket, ownsSocket: true);
+            stream = proxy is null
+                ? await TcpDialer.DialAsync(host, port, options.Time, limited.Token)
+                : await proxy.DialAsync(options.Https ? target : null, options, limited.Token);
+            return options.Https ? await TlsHandshake.RunAsync(stream, host, options, limited.Token) : stream;
         }
-        catch (SocketException e)
+        catch (Exception e)
         {
-            socket.Dispose();
-            throw e.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain
-                ? new ConnectException($"dial tcp: lookup {host}: no such host", e) { Failure = RequestFailure.UnknownHost }
-                : ConnectException.FromSocketException("tcp", shown, e);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
+            if (stream is not null)
+                await stream.DisposeAsync();
+            if (e is not OperationCanceledException || cancel.IsCancellationRequested)
+                throw;
+            throw stream is not null ? new ConnectException("net/http: TLS handshake timeout", e)
+                : proxy is null ? new ConnectException($"dial tcp {target}: i/o timeout", e)
+                : new ConnectException("proxyconnect tcp: i/o timeout", e) { Failure = RequestFailure.ProxyFailed };
         }
     }
 
@@ -145,49 +129,6 @@ public static class EndpointResolver
         {
             socket.Dispose();
             throw;
-        }
-    }
-
-    private static async Task<Stream> EncryptAsync(Stream stream, string host, EndpointOptions options, CancellationToken cancel)
-    {
-        var recorded = new PrefixCapturingStream(stream);
-        var encrypted = new SslStream(recorded);
-        try
-        {
-            await encrypted.AuthenticateAsClientAsync(
-                new SslClientAuthenticationOptions
-                {
-                    TargetHost = host,
-                    EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-#pragma warning disable CA5359 // required by --no-check-certificate
-                    RemoteCertificateValidationCallback = options.SkipCertificateCheck ? (_, _, _, _) => true : null,
-#pragma warning restore CA5359
-                },
-                cancel);
-            return encrypted;
-        }
-        catch (Exception e) when (e is AuthenticationException or IOException)
-        {
-            await encrypted.DisposeAsync();
-            throw recorded.Start.StartsWith("HTTP/", StringComparison.Ordinal)
-                ? new ConnectException("http: server gave HTTP response to HTTPS client", e) { Failure = RequestFailure.NoTls }
-                : new ConnectException("tls: failed to verify certificate: " + e.Message, e) { Failure = RequestFailure.BadCertificate };
-        }
-    }
-
-    /// <summary>Records the first received bytes, to detect a server without TLS.</summary>
-    private sealed class PrefixCapturingStream(Stream inner) : ObservingStream(inner)
-    {
-        private readonly byte[] _start = new byte[5];
-        private int _length;
-
-        public string Start => Encoding.ASCII.GetString(_start, 0, _length);
-
-        protected override void OnRead(ReadOnlySpan<byte> data)
-        {
-            var count = Math.Min(data.Length, _start.Length - _length);
-            data[..count].CopyTo(_start.AsSpan(_length));
-            _length += count;
         }
     }
 }

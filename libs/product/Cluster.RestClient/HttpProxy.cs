@@ -1,29 +1,53 @@
-using System.Net;
 using System.Text;
 
 namespace Cluster.RestClient;
 
 /// <summary>The proxy that the environment names: <c>HTTP_PROXY</c>, <c>HTTPS_PROXY</c>, <c>NO_PROXY</c>, in upper or lower case.</summary>
-internal sealed record HttpProxy(string Host, int Port, string? Authorization)
+internal sealed record HttpProxy(string Scheme, string Host, int Port, string? Authorization)
 {
     private const int MaxResponseBytes = 16 * 1024;
 
     /// <summary>Null where the peer is reached directly: always for this machine.</summary>
-    public static HttpProxy? For(string scheme, string host, IReadOnlyDictionary<string, string> environment)
+    public static HttpProxy? For(string scheme, string[] namesOfHost, int port, IReadOnlyDictionary<string, string> environment)
     {
         var value = Variable(environment, scheme == "https" ? "HTTPS_PROXY" : "HTTP_PROXY");
-        if (value.Length == 0 || IsLocal(host) || IsExcluded(host, Variable(environment, "NO_PROXY")))
+        if (value.Length == 0 || namesOfHost.Any(host => ProxyExclusions.Contains(Variable(environment, "NO_PROXY"), host, port)))
             return null;
         if (!Uri.TryCreate(value.Contains("://", StringComparison.Ordinal) ? value : "http://" + value, UriKind.Absolute, out var url))
             return null;
         var authorization = url.UserInfo.Length == 0
             ? null
             : "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo)));
-        return new HttpProxy(url.IdnHost, url.Port, authorization);
+        return new HttpProxy(url.Scheme, url.IdnHost, url.Port, authorization);
+    }
+
+    /// <summary>Connects to the proxy, and through it to <paramref name="tunnelTarget"/> unless that is null.</summary>
+    public async Task<Stream> DialAsync(string? tunnelTarget, EndpointOptions options, CancellationToken cancel)
+    {
+        Stream? stream = null;
+        try
+        {
+            if (Scheme is not ("http" or "https"))
+                throw new ConnectException("only proxies with http:// or https:// are supported");
+            stream = await TcpDialer.DialAsync(Host, Port, options.Time, cancel);
+            if (Scheme == "https")
+                stream = await TlsHandshake.RunAsync(stream, Host, options, cancel);
+            if (tunnelTarget is not null)
+                await ConnectAsync(stream, tunnelTarget, cancel);
+            return stream;
+        }
+        catch (Exception e)
+        {
+            if (stream is not null)
+                await stream.DisposeAsync();
+            if (e is IOException)
+                throw new ConnectException("proxyconnect tcp: " + e.Message, e) { Failure = RequestFailure.ProxyFailed };
+            throw;
+        }
     }
 
     /// <summary>Requests a tunnel from the proxy.</summary>
-    public async Task ConnectAsync(Stream stream, string target, CancellationToken cancel)
+    private async Task ConnectAsync(Stream stream, string target, CancellationToken cancel)
     {
         var request = $"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n"
             + (Authorization is null ? string.Empty : $"Proxy-Authorization: {Authorization}\r\n") + "\r\n";
@@ -34,22 +58,16 @@ internal sealed record HttpProxy(string Host, int Port, string? Authorization)
         while (!head.ToString().EndsWith("\r\n\r\n", StringComparison.Ordinal))
         {
             if (head.Length > MaxResponseBytes || await stream.ReadAsync(octet, cancel) == 0)
-                throw new ConnectException("proxyconnect tcp: unexpected EOF");
+                throw new ConnectException("unexpected EOF");
             head.Append((char)octet[0]);
         }
 
         var status = head.ToString().Split('\r')[0].Split(' ', 3);
         if (status.Length < 2 || status[1] != "200")
-            throw new ConnectException(status.Length > 2 ? status[2] : "proxyconnect tcp: malformed HTTP response");
+            throw new ConnectException(status.Length > 1 ? $"the proxy has answered {string.Join(' ', status[1..])}" : "malformed HTTP response");
     }
 
     private static string Variable(IReadOnlyDictionary<string, string> environment, string name) =>
         environment.GetValueOrDefault(name) is { Length: > 0 } upper ? upper
         : environment.GetValueOrDefault(name.ToLowerInvariant()) ?? string.Empty;
-
-    private static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip));
-
-    private static bool IsExcluded(string host, string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-        .Any(item => item == "*" || host.Equals(item.TrimStart('.'), StringComparison.OrdinalIgnoreCase)
-            || host.EndsWith("." + item.TrimStart('.'), StringComparison.OrdinalIgnoreCase));
 }

@@ -5,7 +5,8 @@ namespace Cluster.RestClient;
 
 /// <summary>
 /// Sends one HTTP/1.1 request on one connection. The response is read while the request body is being sent, because the API responds during an
-/// upload and a client that did not read would block it.
+/// upload and a client that did not read would block it. <see cref="SocketsHttpHandler"/> cannot replace this class: over HTTP/1.1 it
+/// returns a response only after it has sent the whole body.
 /// </summary>
 internal static class HttpSender
 {
@@ -14,31 +15,39 @@ internal static class HttpSender
     /// <summary>Sends a request and follows redirects.</summary>
     /// <param name="endpoint">The endpoint.</param>
     /// <param name="request">The request.</param>
-    /// <param name="elsewhere">Returns the endpoint of another host; null to stay with this one and its credentials.</param>
+    /// <param name="isDownload">Whether the request is for a public file, which follows a redirect to any web server.</param>
     /// <param name="cancel">Cancels the request.</param>
     /// <exception cref="IOException">There was no response; the message has Go's wording.</exception>
-    public static async Task<HttpResponse> SendAsync(
-        RestEndpoint endpoint, HttpRequest request, Func<Uri, RestEndpoint>? elsewhere, CancellationToken cancel)
+    public static async Task<HttpResponse> SendAsync(RestEndpoint endpoint, HttpRequest request, bool isDownload, CancellationToken cancel)
     {
+        var target = endpoint.BasePath + request.Target;
         for (var redirects = 0; ; redirects++)
         {
-            var response = await SendOnceAsync(endpoint, request, cancel);
+            var response = await SendOnceAsync(endpoint, request with { Target = target }, cancel);
             if (response.Status is not (301 or 302 or 303 or 307 or 308) || response.Header("Location") is not { Length: > 0 } location)
                 return response;
             await response.DisposeAsync();
-            if (redirects == MaxRedirects)
-                throw new IOException("stopped after 10 redirects");
-            var target = location;
-            if (!location.StartsWith('/'))
+            if (!Uri.TryCreate($"{endpoint.Scheme}://{endpoint.Authority}{target}", UriKind.Absolute, out var from)
+                || !Uri.TryCreate(from, location, out var to))
             {
-                if (!Uri.TryCreate(location, UriKind.Absolute, out var url))
-                    throw new IOException($"failed to parse Location header \"{location}\"");
-                target = url.PathAndQuery;
-                endpoint = elsewhere is null ? endpoint : elsewhere(url);
+                throw new IOException($"failed to parse Location header \"{location}\"");
             }
 
-            // As browsers do: a POST is repeated as a GET, but for 307 and 308.
-            request = response.Status is 307 or 308 ? request with { Target = target } : new HttpRequest("GET", target) { Headers = request.Headers };
+            var leaves = (from.Scheme, from.Authority) != (to.Scheme, to.Authority);
+            var obstacle = redirects == MaxRedirects ? $"the client has stopped after {MaxRedirects} redirects"
+                : leaves && (endpoint.Options is null || to.Scheme is not ("http" or "https")) ? "it needs another kind of connection"
+                : isDownload ? null
+                : RedirectPolicy.FindObstacle(request, response.Status, from, to);
+            if (obstacle is not null)
+            {
+                var text = $"the redirect to {RedirectPolicy.Describe(request, to)} was not followed, because {obstacle}";
+                throw new ConnectException(text) { Failure = RequestFailure.Redirected };
+            }
+
+            // The body must not be read by two requests at once.
+            if (response.Sending is { } sending)
+                await sending.End.WaitAsync(cancel);
+            (endpoint, target) = (leaves ? EndpointResolver.FromUrl(to, endpoint.Options!) : endpoint, to.PathAndQuery);
         }
     }
 
@@ -145,15 +154,7 @@ internal static class HttpSender
                 throw new IOException($"malformed HTTP response \"{string.Join(' ', parts)}\"");
             }
 
-            var headers = new List<(string Name, string Value)>();
-            string line;
-            while ((line = await reader.ReadLineAsync(cancel)).Length > 0)
-            {
-                var colon = line.IndexOf(':', StringComparison.Ordinal);
-                if (colon > 0)
-                    headers.Add((line[..colon].Trim(), line[(colon + 1)..].Trim()));
-            }
-
+            var headers = await reader.ReadFieldsAsync(cancel);
             if (status is >= 100 and < 200)
                 continue; // 100 Continue
             return new HttpResponse(status, headers, BodyOf(reader, status, headers), connection);

@@ -6,6 +6,7 @@ namespace Cluster.RestClient;
 internal sealed class LineReader(Stream stream)
 {
     private const int MaxLineBytes = 64 * 1024;
+    private const int MaxFieldsLength = 10 << 20;
 
     private readonly byte[] _buffer = new byte[32 * 1024];
     private int _start;
@@ -28,6 +29,23 @@ internal sealed class LineReader(Stream stream)
             if (feed >= 0)
                 return Encoding.UTF8.GetString(line.ToArray()).TrimEnd('\r');
         }
+    }
+
+    /// <summary>Reads headers or trailers, and the empty line after them.</summary>
+    public async ValueTask<List<(string Name, string Value)>> ReadFieldsAsync(CancellationToken cancel)
+    {
+        var fields = new List<(string Name, string Value)>();
+        var length = 0;
+        while (await ReadLineAsync(cancel) is { Length: > 0 } line)
+        {
+            if ((length += line.Length) > MaxFieldsLength)
+                throw new IOException("the headers of the response are longer than 10 MiB");
+            var colon = line.IndexOf(':', StringComparison.Ordinal);
+            if (colon > 0)
+                fields.Add((line[..colon].Trim(), line[(colon + 1)..].Trim()));
+        }
+
+        return fields;
     }
 
     public async ValueTask<int> ReadAsync(Memory<byte> target, CancellationToken cancel)

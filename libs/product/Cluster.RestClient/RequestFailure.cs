@@ -29,4 +29,10 @@ public enum RequestFailure
 
     /// <summary>The host name could not be resolved.</summary>
     UnknownHost,
+
+    /// <summary>The proxy that the environment names could not be used.</summary>
+    ProxyFailed,
+
+    /// <summary>The server has answered with a redirect that the client does not follow.</summary>
+    Redirected,
 }

@@ -85,13 +85,7 @@ internal sealed class ResponseBody(LineReader reader, bool chunked, long? length
             throw new IOException("malformed chunked encoding");
         if (_left > 0)
             return;
-        while ((line = await reader.ReadLineAsync(cancel)).Length > 0)
-        {
-            var colon = line.IndexOf(':', StringComparison.Ordinal);
-            if (colon > 0)
-                Trailers.Add((line[..colon].Trim(), line[(colon + 1)..].Trim()));
-        }
-
+        Trailers.AddRange(await reader.ReadFieldsAsync(cancel));
         _ended = true;
     }
 }

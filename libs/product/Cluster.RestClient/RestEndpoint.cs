@@ -6,6 +6,12 @@ namespace Cluster.RestClient;
 /// <param name="Dial">Opens a connection, encrypted if the scheme requires it.</param>
 public sealed record RestEndpoint(string Scheme, string Authority, Func<CancellationToken, Task<Stream>> Dial)
 {
+    /// <summary>The path below which a reverse proxy offers the API, without a final slash; usually empty.</summary>
+    public string BasePath { get; init; } = string.Empty;
+
+    /// <summary>The options for following a redirect to another address; null for a Unix socket or libp2p, which are never left.</summary>
+    public EndpointOptions? Options { get; init; }
+
     /// <summary>Behind a proxy for plain HTTP the request line carries the whole URL.</summary>
     public bool NeedsAbsoluteTarget { get; init; }
 

@@ -11,7 +11,7 @@ public static class UrlDownloader
         HttpResponse response;
         try
         {
-            response = await HttpSender.SendAsync(EndpointResolver.FromUrl(url, options), new HttpRequest("GET", url.PathAndQuery), other => EndpointResolver.FromUrl(other, options), cancel);
+            response = await HttpSender.SendAsync(EndpointResolver.FromUrl(url, options), new HttpRequest("GET", url.PathAndQuery), isDownload: true, cancel);
         }
         catch (IOException e)
         {

@@ -38,7 +38,7 @@ internal static class DeltaFailure
     private static bool IsOutage(ClusterApiException error) => error.Error.Code is 0 or 429 or 502 or 503 or 504;
 
     private static bool IsTransient(ClusterApiException error) =>
-        error.Failure is RequestFailure.None or RequestFailure.NotConnected or RequestFailure.UnknownHost
+        error.Failure is RequestFailure.None or RequestFailure.NotConnected or RequestFailure.UnknownHost or RequestFailure.ProxyFailed
         && (IsOutage(error) || error is { Cause: ErrorCause.Unspecified, Error.Code: 500 }
             || error.Cause is ErrorCause.ServiceRestarting or ErrorCause.ShuttingDown or ErrorCause.UploadTruncated);
 }
