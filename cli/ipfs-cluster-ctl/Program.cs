@@ -14,6 +14,7 @@ public static class Program
             signal.Cancel = true;
             interrupted.Cancel();
         };
+        await using var signals = new EndingSignals(interrupted);
         var streams = StandardStreams.FromConsole();
         using var console = OperatingSystem.IsWindows() ? new WindowsConsole() : null;
         if (console is not null && WindowsConsole.OpenPipe() is { } pipe)

@@ -30,8 +30,8 @@ public sealed class AddCommandTests : IDisposable
 
     [Theory]
     [InlineData(120, "&name=site&", "note: left out .env, .git. Add --hidden to upload names that start with a dot.\n")]
-    [InlineData(null, "&name=&", "")]
-    public async Task Only_a_terminal_names_the_pin_and_mentions_dot_files(int? width, string query, string error)
+    [InlineData(null, "&name=&", "note: left out .env, .git. Add --hidden to upload names that start with a dot.\n")]
+    public async Task Only_a_terminal_names_the_pin_but_dot_files_are_always_mentioned(int? width, string query, string error)
     {
         await using var peer = new StubPeer(Added("site"));
 

@@ -30,8 +30,8 @@ public sealed class AddSourcesTests : IDisposable
         File.CreateSymbolicLink(Path.Combine(_folder, "link"), "/nowhere");
 
         string[] expected = ["d", "d/Z", "d/a", "d/a/z", "d/a%20?#&=+ \"'\\", "d/a-b", "d/a.b", "d/link", "d/\uFF5E", "d/\U0001F600"];
-        Assert.Equal(expected, FolderWalk.List(_folder, "d", hidden: false).Select(file => file.Name));
-        Assert.Contains("d/.hidden", FolderWalk.List(_folder, "d", hidden: true).Select(file => file.Name));
+        Assert.Equal(expected, FolderWalk.List(_folder, "d", new()).Select(file => file.Name));
+        Assert.Contains("d/.hidden", FolderWalk.List(_folder, "d", new() { IncludesHidden = true }).Select(file => file.Name));
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class AddSourcesTests : IDisposable
         Directory.CreateDirectory(path);
         File.WriteAllText(path + "/f", "");
 
-        Assert.Equal(1502, FolderWalk.List(_folder, "d", hidden: false).Count());
+        Assert.Equal(1502, FolderWalk.List(_folder, "d", new()).Count());
     }
 
     [Theory]
@@ -126,6 +126,27 @@ public sealed class AddSourcesTests : IDisposable
         Assert.Equal(["100%25 ?#&+.txt", "a b"], Decoded(request, "filename=\"", '"'));
         Assert.Contains("from the web", request, StringComparison.Ordinal);
         Assert.StartsWith("GET /a%20b?x=1&y=%2F HTTP/1.1\r\n", Assert.Single(web.Requests), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("printf later 1<>f", true)]
+    [InlineData("printf more >>f; touch -d 2020-01-01 f", true)]
+    [InlineData(": >f", true)]
+    [InlineData("printf later >g; mv g f", false)]
+    public async Task A_file_that_changes_while_it_is_read_is_named(string change, bool fails)
+    {
+        await ShellAsync($"cd '{_folder}'; printf first >f; touch -d 2020-01-01 f");
+        var sources = UploadSources.Open([$"{_folder}/f"], recursive: false, new(), new(), Stream.Null);
+        await using var content = await (await sources.PartsAsync().SingleAsync()).Open(default);
+        await content.ReadExactlyAsync(new byte[2]);
+
+        await ShellAsync($"cd '{_folder}'; {change}");
+        var rest = new StreamReader(content).ReadToEndAsync();
+
+        if (fails)
+            Assert.StartsWith($"{_folder}/f has changed", (await Assert.ThrowsAsync<CommandException>(() => rest)).Message);
+        else
+            Assert.Equal("rst", await rest);
     }
 
     private static IEnumerable<string> Decoded(string request, string before, char end) =>

@@ -254,7 +254,8 @@ public class ClientTests
 
             var run = await CtlResult.OfAsync("--host", peer.Host, "add", "-r", Path.Combine(folder.FullName, "tree"));
 
-            Assert.Equal(new CtlResult(0, $"added {Cid} tree\n", ""), run);
+            Assert.Equal((0, $"added {Cid} tree\n"), (run.Exit, run.Output));
+            Assert.StartsWith("note: left out .hidden.", run.Error);
             var names = peer.Requests.Single().Split("filename=\"").Skip(1).Select(part => part.Split('"')[0]);
             Assert.Equal(["tree", "tree%2Fa", "tree%2Fb+%C3%A9.txt", "tree%2Fsub", "tree%2Fsub%2Fc.txt"], names);
             Assert.Contains("Content-Type: application/symlink\r\n\r\nb é.txt", peer.Requests.Single());

@@ -65,6 +65,18 @@ public sealed class ContentArgumentTests
         Assert.StartsWith($"POST /pins/ipfs/{Cid}/a%3Fb%25?", peer.Requests.First());
     }
 
+    [Fact]
+    public async Task Ls_sorts_by_name_and_marks_symbolic_links()
+    {
+        await using var peer = new StubPeer(Json("""{"type":"ENTRY_TYPE_DIRECTORY"}"""), Stream(
+        [
+            """{"result":{"name":"b","cid":"x","type":"ENTRY_TYPE_FILE"}}""",
+            """{"result":{"name":"a","cid":"y","type":"ENTRY_TYPE_SYMLINK"}}""",
+        ]));
+
+        Assert.Equal("y - a@\nx 0 b\n", (await TerminalRun.InProcessAsync(peer, $"ls {Cid}", null)).Output);
+    }
+
     [Theory]
     [InlineData(null, $"{Inner} 1500 a\\u001b.txt\n{Inner} - css/\n")]
     [InlineData(120, $"CID                                               SIZE  NAME\n"

@@ -1,7 +1,10 @@
 using System.Diagnostics;
 using System.Formats.Tar;
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Cluster.Ctl.Downloads;
+using Cluster.RestClient;
 using static Cluster.Ctl.Tests.StubPeer;
 
 namespace Cluster.Ctl.Tests;
@@ -126,6 +129,93 @@ public sealed class DownloadTests : IDisposable
         await shell.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
 
         Assert.Equal(141, shell.ExitCode);
+    }
+
+    [Theory]
+    [InlineData("TERM", 143)]
+    [InlineData("HUP", 129)]
+    public async Task A_signal_ends_a_download_after_it_has_cleaned_up(string signal, int exit)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var program = Path.Combine(AppContext.BaseDirectory, "ipfs-cluster-ctl");
+        using var get = Process.Start(
+            "env", ["--default-signal", program, "-l", $"http://{listener.LocalEndpoint}", "get", "-o", Target, Cid]);
+        using var connection = await listener.AcceptTcpClientAsync().WaitAsync(TimeSpan.FromMinutes(3));
+        Assert.Single(Directory.GetFileSystemEntries(_folder));
+
+        using var kill = Process.Start("sh", ["-c", $"kill -{signal} {get.Id}"]);
+        await get.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
+
+        Assert.Equal(exit, get.ExitCode);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder));
+    }
+
+    [Fact]
+    public async Task A_download_that_breaks_off_twice_fetches_only_the_rest()
+    {
+        await BreakOffInSecondFileAsync();
+        string[] lists = [List("x", "y"), List("b", "c", "d")];
+        await Assert.ThrowsAnyAsync<IOException>(() => DownloadAsync([.. lists, Json("c/x")[..^2]]));
+
+        var requests = await DownloadAsync([.. lists, Json("/x"), Archive("y>x"), Archive("d/", "d/z")]);
+
+        Assert.Equal(
+            ["path=%2Fc%2Fx&offset=3", "path=%2Fc%2Fy&tar=true", "path=%2Fd&tar=true"],
+            requests[2..].Select(request => request.Split(' ', '?')[2]));
+        Assert.Equal(["a/b", "a/c/x", "d/z"], new[] { "b", "c/y", "d/z" }.Select(name => File.ReadAllText($"{Target}/{name}")));
+        Assert.Equal([Target], Directory.GetFileSystemEntries(_folder));
+    }
+
+    [Theory]
+    [InlineData("content/b", "x", 2)]
+    [InlineData("state-1", "x", 0)]
+    [InlineData("other", "..", 1)]
+    [InlineData("other", "caf\uFFFD", 1)]
+    public async Task A_download_starts_again_if_it_cannot_be_continued_exactly(string changed, string listed, int lists)
+    {
+        await BreakOffInSecondFileAsync();
+        File.WriteAllText($"{Directory.GetDirectories(_folder).Single()}/{changed}", "bad");
+
+        await DownloadAsync([.. Enumerable.Repeat(List(listed), lists), Archive("a/", "a/b")]);
+
+        Assert.Equal("a/b", File.ReadAllText(Assert.Single(Directory.GetFileSystemEntries(Target))));
+        Assert.Equal([Target], Directory.GetFileSystemEntries(_folder));
+    }
+
+    [Fact]
+    public void Two_running_downloads_do_not_share_a_directory()
+    {
+        using var first = StagingFolder.Open(Target, Cid);
+        using var second = StagingFolder.Open(Target, Cid);
+
+        Assert.NotEqual(first.Location, second.Location);
+    }
+
+    private static string Archive(params string[] entries) => Json(Encoding.ASCII.GetString(Pack(entries)));
+
+    private static string List(params string[] names) => Stream(names.Select(name => $$"""{"result":{"name":"{{name}}"} }"""));
+
+    private Task<IOException> BreakOffInSecondFileAsync()
+    {
+        var response = Archive("a/", "a/b", "a/c/", "a/c/x");
+        return Assert.ThrowsAnyAsync<IOException>(() => DownloadAsync([response[..response.LastIndexOf("c/x", StringComparison.Ordinal)]]));
+    }
+
+    /// <summary>Runs a download that is kept however small it is, and returns its requests.</summary>
+    private async Task<string[]> DownloadAsync(string[] responses)
+    {
+        await using var peer = new StubPeer(responses);
+        var client = new ClusterClient([EndpointResolver.FromUrl(new($"http://127.0.0.1:{peer.Port}"), new())], new());
+        using var staging = StagingFolder.Open(Target, Cid);
+        var download = new Download(client, Ipld.Cid.Parse(Cid), "", staging, new(Target))
+        {
+            MinKeptBytes = 1,
+            BytesPerRequest = 1,
+            NoteAsync = _ => Task.CompletedTask,
+        };
+        await download.RunAsync(default);
+        return [.. peer.Requests];
     }
 
     private static byte[] Pack(params string[] entries)

@@ -19,7 +19,7 @@ public sealed class MistakeTests
     [InlineData("frobnicate", 3, "\"ipfs-cluster-ctl --help\" lists the commands.")]
     [InlineData("doctor", 3, "\"ipfs-cluster-service doctor\"")]
     [InlineData("add --recursiv x", 1, "Did you mean --recursive?")]
-    [InlineData("add -rw x", 1, "error: -rw is not an option of \"ipfs-cluster-ctl add\". Write short options apart: -r -w.")]
+    [InlineData("add -nr x", 1, "error: -nr is not an option of \"ipfs-cluster-ctl add\". Write short options apart: -n -r.")]
     [InlineData("add --name", 1, "--name needs a value")]
     [InlineData("add --expire-in 30d x", 1, "write 720h.")]
     [InlineData("keys create --expire-in 2w alice", 1, "write 336h.")]

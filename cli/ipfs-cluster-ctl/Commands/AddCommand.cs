@@ -1,4 +1,5 @@
 using Cluster.CommandLine;
+using Cluster.Ctl.Ignoring;
 using Cluster.Ctl.Output;
 using Cluster.Model;
 using Cluster.RestClient;
@@ -45,6 +46,8 @@ internal static class AddCommand
             Option.Text("Kind of input: unixfs for files, car for an archive of blocks", "format") with { Default = "unixfs" },
             Option.Text("Shape of a file's tree of blocks: balanced or trickle", "layout"),
             Option.Boolean("With -r, also upload names that start with a dot", "hidden", "H"),
+            .. UploadFilter.Options,
+            ProfileOption.Option,
             Option.Text("Cut files into blocks by size-BYTES or rabin-MIN-AVG-MAX", "chunker", "s") with { Default = "size-262144" },
             Option.Boolean("Store file data without a UnixFS wrapper", "raw-leaves"),
             Option.Integer("0 (Qm...) or 1 (baf...); 1 turns --raw-leaves on", "cid-version"),
@@ -80,12 +83,12 @@ internal static class AddCommand
         if (isSharded && invocation.Boolean("no-pin"))
             throw new CommandException(string.Empty, "--shard makes a pin of each shard, so it does not work with --no-pin.");
         var options = await ParseOptionsAsync(invocation, session, cancel);
-        var (recursive, hidden) = (invocation.Boolean("recursive"), invocation.Boolean("hidden"));
+        var (recursive, filter) = (invocation.Boolean("recursive"), UploadFilter.FromOptions(invocation));
         var input = invocation.Arguments.Contains("-") ? await invocation.OpenInputAsync() : Stream.Null;
-        var sources = UploadSources.Open(paths, recursive, hidden, session.Endpoints, input);
+        var sources = UploadSources.Open(paths, recursive, filter, session.Endpoints, input);
         if (invocation.Channels.IsTerminal && !invocation.IsGiven("name"))
             options = options with { Name = sources.SingleName };
-        var parameters = Parameters(invocation, options, wrap);
+        var parameters = ProfileOption.Apply(invocation, Parameters(invocation, options, wrap));
 
         var quieter = invocation.Boolean("quieter");
         var collect = invocation.Boolean("no-stream");
@@ -132,6 +135,12 @@ internal static class AddCommand
         {
             throw sources.Failure;
         }
+        catch (ClusterApiException error) when (error.Error.Code == 400 && !session.Json && ImportProfile.Find(parameters.Get("layout")) is not null)
+        {
+            progress?.Clear();
+            await invocation.NoteAsync("this --profile needs a peer of release 2.2.0 or later. An older one calls the layout invalid.");
+            throw;
+        }
         finally
         {
             progress?.Clear();
@@ -157,7 +166,7 @@ internal static class AddCommand
 
         await invocation.Output.FlushAsync(cancel);
         await uploader.ReportAsync();
-        foreach (var note in sources.GetNotes(invocation.Channels.IsTerminal))
+        foreach (var note in sources.GetNotes(session.Json))
             await invocation.NoteAsync(note);
         await PinOptionArguments.NoteUnusedPeersAsync(invocation, options, last.Allocations);
         if (invocation.Boolean("wait"))

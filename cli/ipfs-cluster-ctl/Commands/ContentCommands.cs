@@ -8,7 +8,7 @@ namespace Cluster.Ctl.Commands;
 /// <summary><c>get</c> and <c>cat</c>.</summary>
 internal static class ContentCommands
 {
-    private const string Incomplete = "The peer broke the download off; \"status CID\" shows whether a copy can be reached.";
+    private const string Incomplete = "The peer or the network broke the download off; \"status CID\" shows if a copy can be reached.";
 
     public static Command Get { get; } = new("get", "Save a pinned file or directory")
     {
@@ -17,6 +17,7 @@ internal static class ContentCommands
             the last part of the path, or else after the CID. It appears only when it is
             complete, and never replaces anything that exists. Stored modes and times are
             restored. A name that this system forbids is changed, and a note says how.
+            If it is interrupted after 64 MiB or more, the same command continues it.
 
             Examples:
               ipfs-cluster-ctl get -o photos bafy...
@@ -76,13 +77,20 @@ internal static class ContentCommands
         var progress = context.Json || !invocation.Channels.IsTerminal ? TextWriter.Null : invocation.Error;
         using var line = new ProgressBar(progress, context.Clock);
         var extractor = new ArchiveExtractor(target) { Progress = (files, bytes) => line.ReportText(Summarize(files, bytes)) };
+        StagingFolder? staging = null;
         try
         {
-            await context.Client.ReadContentAsync(cid, path, asTar: true, extractor.ExtractAsync, cancellationToken);
+            staging = StagingFolder.Open(target, $"{cid}/{path}");
+            await new Download(context.Client, cid, path, staging, extractor) { NoteAsync = NoteAsync }.RunAsync(cancellationToken);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw new CommandException($"saving {target}", $"{Describe(error)} Nothing was saved.", GetExitCode(error));
+            var outcome = staging is { IsKept: true } ? string.Empty : " Nothing was saved.";
+            throw new CommandException($"saving {target}", Describe(error) + outcome, GetExitCode(error));
+        }
+        finally
+        {
+            staging?.Dispose();
         }
 
         line.Clear();
@@ -100,9 +108,15 @@ internal static class ContentCommands
         await (context.Json
             ? JsonOutput.WriteAsync(invocation.Output, result)
             : invocation.Output.WriteAsync($"saved {TerminalText.Escape(target)} ({Summarize(extractor.Files, extractor.Bytes)})\n"));
+
+        Task NoteAsync(string text)
+        {
+            line.Clear();
+            return invocation.NoteAsync(text);
+        }
     }
 
-    private static string ChooseTarget(string output, string name)
+    public static string ChooseTarget(string output, string name)
     {
         if (output == "-")
             throw new CommandException(string.Empty, "get saves to a file. To print to standard output, use \"cat\".");

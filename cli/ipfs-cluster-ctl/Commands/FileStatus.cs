@@ -24,7 +24,7 @@ internal readonly record struct FileStatus(FileKind Kind, long Size)
     {
         if (OperatingSystem.IsWindows())
             return ReadOnWindows(path, followLinks || Path.EndsInDirectorySeparator(path));
-        if (Platform.CLibrary.ReadStatus(path, followLinks) is not var (mode, size))
+        if (Platform.CLibrary.ReadStatus(path, followLinks) is not var (mode, size, _))
             return (default, GetErrorText());
         var kind = (mode & 0xf000) switch
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Ctl.Ignoring;
 using Cluster.Model;
 
 namespace Cluster.Ctl.Commands;
@@ -14,16 +15,14 @@ internal static class FolderWalk
 {
     /// <summary>Lists the entries. Keeps only the names of the open folders in memory, and needs no stack for deep ones.</summary>
     /// <exception cref="CommandException">An entry cannot be added; the message names it.</exception>
-    public static IEnumerable<FoundFile> List(
-        string path, string name, bool hidden, Action<string>? onSkipped = null, string? includedDotName = null)
+    public static IEnumerable<FoundFile> List(string path, string name, UploadFilter filter, Action<string>? onHidden = null)
     {
-        bool IsSkipped(string entry) => !hidden && entry.StartsWith('.') && entry != includedDotName;
         var root = new FoundFile(path, name, GetStatus(path));
         yield return root;
         if (root.Status.Kind != FileKind.Folder)
             yield break;
         var open = new Stack<(FoundFile Folder, IEnumerator<string> Names)>();
-        open.Push((root, GetNames(path, IsSkipped, onSkipped)));
+        open.Push((root, GetNames(path)));
         while (open.TryPeek(out var current))
         {
             if (!current.Names.MoveNext())
@@ -33,10 +32,21 @@ internal static class FolderWalk
             }
 
             var child = Path.Combine(current.Folder.Path, current.Names.Current);
-            var found = new FoundFile(child, current.Folder.Name + "/" + current.Names.Current, GetStatus(child));
+            var childName = current.Folder.Name + "/" + current.Names.Current;
+
+            // What is left out need not be fit for an upload, so this comes before GetStatus.
+            if (filter.Rules.Count > 0 && filter.IsIgnored(childName[(name.Length + 1)..], FileStatus.Read(child).Status.Kind == FileKind.Folder))
+                continue;
+            if (filter.IsHidden(current.Names.Current))
+            {
+                onHidden?.Invoke(current.Names.Current);
+                continue;
+            }
+
+            var found = new FoundFile(child, childName, GetStatus(child));
             yield return found;
             if (found.Status.Kind == FileKind.Folder)
-                open.Push((found, GetNames(child, IsSkipped, onSkipped)));
+                open.Push((found, GetNames(child)));
         }
     }
 
@@ -70,7 +80,7 @@ internal static class FolderWalk
 
     private static bool IsUnicode(string path) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(path)) == path;
 
-    private static IEnumerator<string> GetNames(string folder, Func<string, bool> isSkipped, Action<string>? onSkipped)
+    private static IEnumerator<string> GetNames(string folder)
     {
         string[] names;
         try
@@ -85,9 +95,7 @@ internal static class FolderWalk
         for (var i = 0; i < names.Length; i++)
             names[i] = Path.GetFileName(names[i]);
         Array.Sort(names, CompareBytes);
-        foreach (var name in names.Where(isSkipped))
-            onSkipped?.Invoke(name);
-        return names.Where(name => !isSkipped(name)).GetEnumerator();
+        return names.AsEnumerable().GetEnumerator();
     }
 
     /// <summary>Compares as the UTF-8 bytes do: characters beyond U+FFFF come last, although their UTF-16 code units do not.</summary>

@@ -1,6 +1,9 @@
+using System.Formats.Tar;
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Downloads;
 using Cluster.Ctl.Output;
+using Ipld;
 
 namespace Cluster.Ctl.Commands;
 
@@ -8,12 +11,13 @@ namespace Cluster.Ctl.Commands;
 internal static class ListCommand
 {
     private const int PageSize = 200;
+    private const int MaxLinkBytes = 8192;
 
     public static Command Command { get; } = new("ls", "List a pinned directory")
     {
         Description = """
-            Prints the CID, the size and the name of each entry. The name of a directory
-            ends in a slash. To list the pins themselves, use "pin ls".
+            Prints the CID, the size and the name of each entry, sorted by name. A directory
+            ends in /, and a symbolic link in @. To list the pins themselves, use "pin ls".
 
             Example:
               ipfs-cluster-ctl ls bafy.../2026
@@ -28,6 +32,8 @@ internal static class ListCommand
         var (cid, path) = CidArgument.ParseContent(invocation.Argument(0));
         var request = new GetContentInfoRequest { Cid = $"{cid}", Path = path };
         var info = await context.Client.CallAsync<ContentInfo>(request, cancellationToken);
+        if (await IsLinkAsync(context, cid, path, info, cancellationToken))
+            info.Type = EntryType.Symlink;
         var entries = info.Type switch
         {
             EntryType.Directory =>
@@ -36,6 +42,15 @@ internal static class ListCommand
             _ => AsyncEnumerable.Repeat(
                 new ContentEntry { Name = info.Name, Cid = info.Cid, Type = info.Type, SizeBytes = info.SizeBytes }, 1),
         };
+        await PrintAsync(invocation, context, entries, cancellationToken);
+    }
+
+    /// <summary>Prints entries in the order of their names.</summary>
+    public static async Task PrintAsync(
+        Invocation invocation, CtlContext context, IAsyncEnumerable<ContentEntry> entries, CancellationToken cancellationToken)
+    {
+        // A large directory is stored in the order of the hashes of its names.
+        entries = entries.OrderBy(static entry => entry.Name, Comparer<string>.Create(FolderWalk.CompareBytes));
         if (context.GetTableWidth(invocation) is { } width)
         {
             await WriteTableAsync(invocation.Output, width, entries, cancellationToken);
@@ -44,7 +59,7 @@ internal static class ListCommand
 
         await foreach (var entry in entries)
         {
-            var size = entry.Type == EntryType.Directory ? "-" : $"{entry.SizeBytes}";
+            var size = HasSize(entry) ? $"{entry.SizeBytes}" : "-";
             await ApiCommand.PrintAsync(invocation, context, entry, $"{entry.Cid} {size} {TerminalText.Escape(GetName(entry))}\n");
         }
     }
@@ -63,8 +78,26 @@ internal static class ListCommand
             await output.WriteAsync("The directory is empty.\n");
     }
 
-    private static string GetName(ContentEntry entry) => entry.Type == EntryType.Directory ? entry.Name + "/" : entry.Name;
+    /// <summary>The peer describes a symbolic link as a file. Only its archive tells the two apart.</summary>
+    private static async Task<bool> IsLinkAsync(
+        CtlContext context, Cid root, string path, ContentInfo info, CancellationToken cancellationToken)
+    {
+        var isLink = false;
+        if (info is { Type: EntryType.File, DagSizeBytes: > 0 and <= MaxLinkBytes })
+            await context.Client.ReadContentAsync(root, path, asTar: true, ReadAsync, cancellationToken);
+        return isLink;
 
-    private static string FormatSize(ContentEntry entry) =>
-        entry.Type == EntryType.Directory ? "-" : HumanReadable.Bytes((ulong)entry.SizeBytes);
+        async Task ReadAsync(Stream archive, CancellationToken token)
+        {
+            await using var reader = new TarEntryReader(archive);
+            isLink = await reader.ReadAsync(token) is { Entry.EntryType: TarEntryType.SymbolicLink };
+        }
+    }
+
+    private static string GetName(ContentEntry entry) =>
+        entry.Name + entry.Type switch { EntryType.Directory => "/", EntryType.Symlink => "@", _ => "" };
+
+    private static bool HasSize(ContentEntry entry) => entry.Type is not (EntryType.Directory or EntryType.Symlink);
+
+    private static string FormatSize(ContentEntry entry) => HasSize(entry) ? HumanReadable.Bytes((ulong)entry.SizeBytes) : "-";
 }

@@ -29,6 +29,7 @@ internal static class SitePublishCommands
         [
             Option.Text("Upload this CAR file, or - for standard input, and publish its root", "car"),
             Option.Boolean("Also upload names that start with a dot", "hidden", "H"),
+            .. Ignoring.UploadFilter.Options,
             Option.Boolean("Serve the version only under a host of its own, for seven days", "preview"),
             Option.Text("Make it a preview with this name, such as a branch, whose host stays the same", "preview-name"),
             Option.Text("A note of up to 2,000 characters; the list of versions shows its first line", "message", "m"),

@@ -1,5 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Ignoring;
 using Cluster.Model;
 using Ipld;
 
@@ -17,8 +18,8 @@ internal static class SiteUploader
     {
         var isCar = invocation.IsGiven("car");
         var input = isCar && path == "-" ? await invocation.OpenInputAsync() : Stream.Null;
-        var sources = UploadSources.Open([path], recursive: !isCar, invocation.Boolean("hidden"), context.Endpoints, input);
-        sources.IncludedDotName = ".well-known";
+        var filter = UploadFilter.FromOptions(invocation) with { IncludedDotName = ".well-known" };
+        var sources = UploadSources.Open([path], recursive: !isCar, filter, context.Endpoints, input);
 
         // A build that has failed often leaves an empty directory, which would replace the whole site.
         if (!isCar && sources.MeasureFiles() == 0)
@@ -43,7 +44,7 @@ internal static class SiteUploader
         var uploader = new Uploader(invocation, context, sources, parameters, progress) { Base = earlier };
         var root = await SendAsync(uploader, sources, progress, cancellationToken);
         await uploader.ReportAsync();
-        foreach (var note in sources.GetNotes(invocation.Channels.IsTerminal))
+        foreach (var note in sources.GetNotes(context.Json).Concat(isCar ? [] : ProjectRules.FindWarnings(path)))
             await invocation.NoteAsync(note);
         return root;
     }

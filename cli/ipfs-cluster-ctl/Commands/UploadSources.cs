@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Ctl.Ignoring;
 using Cluster.Model;
 using Cluster.RestClient;
 
@@ -14,17 +15,14 @@ internal sealed class UploadSources
     private readonly List<Source> _sources = [];
     private readonly List<string> _notes = [];
     private readonly List<string> _firstSkipped = [];
-    private readonly bool _hidden;
+    private readonly UploadFilter _filter;
     private long _skipped;
     private (long Bytes, long Entries)? _size;
 
-    private UploadSources(bool hidden) => _hidden = hidden;
+    private UploadSources(UploadFilter filter) => _filter = filter;
 
     /// <summary>The local error that ended the upload; null without one. The request then fails, too, but does not tell why.</summary>
     public CommandException? Failure { get; private set; }
-
-    /// <summary>A name that starts with a dot and is uploaded even without <c>--hidden</c>; null if there is none.</summary>
-    public string? IncludedDotName { get; set; }
 
     /// <summary>The name of the only file, folder or URL, or "stdin"; empty if there are several, or if it is another pipe.</summary>
     public string SingleName =>
@@ -36,11 +34,11 @@ internal sealed class UploadSources
 
     /// <summary>Checks every given path before anything is sent.</summary>
     /// <exception cref="CommandException">A path cannot be added.</exception>
-    public static UploadSources Open(IReadOnlyList<string> arguments, bool recursive, bool hidden, EndpointOptions endpoints, Stream input)
+    public static UploadSources Open(IReadOnlyList<string> arguments, bool recursive, UploadFilter filter, EndpointOptions endpoints, Stream input)
     {
         if (arguments.Count(argument => argument == StandardInput) > 1)
             throw new CommandException(string.Empty, "standard input can be read only once, so give - only once");
-        var sources = new UploadSources(hidden);
+        var sources = new UploadSources(filter);
         foreach (var argument in arguments)
         {
             if (argument == StandardInput)
@@ -61,11 +59,11 @@ internal sealed class UploadSources
         return sources;
     }
 
-    /// <summary>Returns the notes for the user. Dot files are mentioned only on a terminal.</summary>
-    public IEnumerable<string> GetNotes(bool isTerminal)
+    /// <summary>Returns the notes for the user. Dot files are not mentioned beside JSON, which a script may read from both outputs.</summary>
+    public IEnumerable<string> GetNotes(bool isJson)
     {
         var names = string.Join(", ", _firstSkipped) + (_skipped > MaxNamesShown ? $" and {_skipped - MaxNamesShown} more" : "");
-        return isTerminal && _skipped > 0 ? [.. _notes, $"left out {names}. Add --hidden to upload names that start with a dot."] : _notes;
+        return !isJson && _skipped > 0 ? [.. _notes, $"left out {names}. Add --hidden to upload names that start with a dot."] : _notes;
     }
 
     /// <summary>Returns the size of the local files for the progress; sizes of URLs are unknown.</summary>
@@ -90,7 +88,7 @@ internal sealed class UploadSources
                 continue;
             }
 
-            using var files = FolderWalk.List(source.Path, source.Name, _hidden, CountSkipped, IncludedDotName).GetEnumerator();
+            using var files = FolderWalk.List(source.Path, source.Name, _filter, CountSkipped).GetEnumerator();
             while (Noting(files.MoveNext))
             {
                 cancel.ThrowIfCancellationRequested();
@@ -106,7 +104,7 @@ internal sealed class UploadSources
     }
 
     private (long Bytes, long Entries) Measure() => _size ??= _sources.Where(source => source.Open is null)
-        .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _hidden, onSkipped: null, IncludedDotName))
+        .SelectMany(source => FolderWalk.List(source.Path, string.Empty, _filter))
         .Select(static file => file.Status.Kind == FileKind.Regular ? file.Status.Size : 0)
         .Aggregate((Bytes: 0L, Entries: 0L), static (sum, size) => (sum.Bytes + size, sum.Entries + 1));
 
@@ -166,7 +164,7 @@ internal sealed class UploadSources
         _ => MultipartUpload.FileType,
     };
 
-    private static Stream OpenContent(FoundFile file)
+    private Stream OpenContent(FoundFile file)
     {
         if (file.Status.Kind == FileKind.Folder)
             return Stream.Null;
@@ -178,11 +176,13 @@ internal sealed class UploadSources
 
         try
         {
-            return new FileStream(file.Path, new FileStreamOptions
+            var content = new FileStream(file.Path, new FileStreamOptions
             {
                 Mode = FileMode.Open, Access = FileAccess.Read, Share = FileShare.ReadWrite | FileShare.Delete,
                 Options = FileOptions.Asynchronous | FileOptions.SequentialScan, BufferSize = 0,
             });
+            const string Changed = "has changed while it was read, so nothing was pinned. Stop the program that writes it, or add a copy.";
+            return content.CanSeek ? new UnchangedFileStream(content, () => Failure = new(string.Empty, $"{file.Path} {Changed}")) : content;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

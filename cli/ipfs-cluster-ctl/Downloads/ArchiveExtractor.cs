@@ -9,7 +9,7 @@ namespace Cluster.Ctl.Downloads;
 /// <summary>
 /// Saves a tar archive with one top entry under a new name. Whoever added the content chose its names and links, so the archive is
 /// not trusted: an entry is written only into a directory that this class has created, and only under a name that is still free. No
-/// link is ever followed. The result is built beside the target and renamed at the end. Not thread-safe.
+/// link is ever followed. The result is built in a <see cref="StagingFolder"/> and renamed at the end. Not thread-safe.
 /// </summary>
 internal sealed class ArchiveExtractor(string target)
 {
@@ -23,6 +23,7 @@ internal sealed class ArchiveExtractor(string target)
     private readonly Dictionary<string, int> _numbers = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<string> _notes = [];
     private readonly byte[] _buffer = new byte[BufferBytes];
+    private string _root = string.Empty;
     private long _changes;
     private string? _top;
 
@@ -39,29 +40,87 @@ internal sealed class ArchiveExtractor(string target)
     /// <summary>The differences between the content and the saved files, for the user.</summary>
     public IEnumerable<string> Notes => _changes > MaxNotes ? _notes.Append($"{_changes - MaxNotes} more entries were changed.") : _notes;
 
-    /// <exception cref="InvalidDataException">An entry is unsafe, or the archive is invalid.</exception>
-    /// <exception cref="IOException">The archive breaks off, or a file cannot be written.</exception>
+    /// <summary>The entries in the order in which they were begun.</summary>
+    public IReadOnlyList<SavedEntry> Entries => _entries.Values;
+
+    public bool Contains(string source) => _entries.ContainsKey(source);
+
+    /// <summary>Saves a whole archive, and leaves nothing behind if that fails.</summary>
     public async Task ExtractAsync(Stream archive, CancellationToken cancellationToken)
     {
-        var staging = Path.Join(Path.GetDirectoryName(Path.GetFullPath(target)), $".ipfs-cluster-get-{Guid.NewGuid():N}");
-        PrivateFolder.Create(staging);
-        try
-        {
-            var root = Path.Join(staging, "content");
-            await using var reader = new TarEntryReader(archive);
-            while (await reader.ReadAsync(cancellationToken) is var (entry, name, linkName))
-                await WriteAsync(entry, linkName, root, Place(entry, name, root), cancellationToken);
+        using var staging = StagingFolder.Open(target, content: string.Empty);
+        Begin(staging);
+        await ExtractPartAsync(archive, string.Empty, cancellationToken);
+        Finish();
+    }
 
-            // A response that was broken off throws at its end.
-            await archive.CopyToAsync(Stream.Null, cancellationToken);
-            if (_top is null)
-                throw new InvalidDataException("the peer sent an empty archive");
-            Directory.Move(root, target);
-        }
-        finally
+    /// <summary>Begins to work in a directory, with the entries that an earlier run has kept there.</summary>
+    public void Begin(StagingFolder staging)
+    {
+        _root = staging.Root;
+        foreach (var entry in staging.TakeEntries())
+            _entries[entry.Source] = entry;
+        Files = Entries.Count(static entry => IsFile(entry.Type));
+        Bytes = Entries.Sum(static entry => entry.Written.Bytes);
+    }
+
+    /// <summary>Adds the entries of an archive to those that are saved.</summary>
+    /// <param name="archive">The archive.</param>
+    /// <param name="source">The path of its top entry in the content. If it is empty, the archive replaces all that was saved.</param>
+    /// <param name="cancellationToken">Interrupts the work.</param>
+    /// <exception cref="InvalidDataException">An entry is unsafe, or the archive is invalid.</exception>
+    /// <exception cref="IOException">The archive breaks off, or a file cannot be written.</exception>
+    public async Task ExtractPartAsync(Stream archive, string source, CancellationToken cancellationToken)
+    {
+        if (source.Length == 0)
         {
-            Directory.Delete(staging, recursive: true);
+            _entries.Clear();
+            (Files, Bytes) = (0, 0);
+            if (FileStatus.Read(_root).Status.Kind == FileKind.Folder)
+                Directory.Delete(_root, recursive: true);
+            else
+                File.Delete(_root);
         }
+
+        _top = null;
+        await using var reader = new TarEntryReader(archive);
+        while (await reader.ReadAsync(cancellationToken) is var (entry, name, linkName))
+        {
+            var saved = Place(entry, name, source);
+            Create(entry, linkName, Path.Join(_root, saved.Place));
+            _entries.Add(saved.Source, saved);
+            if (saved.Length > 0)
+                await AppendAsync(saved, entry.DataStream ?? Stream.Null, cancellationToken);
+        }
+
+        // A response that was broken off throws at its end.
+        await archive.CopyToAsync(Stream.Null, cancellationToken);
+        if (_top is null)
+            throw new InvalidDataException("the peer sent an empty archive");
+    }
+
+    /// <summary>Writes the bytes that a file still lacks.</summary>
+    public async Task AppendAsync(SavedEntry entry, Stream data, CancellationToken cancellationToken)
+    {
+        using var file = File.OpenHandle(Path.Join(_root, entry.Place), FileMode.Open, FileAccess.Write);
+        while (await data.ReadAsync(_buffer, cancellationToken) is > 0 and var read)
+        {
+            if (entry.Written.Bytes + read > entry.Length)
+                throw Reject(entry.Name, "is longer than the peer has announced");
+            await RandomAccess.WriteAsync(file, _buffer.AsMemory(0, read), entry.Written.Bytes, cancellationToken);
+            entry.Written = SavedEntry.Extend(entry.Written, _buffer.AsSpan(0, read));
+            Bytes += read;
+            Progress?.Invoke(Files, Bytes);
+        }
+
+        if (entry.Written.Bytes != entry.Length)
+            throw new EndOfStreamException();
+    }
+
+    /// <summary>Moves the complete content to the target.</summary>
+    public void Finish()
+    {
+        Directory.Move(_root, target);
 
         // This comes last, because .NET can neither move nor delete a read-only directory or a name that is not UTF-8. A directory comes
         // after its entries, whose changes would alter its time.
@@ -69,38 +128,42 @@ internal sealed class ArchiveExtractor(string target)
             Complete(_entries.GetAt(i).Value);
     }
 
+    private static bool IsFile(TarEntryType type) => type is TarEntryType.RegularFile or TarEntryType.V7RegularFile;
+
     private static InvalidDataException Reject(string name, string reason) =>
         new($"the content has an entry \"{LocalNames.Escape(name, forWindows: false)}\" that {reason}");
 
     /// <summary>Chooses the place of an entry below the root.</summary>
-    private SavedEntry Place(TarEntry entry, string name, string root)
+    private SavedEntry Place(TarEntry entry, string name, string top)
     {
         name = name.EndsWith('/') ? name[..^1] : name;
         var parts = name.Split('/');
         if (parts[0] != (_top ??= parts[0]) || Array.Exists(parts, static part => part is "" or "." or ".." || part.Contains('\0')))
             throw Reject(name, "would be saved outside of its directory");
-        if (_entries.ContainsKey(name))
+        var source = top + name[parts[0].Length..];
+        if (Contains(source))
             throw Reject(name, "has the name of another one");
-        var place = parts.Length == 1 ? string.Empty
-            : _entries.GetValueOrDefault(name[..name.LastIndexOf('/')]) is { Type: TarEntryType.Directory } parent
-                ? FindFreePlace(root, parent.Place, LocalNames.Escape(parts[^1], ForWindows))
+        var slash = source.LastIndexOf('/');
+        var place = slash < 0 ? string.Empty
+            : _entries.GetValueOrDefault(source[..slash]) is { Type: TarEntryType.Directory } parent
+                ? FindFreePlace(parent.Place, LocalNames.Escape(source[(slash + 1)..], ForWindows))
                 : throw Reject(name, "is not in a directory of the content");
-        return _entries[name] = new(parts[^1], place, entry.EntryType, entry.Mode & Permissions, entry.ModificationTime.UtcDateTime);
+        var length = IsFile(entry.EntryType) ? entry.Length : 0;
+        return new(source, place, entry.EntryType, entry.Mode & Permissions, entry.ModificationTime.UtcDateTime, length);
     }
 
     // Different names can meet, because Windows and macOS ignore letter case, and because an escaped name may exist as it is.
-    private string FindFreePlace(string root, string folder, string name)
+    private string FindFreePlace(string folder, string name)
     {
         var wanted = Path.Join(folder, name);
         var place = wanted;
-        while (FileStatus.Read(Path.Join(root, place)).Error is null)
+        while (FileStatus.Read(Path.Join(_root, place)).Error is null)
             place = Path.Join(folder, LocalNames.AddNumber(name, _numbers[wanted] = _numbers.GetValueOrDefault(wanted, 1) + 1));
         return place;
     }
 
-    private async Task WriteAsync(TarEntry entry, string linkName, string root, SavedEntry saved, CancellationToken cancellationToken)
+    private void Create(TarEntry entry, string linkName, string path)
     {
-        var path = Path.Join(root, saved.Place);
         switch (entry.EntryType)
         {
             case TarEntryType.Directory:
@@ -108,31 +171,17 @@ internal sealed class ArchiveExtractor(string target)
                 break;
             case TarEntryType.SymbolicLink when linkName.Length > 0 && !linkName.Contains('\0'):
                 if (ForWindows)
-                    await File.WriteAllBytesAsync(path, FileNameText.ToBytes(linkName), cancellationToken);
+                    File.WriteAllBytes(path, FileNameText.ToBytes(linkName));
                 else
                     CLibrary.CreateLink(path, FileNameText.ToBytes(linkName));
                 break;
-            case TarEntryType.RegularFile or TarEntryType.V7RegularFile:
-                await WriteFileAsync(entry, path, cancellationToken);
+            case var type when IsFile(type):
+                File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write).Dispose();
+                Files++;
                 break;
             default:
                 throw Reject(entry.Name, "is no file, directory or symbolic link");
         }
-    }
-
-    private async Task WriteFileAsync(TarEntry entry, string path, CancellationToken cancellationToken)
-    {
-        await using var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
-        Files++;
-        while (await (entry.DataStream ?? Stream.Null).ReadAsync(_buffer, cancellationToken) is > 0 and var read)
-        {
-            await file.WriteAsync(_buffer.AsMemory(0, read), cancellationToken);
-            Bytes += read;
-            Progress?.Invoke(Files, Bytes);
-        }
-
-        if (file.Position != entry.Length)
-            throw new EndOfStreamException();
     }
 
     /// <summary>Gives a saved entry its time, its mode and its exact name, and notes what the system does not allow.</summary>
@@ -175,7 +224,4 @@ internal sealed class ArchiveExtractor(string target)
         if (++_changes <= MaxNotes)
             _notes.Add(text);
     }
-
-    /// <summary>An entry with its own name in the content, and its place on the disk, which is a path below the target.</summary>
-    private sealed record SavedEntry(string Name, string Place, TarEntryType Type, UnixFileMode Mode, DateTime Time);
 }

@@ -10,25 +10,28 @@ internal static partial class CLibrary
     private const string Library = "libc";
     private const int CurrentFolder = -100;
     private const int NoFollow = 0x100;
-    private const uint TypeAndSize = 0x1 | 0x200;
+    private const uint TypeOwnerAndSize = 0x1 | 0x8 | 0x200;
     private const short PollWritable = 0x4;
 
     // A pipe without a reader is an error on Linux, and a hang-up on macOS.
     private const short PollErrorOrHangUp = 0x8 | 0x10;
 
-    /// <summary>Returns the mode and the size of a file; null if the call has failed.</summary>
-    public static (int Mode, long Size)? ReadStatus(string path, bool followLinks)
+    /// <summary>Returns the mode, the size and the owner of a file; null if the call has failed.</summary>
+    public static (int Mode, long Size, uint Owner)? ReadStatus(string path, bool followLinks)
     {
         // Unlike stat, statx has the same structure on all architectures of Linux.
         if (!OperatingSystem.IsMacOS())
-            return Statx(CurrentFolder, path, followLinks ? 0 : NoFollow, TypeAndSize, out var file) == 0 ? (file.Mode, file.Size) : null;
+        {
+            var isRead = Statx(CurrentFolder, path, followLinks ? 0 : NoFollow, TypeOwnerAndSize, out var file) == 0;
+            return isRead ? (file.Mode, file.Size, file.Owner) : null;
+        }
 
         // On Intel Macs the plain names belong to an older structure with inodes of 32 bits.
         MacStatus status;
         var result = RuntimeInformation.ProcessArchitecture == Architecture.X64
             ? followLinks ? StatOnIntel(path, out status) : LinkStatOnIntel(path, out status)
             : followLinks ? Stat(path, out status) : LinkStat(path, out status);
-        return result == 0 ? (status.Mode, status.Size) : null;
+        return result == 0 ? (status.Mode, status.Size, status.Owner) : null;
     }
 
     /// <summary>Returns whether the reader of a file descriptor has gone.</summary>
@@ -51,6 +54,9 @@ internal static partial class CLibrary
 
     [LibraryImport(Library, EntryPoint = "readlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint ReadLink(string path, [Out] byte[] target, nint size);
+
+    [LibraryImport(Library, EntryPoint = "geteuid")]
+    public static partial uint GetUserId();
 
     [LibraryImport(Library, EntryPoint = "rename", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Rename(string path, [In] byte[] newPath);
@@ -79,6 +85,9 @@ internal static partial class CLibrary
     [StructLayout(LayoutKind.Explicit, Size = 256)]
     private struct LinuxStatus
     {
+        [FieldOffset(20)]
+        public uint Owner;
+
         [FieldOffset(28)]
         public ushort Mode;
 
@@ -91,6 +100,9 @@ internal static partial class CLibrary
     {
         [FieldOffset(4)]
         public ushort Mode;
+
+        [FieldOffset(16)]
+        public uint Owner;
 
         [FieldOffset(96)]
         public long Size;

@@ -77,6 +77,15 @@ internal sealed class ParsedOptions
             var equals = name.IndexOf('=', StringComparison.Ordinal);
             var value = equals < 0 ? null : name[(equals + 1)..];
             name = equals < 0 ? name : name[..equals];
+            if (argument[1] != '-' && Find(name) is null && UsageAdvice.IsShortOptions(name, _options)
+                && name[..^1].Select(letter => Find(letter.ToString())!).ToList() is var flags
+                && flags.TrueForAll(static flag => flag.Kind == OptionKind.Boolean))
+            {
+                // Short options combine, as in -rQ. The last one may take a value.
+                flags.ForEach(flag => _given[flag] = ["true"]);
+                name = name[^1..];
+            }
+
             var option = Find(name);
             if (option is null && name.Length > 0)
                 Unknown ??= (i, name);

@@ -78,9 +78,10 @@ public sealed record AddParameters
         if (!PinOptionsQuery.TryParse(query, now, out PinOptions options, out error)) return false;
         if (query.Get("user-allocations").Split(',', StringSplitOptions.RemoveEmptyEntries).Length > (options.UserAllocations?.Count ?? 0))
             return Fail("user-allocations parameter is invalid: expected peer IDs, separated by commas", out error);
-        if (query.Get("layout") is not ("" or "balanced" or "trickle")) return Fail("layout parameter is invalid", out error);
+        Ipld.ImportProfile? profile = Ipld.ImportProfile.Find(query.Get("layout"));
+        if (profile is null && query.Get("layout") is not ("" or "balanced" or "trickle")) return Fail("layout parameter is invalid", out error);
         if (query.Get("format") is not ("" or "unixfs" or "car" or "delta" or "piece")) return Fail("format parameter is invalid", out error);
-        int version = 0;
+        int version = profile?.CidVersion ?? 0;
         if (query.Get("cid-version") is { Length: > 0 } text && !int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out version))
             return Fail("parameter cid-version invalid", out error);
         var flags = new Dictionary<string, bool>(StringComparer.Ordinal);
@@ -97,7 +98,8 @@ public sealed record AddParameters
             Options = options with { Mode = PinMode.Recursive, PinUpdate = default },
             Car = query.Get("format") == "car",
             Trickle = query.Get("layout") == "trickle",
-            Chunker = query.Get("chunker"),
+            Chunker = query.Get("chunker") is { Length: > 0 } chunker ? chunker : profile?.Chunker ?? "",
+            Shape = profile?.Shape ?? new(),
             Hash = query.Get("hash") is { Length: > 0 } hash ? hash : "sha2-256",
             CidVersion = version,
             RawLeaves = flags["raw-leaves"],

@@ -52,6 +52,9 @@ internal static class KuboAddOptions
 
     private static IEnumerable<string> FindUnsupported(GoQuery query)
     {
+        // Here the profile comes from the configuration of the IPFS daemon.
+        if (Ipld.ImportProfile.Find(query.Get("layout")) is { } profile)
+            yield return $"layout={profile.Name}";
         foreach (string name in (string[])["inline", "preserve-mode", "preserve-mtime"])
         {
             if (query.GetFlag(name) == true)

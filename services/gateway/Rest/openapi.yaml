@@ -283,7 +283,7 @@ paths:
         - {name: format, in: query, schema: {type: string, enum: [unixfs, car, delta, piece]}, description: 'The format of the upload.'}
         - {name: base, in: query, schema: {type: string}, description: 'The CID of an earlier version, whose blocks a delta leaves out.'}
         - {name: upload, in: query, schema: {type: string}, description: 'The key that joins pieces and their delta.'}
-        - {name: layout, in: query, schema: {type: string, enum: [balanced, trickle]}, description: 'The shape of the DAG.'}
+        - {name: layout, in: query, schema: {type: string, enum: [balanced, trickle, unixfs-v0-2015, unixfs-v1-2025]}, description: 'The shape of the DAG, or an import profile.'}
         - {name: chunker, in: query, schema: {type: string}, description: 'Such as size-262144.'}
         - {name: hash, in: query, schema: {type: string}, description: 'By default sha2-256.'}
         - {name: cid-version, in: query, schema: {type: integer}, description: '0 or 1.'}

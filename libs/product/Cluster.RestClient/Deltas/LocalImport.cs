@@ -43,6 +43,7 @@ internal sealed class LocalImport(DeltaOptions options) : IImportOutput
     {
         Car = query.Get("format") == "car",
         Trickle = query.Get("layout") == "trickle",
+        Shape = ImportProfile.Find(query.Get("layout"))?.Shape ?? new(),
         Chunker = query.Get("chunker"),
         RawLeaves = query.Get("raw-leaves") == "true",
         CidVersion = int.Parse(query.Get("cid-version"), CultureInfo.InvariantCulture),

@@ -1,0 +1,34 @@
+using System.Globalization;
+using Cluster.CommandLine;
+using Cluster.Model;
+using Ipld;
+
+namespace Cluster.Ctl.Commands;
+
+/// <summary><c>add --profile</c>.</summary>
+internal static class ProfileOption
+{
+    private static readonly string Names = string.Join(" or ", ImportProfile.All.Select(static profile => profile.Name));
+
+    public static Option Option { get; } = Option.Text($"Get the CID that other tools give with the profile {Names}", "profile");
+
+    /// <summary>Puts the settings of the profile into the parameters of an add, if the option is given.</summary>
+    /// <exception cref="CommandException">The profile is unknown, or another option would change its CIDs.</exception>
+    public static GoQuery Apply(Invocation invocation, GoQuery parameters)
+    {
+        if (!invocation.IsGiven("profile"))
+            return parameters;
+        var profile = ImportProfile.Find(invocation.Text("profile")) ?? throw new CommandException("parsing profile", $"give {Names}");
+        if (Array.Find(["layout", "chunker", "raw-leaves", "cid-version", "hash", "nocopy"], invocation.IsGiven) is { } other)
+            throw new CommandException(string.Empty, $"--profile decides how the blocks are made, so leave --{other} out.");
+        if (invocation.Text("format") == "car")
+            throw new CommandException(string.Empty, "the blocks of a CAR file are added as they are, so leave --profile out.");
+
+        // An older peer would ignore a new parameter and return another CID. It rejects a layout that it does not know.
+        return parameters
+            .Set("layout", profile.Shape == new DagShape() ? "balanced" : profile.Name)
+            .Set("chunker", profile.Chunker)
+            .Set("cid-version", profile.CidVersion.ToString(CultureInfo.InvariantCulture))
+            .Set("raw-leaves", profile.CidVersion > 0 ? "true" : "false");
+    }
+}

@@ -1,0 +1,99 @@
+using System.Formats.Tar;
+using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Output;
+using Cluster.RestClient;
+using Ipld;
+
+namespace Cluster.Ctl.Downloads;
+
+/// <summary>
+/// Fetches the content of one <c>get</c>, or what an interrupted run has left of it. An archive is written depth first, so only its last
+/// entry and the directories above that can be incomplete. They are completed from the deepest one up, which keeps that true.
+/// </summary>
+internal sealed class Download(ClusterClient client, Cid cid, string path, StagingFolder staging, ArchiveExtractor extractor)
+{
+    /// <summary>A smaller download is deleted when it is interrupted, because repeating it is less trouble than a leftover.</summary>
+    public long MinKeptBytes { get; init; } = 64 << 20;
+
+    /// <summary>The bytes that could be downloaded in the time of one more request.</summary>
+    public long BytesPerRequest { get; init; } = 256 << 10;
+
+    /// <summary>Receives sentences for the user.</summary>
+    public required Func<string, Task> NoteAsync { get; init; }
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        extractor.Begin(staging);
+        try
+        {
+            if (extractor.Entries.Count == 0 || !await TryContinueAsync(cancellationToken))
+                await FetchAsync(string.Empty, cancellationToken);
+        }
+        catch (Exception error) when (error is not InvalidDataException && extractor.Bytes >= MinKeptBytes)
+        {
+            staging.Keep(extractor.Entries);
+            await NoteAsync($"{FormatSavedBytes()} are kept in {staging.Location}. Run the same command to continue, or delete that.");
+            throw;
+        }
+
+        extractor.Finish();
+    }
+
+    /// <summary>A listing replaces the bytes of a name that are not UTF-8, and a path cannot express them.</summary>
+    private static bool CanRequest(string name) =>
+        name is not ("" or "." or "..") && !name.AsSpan().ContainsAny('/', '\0', '\uFFFD') && !LocalNames.HasRawBytes(name);
+
+    private string FormatSavedBytes() => HumanReadable.Bytes((ulong)extractor.Bytes);
+
+    private Task FetchAsync(string source, CancellationToken cancellationToken) => client.ReadContentAsync(
+        cid, path + source, asTar: true, (archive, token) => extractor.ExtractPartAsync(archive, source, token), cancellationToken);
+
+    private async Task<bool> TryContinueAsync(CancellationToken cancellationToken)
+    {
+        var last = extractor.Entries[^1];
+        if (await ListMissingAsync(last, cancellationToken) is not { } missing)
+        {
+            await NoteAsync("starting again, because the remaining files are too many or cannot be requested by their names.");
+            return false;
+        }
+
+        await NoteAsync($"continuing after {FormatSavedBytes()}.");
+        if (!await KeptFiles.AreIntactAsync(staging.Root, extractor.Entries, cancellationToken))
+        {
+            await NoteAsync("starting again, because the files of the interrupted download have changed.");
+            return false;
+        }
+
+        if (last.Written.Bytes < last.Length)
+            await client.ReadContentAsync(cid, path + last.Source, asTar: false, AppendAsync, cancellationToken, last.Written.Bytes);
+        foreach (var source in missing)
+            await FetchAsync(source, cancellationToken);
+        return true;
+
+        Task AppendAsync(Stream rest, CancellationToken token) => extractor.AppendAsync(last, rest, token);
+    }
+
+    /// <summary>Returns the entries that were not begun, the deepest first; null if one archive of everything serves better.</summary>
+    private async Task<List<string>?> ListMissingAsync(SavedEntry last, CancellationToken cancellationToken)
+    {
+        var names = last.Source.Split('/');
+        if (!names.Skip(1).All(CanRequest))
+            return null;
+        var missing = new List<string>();
+        for (var depth = last.Type == TarEntryType.Directory ? names.Length : names.Length - 1; depth > 0; depth--)
+        {
+            var directory = string.Join('/', names[..depth]);
+            var request = new ListDirectoryRequest { Cid = $"{cid}", Path = path + directory };
+            await foreach (var entry in client.CallStreamAsync<ContentEntry>(request, cancellationToken))
+            {
+                var source = $"{directory}/{entry.Name}";
+                if (!extractor.Contains(source))
+                    missing.Add(source);
+                if (!CanRequest(entry.Name) || missing.Count * BytesPerRequest > extractor.Bytes)
+                    return null;
+            }
+        }
+
+        return missing;
+    }
+}
