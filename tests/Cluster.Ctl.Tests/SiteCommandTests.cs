@@ -30,7 +30,7 @@ public sealed class SiteCommandTests : IDisposable
         Assert.Equal((0, $"Version 7 of docs is live: {Cid}\nhttp://docs.localhost:9098/\n"), (result.Exit, result.Output));
         Assert.Contains("waiting with 1 of 2 copies", result.Error);
         var upload = peer.Requests.ElementAt(1);
-        string[] parts = ["replication-min=2", "replication-max=3", "expire-at=", "text of index.html", "text of .well-known/security.txt"];
+        string[] parts = ["replication-min=2", "replication-max=3", "expire-in=", "text of index.html", "text of .well-known/security.txt"];
         Assert.All(parts, part => Assert.Contains(part, upload));
         Assert.DoesNotContain(".env", upload);
         Assert.Contains("\"endUpload\": true", peer.Requests.ElementAt(2));

@@ -55,6 +55,33 @@ public sealed class KuboCommandTests : IAsyncLifetime
     }
 
     [KuboFact]
+    public async Task Profiles_and_ignore_rules_of_ctl_give_the_CIDs_of_Kubo()
+    {
+        // With these names, the directory becomes a HAMT only if its whole block is measured.
+        var folder = Directory.CreateDirectory(Path.Combine(_folder, "folder", "empty")).Parent!.FullName;
+        foreach (var name in Enumerable.Range(0, 900).Select(i => $"{i:D250}").Concat(["a.log", "keep.log", "empty/b.log"]))
+            await File.WriteAllTextAsync(Path.Combine(folder, name), "same");
+        await File.WriteAllBytesAsync(Path.Combine(folder, "big.bin"), new byte[3_000_000]);
+        File.CreateSymbolicLink(Path.Combine(folder, "link"), "big.bin");
+        string[] add = ["add", "-rQ", "--ignore", "*.log", "--ignore", "!keep.log", folder];
+
+        foreach (var profile in Ipld.ImportProfile.All.Select(profile => profile.Name))
+        {
+            var repository = Path.Combine(_folder, profile);
+            await KuboCommand.RunAsync(repository, ["init", "--profile", $"test,{profile}"]);
+            var expected = (await KuboCommand.RunAsync(repository, [.. add, "--only-hash"])).Output;
+            Assert.NotEmpty(expected);
+
+            // The client makes the blocks of the first upload, and the peer those of the second.
+            foreach (var way in (string[])["--resume", "--full"])
+            {
+                var run = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, ["-l", $"{_peer.Rest}", .. add, "--profile", profile, way]);
+                Assert.Contains(expected, run.Output, StringComparison.Ordinal);
+            }
+        }
+    }
+
+    [KuboFact]
     public async Task Pins_are_added_listed_updated_and_removed()
     {
         var (first, second, third) = (InlineCids.Create(95, 1), InlineCids.Create(95, 2), InlineCids.Create(95, 3));
