@@ -65,7 +65,7 @@ internal sealed class TemporaryFiles : IDisposable
     {
         string[] connection = ["--host", $"/ip4/127.0.0.1/tcp/{fixture.Peer.RestPort}", "--key", fixture.Key];
         var (code, output) = await PublishedPrograms.RunAsync(
-            PublishedPrograms.Ctl, [.. connection, "add", "-r", "-Q", "--cid-version", "1", directory], Root);
+            PublishedPrograms.Ctl, [.. connection, "add", "-r", "-Q", "--ignore", ".*", "--cid-version", "1", directory], Root);
         Assert.True(code == 0, output);
         return output.Trim();
     }
