@@ -5,11 +5,12 @@ using Cluster.Connector.HostedServices;
 using Cluster.Connector.Reading;
 using Cluster.Connector.Services;
 using Cluster.Hosting;
+using Cluster.Hosting.Clients;
 using KuboRpc;
 
 namespace Cluster.Connector;
 
-/// <summary>Adds the verification and healing of copies, and the reading of shards and of blocks for backups.</summary>
+/// <summary>Adds the verification and healing of copies, and the reading of blocks and of hashed files.</summary>
 internal static class HealingRegistration
 {
     public static void AddHealing(this ServiceBuilder service, ILogger logger)
@@ -37,8 +38,6 @@ internal static class HealingRegistration
             parts.GetRequiredService<ContentHealer>(),
             parts.GetRequiredService<SpareBlocks>(),
             new ScrubTrigger(consensus, parts.GetRequiredService<TimeProvider>(), logger).StartAsync));
-        service.Services.AddSingleton(parts => new ShardedContentReader(
-            parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<IBlockRepository>(), peers.FetchAsync));
         service.Services.AddHostedService(parts =>
         {
             // Its counter is published from the start, not from the first check.
@@ -47,7 +46,13 @@ internal static class HealingRegistration
         });
         service.MapGrpc<ContentApiService>();
         service.MapGrpc<HealingApiService>();
-        service.Services.AddSingleton<StoredBlockReader>();
+        service.Services.AddSingleton<StoreInspector>();
+        service.Services.AddSingleton(_ => new ClusterBlockClient(consensus));
+        service.Services.AddSingleton(parts =>
+            new HashedBlockSource(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<ClusterBlockClient>(), logger));
+        service.Services.AddSingleton<HashedFileReader>();
+        service.Services.AddSingleton(parts => new PathReader(parts.GetRequiredService<IBlockRepository>(), logger));
+        service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<StoredBlockReader>(parts, logger));
         service.MapGrpc<StoredBlockApiService>();
     }
 }

@@ -113,7 +113,7 @@ public sealed class ServingTests : IAsyncLifetime
     [Fact]
     public async Task Searches_past_the_rate_are_throttled_until_the_next_second()
     {
-        for (var number = 0; number < BlockSearch.MaxSearchesPerSecond; number++)
+        for (var number = 0; number < SearchLimiter.MaxSearchesPerSecond; number++)
             Assert.False((await SearchAsync(TestPeer.Cid(number))).Throttled);
 
         Assert.True((await SearchAsync(Block)).Throttled);
@@ -137,7 +137,7 @@ public sealed class ServingTests : IAsyncLifetime
         _peer.Get<ContentLocator>().LocateAsync(new() { Cid = cid.ToByteString(), CatchUp = catchUp }, default);
 
     private Task<V1.SearchBlockResponse> SearchAsync(Cid cid, PeerId likelyPeer = default) =>
-        _peer.Get<BlockSearch>().SearchAsync(cid, likelyPeer, default);
+        _peer.Get<SearchLimiter>().SearchAsync(new(default, cid), likelyPeer, default);
 
     /// <summary>Peers that each return one text for every block, or nothing.</summary>
     private sealed class FakeBlockCalls : IPeerCalls
@@ -165,6 +165,7 @@ public sealed class ServingTests : IAsyncLifetime
         public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
             where TRequest : class
-            where TResponse : class => throw new NotSupportedException();
+            where TResponse : class =>
+            new[] { new PeerResult<TResponse>(new PeerError(PeerFailure.Unsupported, "it sends only single blocks")) }.ToAsyncEnumerable();
     }
 }

@@ -128,6 +128,27 @@ public sealed class DagReaderTests : IBlockSink, IImportOutput
         await Assert.ThrowsAsync<InvalidDataException>(() => ReadAsync(root, 0, 0));
     }
 
+    [Theory]
+    [InlineData(10, 160, new[] { 1, 64, 16, 16, 16, 16, 16, 16 })]
+    [InlineData(1 << 20, 22, new[] { 1, 16, 4, 2 })]
+    public async Task Chunks_are_requested_in_batches_and_fewer_if_they_are_large(int size, int count, int[] expected)
+    {
+        var (file, batches) = (CreateBytes(size * count), new List<int>());
+        var root = await ImportAsync(new() { Chunker = $"size-{size}", RawLeaves = true }, CreateFile("/f", file));
+        using var output = new MemoryStream();
+
+        await DagReader.FromBatches(Fetch, readAhead: 64).WriteFileAsync(root, 0, 0, output, default);
+
+        Assert.True(file.AsSpan().SequenceEqual(output.ToArray()));
+        Assert.Equal(expected, batches);
+
+        IReadOnlyList<Task<byte[]>> Fetch(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+        {
+            batches.Add(cids.Count);
+            return [.. cids.Select(cid => Task.FromResult(_blocks[cid]))];
+        }
+    }
+
     [Fact]
     public async Task A_missing_block_is_an_error_and_not_a_shorter_file()
     {

@@ -62,6 +62,40 @@ public sealed partial class KuboClient
         }
     }
 
+    /// <summary>Passes on the stored blocks of a DAG, hashed, each valid until its task completes. Kubo applies no denylist.</summary>
+    public async Task ExportBlocksAsync(Cid root, Func<KuboBlock, Task> onBlock, CancellationToken cancellationToken)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostAsync($"dag/export?arg={root}&offline=true&progress=false", timeout);
+        await response.ReadCarAsync(onBlock);
+    }
+
+    /// <summary>Throws Kubo's refusal if a path is on its denylist. The blocks need not be stored.</summary>
+    public async Task RequireNotBlockedAsync(Cid root, string path, CancellationToken cancellationToken)
+    {
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        using var response = await _transport.PostOrDefaultAsync(
+            $"block/stat?arg={EscapePath(root, path)}&offline=true", timeout, static error => error.Cause != KuboErrorCause.Blocked);
+        if (response is not null)
+            await response.ReadBytesAsync(MaxShortAnswer);
+    }
+
+    /// <summary>Returns whether the IPFS daemon is really the proxy of another cluster.</summary>
+    public async Task<bool> IsClusterProxyAsync(CancellationToken cancellationToken)
+    {
+        // A proxy names itself only in the commands that it carries out. With a malformed argument, this one costs nothing.
+        using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
+        try
+        {
+            using var response = await _transport.PostAsync("pin/ls?arg=-&type=direct", timeout);
+            return false;
+        }
+        catch (KuboResponseException error) when (!error.IsDaemonAway)
+        {
+            return error.Server.StartsWith("ipfs-cluster/", StringComparison.Ordinal);
+        }
+    }
+
     private static string EscapePath(Cid root, string path) => JsonFields.Escape($"/ipfs/{root}/{path}".TrimEnd('/'));
 
     private async Task ReadPartsAsync(string target, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)

@@ -84,5 +84,6 @@ public sealed partial class KuboClient
     }
 
     private static bool IsContentError(KuboResponseException error) =>
-        error is { Status: HttpStatusCode.InternalServerError, IsDaemonAway: false, DaemonMessage.Length: > 0 };
+        error is { Status: HttpStatusCode.InternalServerError, IsDaemonAway: false, DaemonMessage.Length: > 0 }
+        && error.Cause != KuboErrorCause.OutOfResources;
 }

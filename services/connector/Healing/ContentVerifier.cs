@@ -5,7 +5,7 @@ using KuboRpc;
 
 namespace Cluster.Connector.Healing;
 
-/// <summary>Reads and hashes the blocks of copies without fetching any. Thread-safe.</summary>
+/// <summary>Reads and hashes the blocks of copies. It fetches none, except within a lower cluster. Thread-safe.</summary>
 public sealed class ContentVerifier(KuboClient client, IBlockRepository repository, PinSuspender pins, ScrubThrottle throttle, Meter meter)
 {
     // The requests for a small copy cost the IPFS daemon about as much as hashing this.
@@ -16,7 +16,11 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
 
     /// <summary>Verifies a copy.</summary>
     /// <exception cref="KuboException">The IPFS daemon failed for another reason than damage.</exception>
-    public async Task<VerifyContentResponse> VerifyAsync(Cid cid, bool direct, bool throttled, CancellationToken cancellationToken)
+    public Task<VerifyContentResponse> VerifyAsync(Cid cid, bool direct, bool throttled, CancellationToken cancellationToken) =>
+        VerifyAsync(cid, direct, throttled, mayFetch: true, cancellationToken);
+
+    private async Task<VerifyContentResponse> VerifyAsync(
+        Cid cid, bool direct, bool throttled, bool mayFetch, CancellationToken cancellationToken)
     {
         long total = 0;
         long? exportedSize = null;
@@ -38,6 +42,16 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
             // The text of the error varies, and need not name the block. An error without a damaged block is no result.
             damage = await new DamageWalker(repository, cid, direct).FindNextAsync(cancellationToken)
                 ?? throw new InvalidKuboResponseException($"the IPFS daemon could not export {cid}; 'ipfs dag export' shows the reason");
+        }
+
+        // The proxy of another cluster shows the blocks of only one of its peers, so a block that is missing there is no damage.
+        if (damage is { IsMissing: true, Block: var missing } && await client.IsClusterProxyAsync(cancellationToken))
+        {
+            if (!mayFetch || !await repository.TryFetchAsync(missing, cancellationToken))
+                throw new InvalidKuboResponseException($"the cluster behind the IPFS proxy has not delivered block {missing}");
+            if (!direct)
+                await client.ReadCarAsync(cid, part => CountAsync(part.Length), cancellationToken);
+            return await VerifyAsync(cid, direct, throttled, mayFetch: false, cancellationToken);
         }
 
         if (throttled && total < MinBytesPerCopy)

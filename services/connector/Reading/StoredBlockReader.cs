@@ -1,58 +1,94 @@
 using System.Buffers;
 using Cluster.Connector.Healing;
+using Cluster.Connector.Space;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Ipld;
 using KuboRpc;
-using BlockFailure = Cluster.Contracts.Api.V1.BlockFailure;
 using BlockResult = Cluster.Contracts.Api.V1.BlockResult;
 
 namespace Cluster.Connector.Reading;
 
-/// <summary>Reads many blocks from the IPFS daemon for a backup, a few at a time. Thread-safe.</summary>
-public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository repository)
+/// <summary>Reads many blocks from the IPFS daemon, for the block reader of this or another peer. Thread-safe.</summary>
+public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository repository, StoreInspector store, ILogger logger)
 {
     private const int MaxConcurrentReads = 4;
 
     /// <summary>A fetch mostly waits for the network.</summary>
     private const int MaxConcurrentFetches = 16;
 
-    /// <summary>Smaller results share a message, until it has this size.</summary>
-    private const int MessageBytes = 64 << 10;
+    /// <summary>An export needs a write first, which fewer blocks do not repay.</summary>
+    private const int MinExportedBlocks = 64;
 
-    /// <summary>Sends one result for each CID, in their order. A message is valid only until its task has completed.</summary>
-    /// <param name="cids">The blocks.</param>
-    /// <param name="fetch">Whether the IPFS daemon fetches the blocks that it lacks.</param>
-    /// <param name="sendAsync">Sends a message.</param>
-    /// <param name="cancellationToken">Cancels the reads.</param>
-    public async Task ReadAsync(
-        IReadOnlyList<Cid> cids, bool fetch, Func<StoredBlocks, Task> sendAsync, CancellationToken cancellationToken)
+    /// <summary>Sends one result for each CID. A message is valid only until its task has completed.</summary>
+    public async Task ReadAsync(StoredBlocksRequest request, Func<StoredBlocks, Task> sendAsync, CancellationToken cancellationToken)
+    {
+        var cids = request.Cids.Select(static cid => cid.ToCid()).ToArray();
+        var hasForeignHash = cids.DistinctBy(static cid => cid.Multihash.Code).Any(static cid => BlockHash.Matches(cid, []) is null);
+        var isHashed = hasForeignHash && (await store.DescribeAsync(cancellationToken)).HashesReads;
+        var writer = new StoredBlockWriter(cids.Length, isHashed, sendAsync);
+        if (request.Bulk && cids.Length >= MinExportedBlocks)
+        {
+            // For a small block the request costs Kubo more than the bytes do. A sample shows whether the blocks are small, and are here.
+            var sample = Enumerable.Range(0, MaxConcurrentReads).Select(index => index * cids.Length / MaxConcurrentReads);
+            await ReadEachAsync(request, cids, [.. sample], writer, cancellationToken);
+            await writer.FlushAsync();
+            if (writer.SmallBlocks > MaxConcurrentReads / 2)
+                await ExportAsync(cids, writer, cancellationToken);
+        }
+
+        await ReadEachAsync(request, cids, [.. writer.Remaining], writer, cancellationToken);
+        await writer.FlushAsync();
+    }
+
+    /// <summary>
+    /// Stores a node that links the blocks, and exports it. The links are raw, so that Kubo follows none of the blocks' own. The node goes
+    /// with the next garbage collection. The export ends at the first block that is missing or corrupt.
+    /// </summary>
+    private async Task ExportAsync(Cid[] cids, StoredBlockWriter writer, CancellationToken cancellationToken)
+    {
+        var wanted = writer.Remaining.Where(index => !BackupLimits.NeedsLinks(cids[index]))
+            .GroupBy(index => Cid.CreateV1(Multicodec.Raw, cids[index].Multihash)).ToDictionary(static group => group.Key);
+        var parent = LinkDirectory.Create(wanted.Keys);
+        try
+        {
+            await kubo.PutBlockAsync(parent, cancellationToken);
+            await kubo.ExportBlocksAsync(parent.Cid, WriteAsync, cancellationToken);
+        }
+        catch (KuboException error)
+        {
+            ReadingLog.NotExported(logger, error.Message);
+        }
+
+        async Task WriteAsync(KuboBlock block)
+        {
+            if (!wanted.Remove(block.Cid, out var indexes))
+                return;
+            foreach (var index in indexes)
+                await writer.WriteAsync(new() { Index = index, Data = UnsafeByteOperations.UnsafeWrap(block.Data) });
+        }
+    }
+
+    private async Task ReadEachAsync(
+        StoredBlocksRequest request, Cid[] cids, int[] indexes, StoredBlockWriter writer, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var width = Math.Min(cids.Count, fetch ? MaxConcurrentFetches : MaxConcurrentReads);
+        var width = Math.Min(indexes.Length, request.Fetch ? MaxConcurrentFetches : MaxConcurrentReads);
         var buffers = Enumerable.Range(0, width).Select(static _ => new ArrayBufferWriter<byte>()).ToArray();
         var reads = Enumerable.Range(0, width).Select(StartRead).ToArray();
         try
         {
-            var (message, bytes) = (new StoredBlocks(), 0);
-            for (var index = 0; index < cids.Count; index++)
+            for (var position = 0; position < indexes.Length; position++)
             {
-                var result = await reads[index % width];
-                message.Blocks.Add(result);
-                if ((bytes += result.CalculateSize()) >= MessageBytes || index == cids.Count - 1)
-                {
-                    await sendAsync(message);
-                    (message, bytes) = (new StoredBlocks(), 0);
-                }
-                else
-                {
-                    // The next read overwrites the buffer.
-                    result.Data = ByteString.CopyFrom(result.Data.Span);
-                }
+                var result = await reads[position % width];
+                await writer.WriteAsync(result ?? StoredBlockWriter.Fail(indexes[position], "lacks it"), isMissing: result is null);
 
-                if (index + width < cids.Count)
-                    reads[index % width] = StartRead(index + width);
+                // A fetch that fails takes long, and the caller limits the time between two messages.
+                if (request.Fetch || result is { Reason.Length: > 0 })
+                    await writer.FlushAsync();
+                if (position + width < indexes.Length)
+                    reads[position % width] = StartRead(position + width);
             }
         }
         finally
@@ -62,20 +98,22 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
             await Task.WhenAll((IEnumerable<Task>)reads).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        Task<BlockResult> StartRead(int index) => ReadOneAsync(index, cids[index], fetch, buffers[index % width], ended.Token);
+        Task<BlockResult?> StartRead(int position) =>
+            ReadOneAsync(request, indexes[position], cids[indexes[position]], buffers[position % width], ended.Token);
     }
 
-    private static BlockResult Fail(int index, string reason) =>
-        new() { Index = index, Failure = BlockFailure.Unavailable, Reason = reason };
-
-    private async Task<BlockResult> ReadOneAsync(
-        int index, Cid cid, bool fetch, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
+    /// <summary>Returns null if the IPFS daemon lacks the block.</summary>
+    private async Task<BlockResult?> ReadOneAsync(
+        StoredBlocksRequest request, int index, Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
     {
-        if (!await kubo.TryReadLocalBlockAsync(cid, buffer, cancellationToken)
-            && !(fetch && await repository.TryFetchAsync(cid, cancellationToken)
-                && await kubo.TryReadLocalBlockAsync(cid, buffer, cancellationToken)))
+        if (!await kubo.TryReadLocalBlockAsync(cid, buffer, cancellationToken))
         {
-            return Fail(index, fetch ? "could not fetch it" : "lacks it");
+            // The proxy of another cluster shows the blocks of only one of its peers, which has to fetch the rest from the others.
+            if (!request.Fetch && !(request.Expected && (await store.DescribeAsync(cancellationToken)).IsCluster))
+                return null;
+            var isFetched = await repository.TryFetchAsync(cid, cancellationToken);
+            if (!isFetched || !await kubo.TryReadLocalBlockAsync(cid, buffer, cancellationToken))
+                return StoredBlockWriter.Fail(index, "could not fetch it");
         }
 
         var result = new BlockResult { Index = index, Data = UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory) };
@@ -83,14 +121,11 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
         {
             if (BackupLimits.NeedsLinks(cid))
                 result.Links.Add((await kubo.GetLinksAsync(cid, cancellationToken)).Select(static link => link.ToByteString()));
+            return result;
         }
         catch (KuboException error) when (!error.IsDaemonAway)
         {
-            return Fail(index, $"cannot read its links: {error.Message}");
+            return StoredBlockWriter.Fail(index, $"cannot read its links: {error.Message}");
         }
-
-        return result.Data.Length + result.Links.Sum(static link => link.Length + 2) <= BackupLimits.MaxBlockBytes
-            ? result
-            : Fail(index, "has it, but a backup takes no block of more than 3 MiB");
     }
 }

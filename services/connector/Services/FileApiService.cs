@@ -9,21 +9,18 @@ using KuboRpc;
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>FileService</c>.</summary>
-public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards, IHostApplicationLifetime application)
+public sealed class FileApiService(KuboClient kubo, HashedFileReader hashed, StoreInspector store, IHostApplicationLifetime application)
     : FileService.FileServiceBase
 {
-    private static readonly Status IsDirectory =
-        new(StatusCode.FailedPrecondition, "this is a directory: list it, name a file in it, or read it as an archive");
-
     /// <inheritdoc/>
     public override Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<ReadFileResponse> responseStream, ServerCallContext context) =>
-        RunAsync(context, request.Path, ended =>
+        RunAsync(context, request.Path, async ended =>
         {
-            return request.Sharded ? ReadShardedAsync(request, SendAsync, ended)
+            await (await MustHashAsync(request.Sharded, ended) ? hashed.ReadAsync(request, SendAsync, ended)
                 : request.Car ? kubo.ReadCarAsync(request.Cid.ToCid(), SendAsync, ended)
                 : request.Tar ? kubo.ReadTarAsync(request.Cid.ToCid(), request.Path, SendAsync, ended)
-                : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended);
+                : kubo.ReadFileAsync(request.Cid.ToCid(), request.Path, request.Offset, request.Length, SendAsync, ended));
 
             Task SendAsync(ReadOnlyMemory<byte> part) =>
                 responseStream.WriteAsync(new() { Data = UnsafeByteOperations.UnsafeWrap(part) }, ended);
@@ -34,6 +31,12 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
         ListFilesRequest request, IServerStreamWriter<ListFilesResponse> responseStream, ServerCallContext context) =>
         RunAsync(context, request.Path, async ended =>
         {
+            if (await MustHashAsync(request.Sharded, ended))
+            {
+                await hashed.ListAsync(request.Cid.ToCid(), request.Path, entry => responseStream.WriteAsync(entry, ended), ended);
+                return;
+            }
+
             await foreach (var (name, cid, type, size) in kubo.ListFilesAsync(request.Cid.ToCid(), request.Path, ended))
                 await responseStream.WriteAsync(new() { Name = name, Cid = cid.ToByteString(), Type = type, Size = size }, ended);
         });
@@ -44,6 +47,12 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
         var response = new StatFileResponse();
         await RunAsync(context, request.Path, async ended =>
         {
+            if (await MustHashAsync(request.Sharded, ended))
+            {
+                response = await hashed.StatAsync(request.Cid.ToCid(), request.Path, ended);
+                return;
+            }
+
             try
             {
                 var (cid, isDirectory, size, dagSize) = await kubo.StatFileAsync(request.Cid.ToCid(), request.Path, ended);
@@ -57,34 +66,17 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
         return response;
     }
 
-    private static Status? ToStatus(KuboErrorCause cause, string path) => cause switch
+    private static RpcException? ToError(KuboErrorCause cause, string path) => cause switch
     {
-        KuboErrorCause.PathNotFound => new(StatusCode.NotFound, $"the pin has no file or directory \"{path}\""),
-        KuboErrorCause.IsDirectory => IsDirectory,
-        KuboErrorCause.NotUnixFs => new(StatusCode.FailedPrecondition, "this is neither a file nor a directory: read the pin as a CAR"),
+        KuboErrorCause.PathNotFound => FileErrors.PathNotFound(path),
+        KuboErrorCause.IsDirectory => FileErrors.IsDirectory(),
+        KuboErrorCause.NotUnixFs => FileErrors.NotUnixFs(),
         _ => null,
     };
 
-    private async Task ReadShardedAsync(ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellationToken)
-    {
-        var entry = request.Cid.ToCid();
-        if (!request.Car)
-        {
-            (entry, var isDirectory, _, _) = await kubo.StatFileAsync(entry, request.Path, cancellationToken);
-            if (isDirectory && !request.Tar)
-                throw IsDirectory.ToException(ErrorCause.IsDirectory);
-        }
-
-        try
-        {
-            await shards.ReadAsync(request, entry, send, cancellationToken);
-        }
-        catch (Exception error) when (error is InvalidDataException or IpldDecodeException or IOException)
-        {
-            var code = error is IOException ? StatusCode.Unavailable : StatusCode.FailedPrecondition;
-            throw new RpcException(new(code, $"could not read the content: {error.Message}"));
-        }
-    }
+    /// <summary>Returns false if the read can be left to the IPFS daemon, because that has the content and hashes it.</summary>
+    private async Task<bool> MustHashAsync(bool mayLackBlocks, CancellationToken cancellationToken) =>
+        mayLackBlocks || !(await store.DescribeAsync(cancellationToken)).HashesReads;
 
     private async Task RunAsync(ServerCallContext context, string path, Func<CancellationToken, Task> read) =>
         await GrpcErrors.MapAsync(context, application, async ended =>
@@ -94,9 +86,14 @@ public sealed class FileApiService(KuboClient kubo, ShardedContentReader shards,
                 await read(ended);
                 return true;
             }
-            catch (KuboResponseException error) when (ToStatus(error.Cause, path) is { } status)
+            catch (KuboResponseException error) when (ToError(error.Cause, path) is { } known)
             {
-                throw status.ToException(GrpcErrors.GetCause(error));
+                throw known;
+            }
+            catch (Exception error) when (error is InvalidDataException or IpldDecodeException or IOException)
+            {
+                var code = error is IOException ? StatusCode.Unavailable : StatusCode.FailedPrecondition;
+                throw new RpcException(new(code, $"could not read the content: {error.Message}"));
             }
             catch (KuboUnreachableException error)
             {

@@ -6,7 +6,8 @@ using Grpc.Core;
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>StoredBlockService</c>.</summary>
-public sealed class StoredBlockApiService(StoredBlockReader reader, IHostApplicationLifetime application)
+public sealed class StoredBlockApiService(
+    StoredBlockReader reader, PathReader paths, StoreInspector store, IHostApplicationLifetime application)
     : StoredBlockService.StoredBlockServiceBase
 {
     /// <inheritdoc/>
@@ -16,8 +17,15 @@ public sealed class StoredBlockApiService(StoredBlockReader reader, IHostApplica
         {
             if (request.Cids.Count > BackupLimits.MaxItems)
                 throw GrpcErrors.BadArgument($"a call reads at most {BackupLimits.MaxItems} blocks");
-            var cids = request.Cids.Select(static cid => cid.ToCid()).ToArray();
-            await reader.ReadAsync(cids, request.Fetch, message => responseStream.WriteAsync(message, ended), ended);
+            await reader.ReadAsync(request, message => responseStream.WriteAsync(message, ended), ended);
             return true;
         });
+
+    /// <inheritdoc/>
+    public override Task<ReadPathsResponse> ReadPaths(ReadPathsRequest request, ServerCallContext context) =>
+        GrpcErrors.MapAsync(context, application, ended => paths.ReadAsync(request, ended));
+
+    /// <inheritdoc/>
+    public override Task<DescribeStoreResponse> DescribeStore(DescribeStoreRequest request, ServerCallContext context) =>
+        GrpcErrors.MapAsync(context, application, ended => store.DescribeAsync(ended).AsTask());
 }

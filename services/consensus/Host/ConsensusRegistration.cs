@@ -78,6 +78,7 @@ internal static class ConsensusRegistration
         parts.AddSingleton(p => ActivatorUtilities.CreateInstance<LocalIpfsGateway>(p, configuration));
         parts.AddSingleton<OpenGatewayDiagnosis>();
         parts.AddHostedService<ContentProtocol>();
+        parts.AddSingleton<TunnelListener>();
         parts.AddHostedService<PeeringHostedService>();
         mode.AddHostedServices(parts);
         parts.AddFeatures(identity, settings);

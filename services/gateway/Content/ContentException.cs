@@ -7,5 +7,8 @@ internal sealed class ContentException(int status, string message) : Exception(m
 {
     public int Status => status;
 
+    /// <summary>Whether a holder has failed with <see cref="Holders.HolderFault.Indirect"/>.</summary>
+    public bool HasIndirectHolder { get; init; }
+
     public static ContentException CreateDenied() => new(410, ErrorRoute.DeniedMessage);
 }

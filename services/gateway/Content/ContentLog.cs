@@ -20,6 +20,9 @@ internal static partial class ContentLog
     [LoggerMessage(5503, LogLevel.Warning, "a download of {Cid} from {Peer} broke off after {Bytes} bytes: {Reason}")]
     public static partial void BrokeOff(ILogger logger, Cid cid, PeerId peer, long bytes, string reason);
 
+    [LoggerMessage(5580, LogLevel.Debug, "could not read a path below {Cid} at once, so it is read block by block: {Reason}")]
+    public static partial void PathNotFetched(ILogger logger, Cid cid, string reason);
+
     [LoggerMessage(5504, LogLevel.Debug, "a CAR lacks the block {Cid}, so the rest is read block by block: {Reason}")]
     public static partial void CarHasGap(ILogger logger, Cid cid, string reason);
 }

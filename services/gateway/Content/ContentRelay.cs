@@ -2,6 +2,8 @@ using System.Buffers;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
+using Cluster.Gateway.Content.Reading;
+using Cluster.Gateway.Content.Responses;
 using Cluster.Gateway.Http;
 using Cluster.Hosting.Workers;
 using Ipld;
@@ -10,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Gateway.Content;
 
 /// <summary>Streams bytes from a holder to the reader, and takes the rest of a file from another holder if it fails. Thread-safe.</summary>
-internal sealed class ContentRelay(HolderFinder holders, HolderClient client, TimeProvider timeProvider, ILogger logger)
+internal sealed class ContentRelay(HolderFinder holders, HolderClient client, DagWalks walks, TimeProvider timeProvider, ILogger logger)
 {
     public const int MaxResumes = 3;
 
@@ -19,30 +21,16 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Ti
 
     private const int BufferBytes = 128 * 1024;
 
-    /// <summary>Sends a range of a file, which is requested by its own CID from a holder with a whole copy.</summary>
+    /// <summary>Sends a range of a file, which either the holder's Kubo or this gateway hashes.</summary>
     /// <exception cref="ContentException">The range cannot be completed.</exception>
     public async Task SendAsync(Download download, Cid file, long offset, long length)
     {
-        var context = download.Context;
-        for (var resumes = 0; context.BytesWritten < length;)
-        {
-            var (first, last) = (offset + context.BytesWritten, offset + length - 1);
-            var (holder, response) = await client.AskAsync(
-                download, (next, token) => OpenAtAsync(next, download, file, first, last, token), context.Aborted);
-            if (await CopyAsync(context, response) is not ({ } error, var wasPaused))
-                return;
-
-            // Kubo gives up on a reader that pauses, as a video player does. That says nothing about the holder or its copy.
-            if (wasPaused)
-                continue;
-            ContentLog.BrokeOff(logger, download.Root, holder.Peer.ToPeerId(), context.BytesWritten, error.Message);
-            holders.Order.MarkFailed(holder);
-            if (error is not OperationCanceledException)
-                holders.RequestScrub(holder, download.Location.Root);
-            if (++resumes > MaxResumes)
-                throw CreateBrokenOff(download);
-            ContentMetrics.Failovers.Add(1);
-        }
+        if (await download.ReadWithFallbackAsync(async () => download.HasHolders && await TryRelayAsync(download, file, offset, length)))
+            return;
+        var (context, sent) = (download.Context, download.Context.BytesWritten);
+        await using var body = new ResponseBody(context);
+        await walks.WriteFileAsync(download, file, offset + sent, length - sent, body, context.Aborted);
+        await body.FlushAsync(context.Aborted);
     }
 
     /// <summary>Sends the body of a response that no other holder can continue.</summary>
@@ -74,15 +62,46 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Ti
         }
     }
 
-    private async Task<HttpResponseMessage> OpenAtAsync(
+    /// <summary>Passes a range on as the holders send it. Returns false when the next holder's Kubo is not known to hash it.</summary>
+    private async Task<bool> TryRelayAsync(Download download, Cid file, long offset, long length)
+    {
+        var context = download.Context;
+        for (var resumes = 0; context.BytesWritten < length;)
+        {
+            var (first, last) = (offset + context.BytesWritten, offset + length - 1);
+            var (holder, range) = await client.AskAsync(
+                download, (next, token) => OpenAtAsync(next, download, file, first, last, token), context.Aborted);
+            if (range.Response is null)
+                return false;
+            if (await CopyAsync(context, range.Response) is not ({ } error, var wasPaused))
+                break;
+
+            // Kubo gives up on a reader that pauses, as a video player does. That says nothing about the holder or its copy.
+            if (wasPaused)
+                continue;
+            ContentLog.BrokeOff(logger, download.Root, holder.Peer.ToPeerId(), context.BytesWritten, error.Message);
+            holders.Order.MarkFailed(holder);
+            if (error is not OperationCanceledException)
+                holders.RequestScrub(holder, download.Location.Root);
+            if (++resumes > MaxResumes)
+                throw CreateBrokenOff(download);
+            ContentMetrics.Failovers.Add(1);
+        }
+
+        return true;
+    }
+
+    private async Task<OpenRange> OpenAtAsync(
         ContentHolder holder, Download download, Cid file, long first, long last, CancellationToken cancellationToken)
     {
+        if (await client.RequireWholeAsync(holder, download, cancellationToken) is not { HashesReads: true })
+            return new(Response: null);
         var request = HolderClient.CreateRequest(HttpMethod.Get, file, "");
         request.Headers.Range = new(first, last);
         var response = await client.OpenAtAsync(holder, download, request, mayBeAbsent: false, cancellationToken);
         var headers = response.Content.Headers;
         if ((int)response.StatusCode == 206 && headers.ContentRange?.From == first && headers.ContentLength == last - first + 1)
-            return response;
+            return new(response);
         response.Dispose();
         throw new HolderException(holder, HolderFault.Damaged, "did not send the requested part of the file");
     }
@@ -116,5 +135,11 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Ti
         {
             response.Dispose();
         }
+    }
+
+    /// <summary>The response of a holder with a whole copy; null if it was not asked, because it might send a damaged block.</summary>
+    private sealed record OpenRange(HttpResponseMessage? Response) : IDisposable
+    {
+        public void Dispose() => Response?.Dispose();
     }
 }

@@ -106,12 +106,14 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         {
             410 => ContentException.CreateDenied(),
             404 when mayBeAbsent => new HolderException(holder, HolderFault.Damaged, "does not find the path") { Status = status },
-            _ => ReportDamage(holder, download),
+            _ => await ExplainMissAsync(holder, download, cancellationToken),
         };
     }
 
+    /// <summary>Returns the description of the holder's IPFS daemon; null for an older peer.</summary>
     /// <exception cref="HolderException">The holder has no whole copy, or cannot tell.</exception>
-    public ValueTask RequireWholeAsync(ContentHolder holder, Download download, CancellationToken cancellationToken) =>
+    public ValueTask<DescribeStoreResponse?> RequireWholeAsync(
+        ContentHolder holder, Download download, CancellationToken cancellationToken) =>
         holders.CheckAsync(holder, download.Location.Root, connections.HasUrl(holder), cancellationToken);
 
     /// <summary>Sends a request to one holder, whatever the state of its copy.</summary>
@@ -132,9 +134,12 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         }
     }
 
-    /// <summary>Has a holder scrub a copy that it calls whole but cannot read, and returns its failure.</summary>
-    public HolderException ReportDamage(ContentHolder holder, Download download)
+    /// <summary>Returns the failure of a holder that lacks a block. If it calls its copy whole, it is asked to scrub that.</summary>
+    /// <exception cref="HolderException">It has no whole copy, or cannot tell.</exception>
+    public async Task<HolderException> ExplainMissAsync(ContentHolder holder, Download download, CancellationToken cancellationToken)
     {
+        if (await RequireWholeAsync(holder, download, cancellationToken) is { IsCluster: true })
+            return HolderException.CreateIndirect(holder);
         holders.RequestScrub(holder, download.Location.Root);
         return new(holder, HolderFault.Damaged, "cannot read a block of its copy");
     }
@@ -145,6 +150,9 @@ internal sealed class HolderClient(HolderFinder holders, HolderConnections conne
         if (failures.Count > 0 && failures.TrueForAll(static failure => failure.Status == 404))
             return new(404, $"{download.Request.Prefix}{download.Request.Path} does not exist");
         var reasons = string.Concat(failures.Select(static failure => "\n  " + failure.Describe()));
-        return new(503, $"no peer can deliver a whole copy of {download.Root} at the moment: try again later{reasons}");
+        return new(503, $"no peer can deliver a whole copy of {download.Root} at the moment: try again later{reasons}")
+        {
+            HasIndirectHolder = failures.Exists(static failure => failure.Fault == HolderFault.Indirect),
+        };
     }
 }

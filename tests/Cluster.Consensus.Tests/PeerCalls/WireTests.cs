@@ -60,6 +60,18 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_trusted_peer_gets_the_blocks_of_a_path()
+    {
+        var read = Parse($"0f 0a08{Cid} 1203 0a01'a'");
+        Assert.Equal(Parse("08 0a06 1204'data'"), await server.ExchangeAsync(server.Trusted, "paths", read));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "paths", read));
+    }
+
+    [Fact]
+    public async Task A_holder_describes_its_IPFS_daemon_on_request() =>
+        Assert.Equal(Parse("06 0801 1a02 0801"), await server.ExchangeAsync(server.Trusted, "holds", Parse($"0c 1208{Cid} 2001")));
+
+    [Fact]
     public async Task Only_a_trusted_peer_gets_the_blocks_of_a_backup()
     {
         var read = Parse($"0a 0a08{Cid}");
@@ -201,6 +213,8 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.ScrubResponse { Copies = 7 },
             new V1.GetLocalCopyResponse { Pinned = true },
             new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8("data") },
+            new V1.ReadPathsResponse { Blocks = { new V1.PathBlock { Data = ByteString.CopyFromUtf8("data") } } },
+            new V1.DescribeStoreResponse { HashesReads = true },
             new V1.QueueSizeResponse { PinQueued = 5 },
             new V1.PinStatusResponse { Pin = V1.DaemonPin.Recursive },
             new V1.ReadFileResponse { Data = ByteString.CopyFromUtf8("data") },

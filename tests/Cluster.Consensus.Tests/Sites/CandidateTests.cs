@@ -83,9 +83,6 @@ public sealed class CandidateTests : IAsyncLifetime
         Assert.True(Newest.IsWaiting);
         Assert.Contains("no holder delivers the block", _peer.Get<VersionChecker>().FindObstacle(Newest));
 
-        _peer.Holders.Rotten.Remove(TestPeer.Id(2));
-        var blocks = new HeldBlocks(_peer.Holders, root, [TestPeer.Id(2), TestPeer.Id(1), TestPeer.Self]);
-        Assert.Equal(_peer.Holders.Blocks[root], await blocks.ReadAsync(root, default));
         _peer.Holders.Rotten.Clear();
         await _peer.PromoteAsync();
         Assert.Equal((root, ""), (Served, Newest.Warnings));

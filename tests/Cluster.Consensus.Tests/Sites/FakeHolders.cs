@@ -51,7 +51,8 @@ internal sealed class FakeHolders : IPeerCalls
     public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
         PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
         where TRequest : class
-        where TResponse : class => throw new NotSupportedException();
+        where TResponse : class =>
+        new[] { new PeerResult<TResponse>(new PeerError(PeerFailure.Unsupported, "it sends only single blocks")) }.ToAsyncEnumerable();
 
     private Cid Add(ulong codec, byte[] block)
     {

@@ -35,6 +35,8 @@ internal sealed class ContentFixture : IAsyncDisposable
 
     public KeyRing Keys { get; private set; } = null!;
 
+    public FakePaths Paths { get; } = new();
+
     public FakeHolder First { get; }
 
     public FakeHolder Second { get; }
@@ -57,7 +59,7 @@ internal sealed class ContentFixture : IAsyncDisposable
         fixture.Serving.Holders.AddRange(fixture.First, fixture.Second);
         fixture.Serving.Pins[fixture.Stored.AddFile(FakeHolder.File)] = ServingVerdict.Pinned;
         fixture._consensus = await GrpcTestServer.StartAsync(fixture.Serving);
-        var channel = fixture._consensus.Channel.Intercept(fixture._scrubs);
+        var channel = fixture._consensus.Channel.Intercept(fixture._scrubs, fixture.Paths);
         fixture.Holders = new(channel, channel, time, NullLogger.Instance);
         var section = new ContentApiSection
         {

@@ -23,6 +23,9 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
 
     public Func<HolderState> Check { get; set; } = () => HolderState.Whole;
 
+    /// <summary>The description of its IPFS daemon; null for an older peer.</summary>
+    public DescribeStoreResponse? Store { get; set; } = new() { HashesReads = true };
+
     /// <summary>Whether it looks for unknown CIDs, as Kubo does without <c>Gateway.NoFetch</c>.</summary>
     public bool Fetches { get; set; }
 
@@ -61,6 +64,8 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
             await server.DisposeAsync();
     }
 
+    private byte[] ReadStored(Cid cid) => Damaged.Contains(cid) ? new byte[content.Blocks[cid].Length] : content.Blocks[cid];
+
     private async ValueTask HandleAsync(RequestContext context)
     {
         var cid = Cid.Parse(context.Path.Split('/')[2]);
@@ -84,7 +89,7 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
         else if (format == "raw")
         {
             context.ResponseHeaders.ContentLength = block.Length;
-            await context.Output.WriteAsync(Damaged.Contains(cid) ? new byte[block.Length] : block);
+            await context.Output.WriteAsync(ReadStored(cid));
         }
         else
         {
@@ -104,7 +109,7 @@ internal sealed class FakeHolder(string name, FakeContent content) : IAsyncDispo
 
     private async ValueTask SendFileAsync(RequestContext context, Cid cid)
     {
-        byte[] file = [.. content.Walk(cid).Where(part => part.Codec == Multicodec.Raw).SelectMany(part => content.Blocks[part])];
+        byte[] file = [.. content.Walk(cid).Where(part => part.Codec == Multicodec.Raw).SelectMany(ReadStored)];
         var (status, offset, length) = FileSelection.FromHeaders(context.RequestHeaders, $"\"{cid}\"", file.Length);
         context.SendEmpty(status, json: false);
         context.ResponseHeaders.ContentLength = length;

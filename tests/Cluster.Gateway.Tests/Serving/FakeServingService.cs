@@ -28,6 +28,8 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
     /// <summary>Whether it lacks <c>ListDenied</c>, as earlier releases do.</summary>
     public bool IsOlder { get; set; }
 
+    public bool HasUntrustedHolders { get; set; }
+
     public int Lookups { get; private set; }
 
     public bool IsDown { get; set; }
@@ -47,6 +49,7 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
             Verdict = verdict,
             Root = root.ToByteString(),
             Holders = { Holders.Select(holder => holder.Description) },
+            HasUntrustedHolders = HasUntrustedHolders,
             HasDenials = Denied.Count > 0,
             DenialsRevision = IsOlder ? 0 : (ulong)Denied.Count + 1,
             EarlierRoots = { EarlierRoots.Where(_ => request.Cid.IsEmpty).Select(cid => cid.ToByteString()) },
@@ -57,7 +60,7 @@ internal sealed class FakeServingService : ServingService.ServingServiceBase
     }
 
     public override Task<CheckHolderResponse> CheckHolder(CheckHolderRequest request, ServerCallContext context) =>
-        Task.FromResult(new CheckHolderResponse { State = Find(request.Peer).Check() });
+        Task.FromResult(new CheckHolderResponse { State = Find(request.Peer).Check(), Store = Find(request.Peer).Store });
 
     public override Task<CheckDenialsResponse> CheckDenials(CheckDenialsRequest request, ServerCallContext context) =>
         Task.FromResult(new CheckDenialsResponse { Denied = request.Cids.Any(cid => Denied.Contains(cid.ToCid())) });

@@ -13,11 +13,32 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
     private const int DefaultDirectoryMode = 0b111_101_101;
     private const int PermissionBits = 0b111_111_111;
 
+    private BlockBatchSource? _batches;
+
+    /// <summary>Returns a reader that requests many blocks together, which suits a source with a long round trip.</summary>
+    public static DagReader FromBatches(BlockBatchSource source, int readAhead) =>
+        new((cid, cancellationToken) => source([cid], cancellationToken)[0], readAhead) { _batches = source };
+
+    /// <summary>Returns the CID of a directory's entry, which is undefined if the name is absent. It fetches only tables.</summary>
+    public async Task<Cid> FindAsync(FileNode directory, ReadOnlyMemory<byte> name, CancellationToken cancellationToken)
+    {
+        for (var depth = 0; ; depth++)
+        {
+            var (cid, isTable) = directory.Find(name.Span, depth);
+            if (!isTable)
+                return cid;
+            directory = ParseTable(cid, await source(cid, cancellationToken));
+        }
+    }
+
     /// <summary>Writes a range of a file, and fetches no block outside that range. A length of 0 means all the rest.</summary>
-    public async Task WriteFileAsync(Cid root, long offset, long length, Stream output, CancellationToken cancellationToken)
+    public async Task WriteFileAsync(Cid root, long offset, long length, Stream output, CancellationToken cancellationToken) =>
+        await WriteRangeAsync(ParseFile(root, await source(root, cancellationToken)), offset, length, output, cancellationToken);
+
+    /// <summary>Does what <see cref="WriteFileAsync"/> does for a file whose first block the caller has read already.</summary>
+    public async Task WriteRangeAsync(FileNode file, long offset, long length, Stream output, CancellationToken cancellationToken)
     {
         var end = length > 0 && length < long.MaxValue - offset ? offset + length : long.MaxValue;
-        var file = ParseFile(root, await source(root, cancellationToken));
         await foreach (var part in ReadFileAsync(file, offset, end, cancellationToken))
             await output.WriteAsync(part, cancellationToken);
     }
@@ -34,7 +55,7 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
     public async Task<string?> WriteTarUntilBadNameAsync(Cid root, string name, Stream output, CancellationToken cancellationToken)
     {
         var archive = new TarWriter(output, leaveOpen: true);
-        await using var stack = new BlockStack<(string Directory, string? Name)>(source, readAhead, cancellationToken);
+        await using var stack = new BlockStack<(string Directory, string? Name)>(FetchBatch, readAhead, cancellationToken);
         stack.Push([(root, ("", name))]);
         for (var isTop = true; !stack.IsEmpty; isTop = false)
         {
@@ -58,7 +79,7 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
     /// <summary>Returns the entries of a directory in the order in which they are stored, and fetches only its own tables.</summary>
     public async IAsyncEnumerable<DagPbLink> ListAsync(FileNode directory, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var stack = new BlockStack<bool>(source, readAhead, cancellationToken);
+        await using var stack = new BlockStack<bool>(FetchBatch, readAhead, cancellationToken);
         for (var node = directory; ;)
         {
             var entries = node.ListEntries().ToList();
@@ -72,9 +93,7 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
             if (stack.IsEmpty)
                 yield break;
             var (cid, _, block) = await stack.PopAsync();
-            node = FileNode.Parse(cid, block) is { Fields.Type: UnixFsType.HamtShard } table
-                ? table
-                : throw new InvalidDataException($"block {cid} is no part of a directory");
+            node = ParseTable(cid, block);
         }
     }
 
@@ -87,7 +106,7 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
         Cid root, Func<Cid, byte[], Task<IReadOnlyList<Cid>>> getLinks, Stream output, CancellationToken cancellationToken)
     {
         await CarWriter.WriteHeaderAsync(output, [root], cancellationToken);
-        await using var stack = new BlockStack<bool>(source, readAhead, cancellationToken);
+        await using var stack = new BlockStack<bool>(FetchBatch, readAhead, cancellationToken);
         HashSet<Cid> seen = [root];
         stack.Push([(root, true)]);
         while (!stack.IsEmpty)
@@ -98,6 +117,10 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
                 stack.Push((await getLinks(cid, block)).Where(seen.Add).Select(link => (link, true)));
         }
     }
+
+    private static FileNode ParseTable(Cid cid, byte[] block) => FileNode.Parse(cid, block) is { Fields.Type: UnixFsType.HamtShard } table
+        ? table
+        : throw new InvalidDataException($"block {cid} is no part of a directory");
 
     private static FileNode ParseFile(Cid cid, byte[] block) =>
         FileNode.Parse(cid, block) is { IsFile: true } node ? node : throw new InvalidDataException($"block {cid} is no part of a file");
@@ -115,6 +138,9 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
         return name is "" or "." or ".." || name.AsSpan().ContainsAny('/', '\0') ? null : $"{directory}/{name}";
     }
 
+    private IReadOnlyList<Task<byte[]>> FetchBatch(IReadOnlyList<Cid> cids, CancellationToken cancellationToken) =>
+        _batches?.Invoke(cids, cancellationToken) ?? [.. cids.Select(cid => source(cid, cancellationToken))];
+
     private async Task WriteEntryAsync(TarWriter archive, string path, FileNode node, CancellationToken cancellationToken)
     {
         await using var content = node.IsFile ? new SizedStream(ReadFileAsync(node, 0, long.MaxValue, cancellationToken), node.Size) : null;
@@ -128,15 +154,18 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
         };
         var mode = (int)(node.Fields.Mode & PermissionBits ?? 0);
         entry.Mode = (UnixFileMode)(mode > 0 ? mode : node.IsDirectory ? DefaultDirectoryMode : DefaultFileMode);
-        if (node.Fields.Mtime is ( >= 0 and <= uint.MaxValue and var seconds, _))
-            entry.ModificationTime = DateTimeOffset.FromUnixTimeSeconds(seconds);
+        if (node.Fields.Mtime is ( >= 0 and <= uint.MaxValue and var seconds, var nanoseconds))
+            entry.ModificationTime = DateTimeOffset.FromUnixTimeSeconds(seconds).AddTicks((long?)nanoseconds / 100 ?? 0);
         await archive.WriteEntryAsync(entry, cancellationToken);
     }
 
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadFileAsync(
         FileNode root, long from, long to, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var stack = new BlockStack<(long Start, long Size)>(source, readAhead, cancellationToken);
+        await using var stack = new BlockStack<(long Start, long Size)>(FetchBatch, readAhead, cancellationToken)
+        {
+            GetSize = static range => range.Size,
+        };
         var (node, start) = (root, 0L);
         while (true)
         {

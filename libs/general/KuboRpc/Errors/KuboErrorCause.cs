@@ -15,6 +15,9 @@ public enum KuboErrorCause
     /// <summary>The content does not fit below <c>Datastore.StorageMax</c>, so it was not fetched.</summary>
     NoRoom,
 
+    /// <summary>The IPFS daemon has run out of file descriptors or memory, which says nothing about what it stores.</summary>
+    OutOfResources,
+
     /// <summary>A pin has received no block for the whole of its timeout.</summary>
     NoProgress,
 

@@ -32,6 +32,9 @@ public sealed class KuboResponseException : KuboException
         Cause = daemonMessage != null || cause == KuboErrorCause.DiskFull ? cause : KuboErrorCause.Other;
     }
 
+    /// <summary>The header <c>Server</c> of the response; empty if it has none.</summary>
+    public string Server { get; init; } = "";
+
     /// <summary>The HTTP status.</summary>
     public HttpStatusCode Status { get; }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using Ipld;
 using KuboRpc.Json;
 
 namespace KuboRpc.Http;
@@ -63,6 +64,28 @@ internal sealed class KuboResponse(
             await onRead(buffer.Memory[..read]);
             limit.Restart();
         }
+    }
+
+    /// <summary>Passes on the hashed blocks of a CAR, up to its end or to the first damaged one. The timeout applies to each.</summary>
+    public async Task ReadCarAsync(Func<KuboBlock, Task> onBlock)
+    {
+        await using var stream = await GuardAsync(response.Content.ReadAsStreamAsync(limit.Token));
+        try
+        {
+            using var car = await GuardAsync(CarReader.OpenAsync(stream, acceptVersion2: false, limit.Token).AsTask());
+            while (await GuardAsync(car.ReadBlockAsync(limit.Token).AsTask()) is var (cid, data))
+            {
+                exchange.Received += data.Length;
+                limit.Pause();
+                await onBlock(new KuboBlock(cid, data));
+                limit.Restart();
+            }
+        }
+        catch (Exception failure) when (failure is CarException or CidFormatException)
+        {
+            throw new InvalidKuboResponseException($"the response to {target} is no whole CAR: {failure.Message}");
+        }
+        ThrowOnLateError();
     }
 
     /// <summary>Reads the body as one JSON document.</summary>

@@ -247,6 +247,9 @@ internal sealed class KuboTransport : IDisposable
         }
         exchange.Received = length;
         var bytes = body[..length];
-        return new KuboResponseException(target, response.StatusCode, JsonFields.ErrorMessage(bytes), Encoding.UTF8.GetString(bytes.Span));
+        return new KuboResponseException(target, response.StatusCode, JsonFields.ErrorMessage(bytes), Encoding.UTF8.GetString(bytes.Span))
+        {
+            Server = response.Headers.NonValidated.TryGetValues("Server", out var server) ? server.ToString() : "",
+        };
     }
 }

@@ -9,6 +9,12 @@ public sealed record YamuxOptions
     /// <summary>Largest receive window a stream grows to, in bytes.</summary>
     public uint MaxWindow { get; init; } = 16 * 1024 * 1024;
 
+    /// <summary>
+    /// Rate that a busy stream to a distant peer should reach at once. Its window then grows in one step to what this rate needs for the
+    /// round trip. With 0 it only doubles, as in go-yamux, which takes six round trips up to 16 MiB.
+    /// </summary>
+    public long TargetBytesPerSecond { get; init; }
+
     /// <summary>Largest data frame that is sent, header included, in bytes.</summary>
     public int MaxFrame { get; init; } = 64 * 1024;
 

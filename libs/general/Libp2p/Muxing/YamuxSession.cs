@@ -9,6 +9,8 @@ internal sealed class YamuxSession : IAsyncDisposable
     // Unacknowledged streams a Go peer allows, and so do we.
     private const int MaxInFlight = 256;
     private const int ReadBuffer = 64 * 1024;
+    private const int MaxWidenedStreams = 8;
+    private const int MinWideningFactor = 8;
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Stream _transport;
@@ -22,6 +24,7 @@ internal sealed class YamuxSession : IAsyncDisposable
     private uint _nextId;
     private bool _ended;
     private Task _running = Task.CompletedTask;
+    private int _widenedStreams;
 
     public YamuxSession(Stream transport, bool client, YamuxOptions options, IMemoryManager memory, TimeProvider timeProvider)
     {
@@ -113,11 +116,29 @@ internal sealed class YamuxSession : IAsyncDisposable
         return null;
     }
 
+    /// <summary>Reserves the window that <see cref="YamuxOptions.TargetBytesPerSecond"/> needs, for a few streams at a time.</summary>
+    public bool TryWiden(uint window, out uint wide)
+    {
+        wide = (uint)Math.Min(Options.TargetBytesPerSecond * RoundTrip.TotalSeconds, Options.MaxWindow);
+        if (wide < MinWideningFactor * (long)window) return false;
+
+        // As much again must stay free, because a peer whose windows have taken all memory can open no stream.
+        long extra = wide - window;
+        if (Interlocked.Increment(ref _widenedStreams) > MaxWidenedStreams || !Memory.TryReserve(2 * extra))
+        {
+            Interlocked.Decrement(ref _widenedStreams);
+            return false;
+        }
+        Memory.Release(extra);
+        return true;
+    }
+
     public void RemoveStream(YamuxStream stream)
     {
         bool removed;
         lock (_gate) removed = _streams.Remove(stream.Id);
         if (!removed) return;
+        if (stream.IsWidened) Interlocked.Decrement(ref _widenedStreams);
         Memory.Release(stream.ReservedWindow);
         Acknowledge(stream);
     }

@@ -83,6 +83,9 @@ internal sealed class YamuxStream : IDuplexPipe
     /// <summary>Receive window that memory was reserved for.</summary>
     public uint ReservedWindow => _receiveWindow;
 
+    /// <summary>Whether the window has grown in one step. Such a window is renewed early, so that the sender does not run dry.</summary>
+    public bool IsWidened { get; private set; }
+
     /// <summary>Whether the remote peer has not yet acknowledged this stream.</summary>
     public bool AwaitsAck { get; set; }
 
@@ -247,12 +250,17 @@ internal sealed class YamuxStream : IDuplexPipe
             uint open = _credit + _unread;
             if (open >= _receiveWindow) return;
             delta = _receiveWindow - open;
-            if (delta < _receiveWindow / 2) return;
+            if (delta < _receiveWindow / (IsWidened ? 8 : 2)) return;
             var rtt = _session.RoundTrip;
             if (rtt > TimeSpan.Zero && _session.Time.GetElapsedTime(_windowEpoch) < 4 * rtt)
             {
                 uint grown = (uint)Math.Min(2UL * _receiveWindow, _session.Options.MaxWindow);
-                if (grown > _receiveWindow && _session.Memory.TryReserve(grown - _receiveWindow))
+                if (!IsWidened && _session.TryWiden(_receiveWindow, out uint wide))
+                {
+                    delta += wide - _receiveWindow;
+                    (_receiveWindow, IsWidened) = (wide, true);
+                }
+                else if (grown > _receiveWindow && _session.Memory.TryReserve(grown - _receiveWindow))
                 {
                     delta += grown - _receiveWindow;
                     _receiveWindow = grown;

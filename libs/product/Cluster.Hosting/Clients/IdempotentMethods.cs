@@ -20,7 +20,7 @@ public static class IdempotentMethods
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
         .. Qualify(Internal, "ReaderService", "SetupService", "SigningService", "SizeService", "State", "Tracker", "HolderService"),
         .. Qualify(Internal, "ExposureService", "IpnsService", "RestoreService", "RoutingService", "StoredBlockService"),
-        .. Qualify(Internal, "BlockListService", "DeltaService", "ServingService", "TunnelService"),
+        .. Qualify(Internal, "BlockListService", "ClusterBlockService", "DeltaService", "ServingService", "TunnelService"),
     ];
 
     /// <summary>Methods of the other services. A repeated removal may report that its target is gone, as in HTTP.</summary>

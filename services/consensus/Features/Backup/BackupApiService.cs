@@ -19,7 +19,7 @@ internal sealed class BackupApiService(
     PinOperations pins,
     PinPlanner planner,
     SiteStore sites,
-    BlockGatherer blocks,
+    BackupBlocks blocks,
     IHostApplicationLifetime lifetime,
     TimeProvider timeProvider,
     ILogger logger) : Api.BackupService.BackupServiceBase
@@ -49,13 +49,9 @@ internal sealed class BackupApiService(
         });
 
     public override Task ReadBlocks(
-        Api.ReadBlocksRequest request, IServerStreamWriter<Api.ReadBlocksResponse> responseStream, ServerCallContext context)
-    {
-        if (request.Blocks.Count > BackupLimits.MaxItems)
-            throw Invalid($"a call reads at most {BackupLimits.MaxItems} blocks");
-        return lifetime.RunUntilStoppingAsync(
+        Api.ReadBlocksRequest request, IServerStreamWriter<Api.ReadBlocksResponse> responseStream, ServerCallContext context) =>
+        lifetime.RunUntilStoppingAsync(
             context, token => blocks.ReadAsync(request.Blocks, response => responseStream.WriteAsync(response, token), token));
-    }
 
     public override Task<Api.RestoreRecordsResponse> RestoreRecords(Api.RestoreRecordsRequest request, ServerCallContext context)
     {

@@ -9,7 +9,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>The contract <c>ClusterScrubService</c>.</summary>
-public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensus, BlockFetcher blocks, IClusterDagReader dags)
+public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensus, ClusterBlockReader blocks, IClusterDagReader dags)
     : V1.ClusterScrubService.ClusterScrubServiceBase
 {
     /// <summary>Occurs for each peer that has queued requested checks. The CID is undefined for all copies.</summary>
@@ -36,10 +36,13 @@ public sealed class ClusterScrubApiService(IPeerCalls calls, IConsensus consensu
     }
 
     /// <inheritdoc/>
-    public override async Task<V1.FetchBlockResponse> FetchBlock(V1.FetchBlockRequest request, ServerCallContext context) =>
-        await blocks.FetchAsync(request.Block ?? new V1.ReadBlockRequest(), context.CancellationToken) is { } data
-            ? new V1.FetchBlockResponse { Data = data }
-            : new V1.FetchBlockResponse();
+    public override async Task<V1.FetchBlockResponse> FetchBlock(V1.FetchBlockRequest request, ServerCallContext context)
+    {
+        var block = request.Block ?? new V1.ReadBlockRequest();
+        var wanted = new WantedBlock(block.Pin.ToCid(), block.Cid.ToCid());
+        var read = await blocks.ReadOneAsync(wanted, new() { SkipsLocal = true }, context.CancellationToken);
+        return read.Outcome == BlockOutcome.Found ? new() { Data = read.Data } : new();
+    }
 
     internal async Task<V1.ScrubResponse> ScrubAsync(PeerId peer, V1.ScrubRequest request, CancellationToken cancellationToken)
     {

@@ -12,6 +12,7 @@ internal static class CopiesRegistration
     public static void AddCopies(this IServiceCollection services, ClusterOptions options)
     {
         AddCensus(services, options);
+        AddBlockReader(services);
         AddRelease(services, options);
         AddScrubbing(services);
     }
@@ -35,6 +36,20 @@ internal static class CopiesRegistration
             services.AddWorker<CensusMetricsWorker>();
     }
 
+    private static void AddBlockReader(IServiceCollection services)
+    {
+        services.AddServiceClient(ServiceName.Connector, static channel => new V1.StoredBlockService.StoredBlockServiceClient(channel));
+        services.AddSingleton<StoredBlocksHandler>();
+        services.AddPeerStreamHandler(
+            StoredBlocksHandler.Method, static provider => provider.GetRequiredService<StoredBlocksHandler>().HandleAsync);
+        services.AddPeerHandler(
+            StoredBlocksHandler.PathsMethod, static provider => provider.GetRequiredService<StoredBlocksHandler>().HandlePathsAsync);
+        services.AddSingleton<BlockSources>();
+        services.AddWorker<DamageReporter>();
+        services.AddSingleton<ClusterBlockReader>();
+        services.AddGrpcService<ClusterBlockApiService>();
+    }
+
     private static void AddRelease(IServiceCollection services, ClusterOptions options)
     {
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.CopyService.CopyServiceClient(channel));
@@ -54,7 +69,6 @@ internal static class CopiesRegistration
     {
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.ScrubService.ScrubServiceClient(channel));
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.HealingService.HealingServiceClient(channel));
-        services.AddSingleton<BlockFetcher>();
         services.AddSingleton<ScrubHandler>();
         services.AddPeerHandler(ScrubHandler.Method, static provider => provider.GetRequiredService<ScrubHandler>().HandleAsync);
         services.AddSingleton<BlockHandler>();

@@ -53,7 +53,12 @@ internal sealed class ContentLocator(
             VersionHost = site is { IsVersionHost: true },
         };
         if (Judge(pin) == ServingVerdict.Pinned)
+        {
             location.Holders.Add(await ChooseHoldersAsync(pin, cancellationToken));
+            IEnumerable<PeerId> holders = pin!.IsOnAllPeers ? await consensus.PeersAsync(cancellationToken) : pin.Allocations ?? [];
+            location.HasUntrustedHolders = !options.FollowerMode && !holders.All(consensus.IsTrusted);
+        }
+
         return location;
     }
 

@@ -13,7 +13,11 @@ namespace Cluster.Consensus.Serving;
 /// were complete, so no peer reads from it before this check. Thread-safe.
 /// </summary>
 internal sealed class HoldsHandler(
-    PeerId localPeer, IConsensus consensus, V1.CopyService.CopyServiceClient tracker, V1.Connector.ConnectorClient connector)
+    PeerId localPeer,
+    IConsensus consensus,
+    V1.CopyService.CopyServiceClient tracker,
+    V1.Connector.ConnectorClient connector,
+    V1.StoredBlockService.StoredBlockServiceClient blocks)
 {
     private const string NotTrusted = "it does not trust this peer";
 
@@ -33,11 +37,27 @@ internal sealed class HoldsHandler(
     {
         try
         {
-            return new() { State = await CheckAsync(request.Cid.ToCid(), cancellationToken) };
+            var response = new V1.CheckHolderResponse { State = await CheckAsync(request.Cid.ToCid(), cancellationToken) };
+            if (request.DescribeStore && response.State == V1.HolderState.Whole)
+                response.Store = await DescribeStoreAsync(cancellationToken);
+            return response;
         }
         catch (RpcException error) when (!cancellationToken.IsCancellationRequested)
         {
             return CreateUnavailable(error.Status.Detail);
+        }
+    }
+
+    /// <summary>Returns null if the connector is an older one, in a container of its own.</summary>
+    private async Task<V1.DescribeStoreResponse?> DescribeStoreAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await blocks.DescribeStoreAsync(new(), cancellationToken: cancellationToken);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            return null;
         }
     }
 

@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Serving;
 /// <summary>The contract <c>ServingService</c>.</summary>
 internal sealed class ServingApiService(
     ContentLocator locator,
-    BlockSearch blocks,
+    SearchLimiter searches,
     IPeerCalls calls,
     IRemotePeers remote,
     Readiness readiness,
@@ -42,9 +42,8 @@ internal sealed class ServingApiService(
     }
 
     public override Task<V1.SearchBlockResponse> SearchBlock(V1.SearchBlockRequest request, ServerCallContext context) =>
-        request.ShardedPin.IsEmpty
-            ? blocks.SearchAsync(request.Cid.ToCid(), request.LikelyPeer.ToOptionalPeerId(), context.CancellationToken)
-            : blocks.SearchShardsAsync(request.Cid.ToCid(), request.ShardedPin.ToCid(), context.CancellationToken);
+        searches.SearchAsync(
+            new(request.ShardedPin.ToOptionalCid(), request.Cid.ToCid()), request.LikelyPeer.ToOptionalPeerId(), context.CancellationToken);
 
     public override async Task ReadFromHolder(
         V1.HolderRead request, IServerStreamWriter<V1.HolderPart> responseStream, ServerCallContext context)

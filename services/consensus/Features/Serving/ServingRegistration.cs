@@ -12,7 +12,7 @@ internal static class ServingRegistration
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.FileService.FileServiceClient(channel));
         services.AddSingleton<SharedCatchUp>();
         services.AddSingleton<ContentLocator>();
-        services.AddSingleton<BlockSearch>();
+        services.AddSingleton<SearchLimiter>();
         services.AddSingleton<HoldsHandler>();
         services.AddPeerHandler(HoldsHandler.Method, static provider => provider.GetRequiredService<HoldsHandler>().HandleAsync);
         services.AddSingleton<FilesHandler>();

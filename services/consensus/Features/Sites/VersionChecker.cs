@@ -1,16 +1,17 @@
-using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Copies;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Web;
 using Cluster.Web.Checks;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Consensus.Sites;
 
 /// <summary>Runs a <see cref="SiteCheck"/> on the blocks that the holders of a version have. Thread-safe.</summary>
-internal sealed class VersionChecker(IPeerCalls calls, TimeProvider timeProvider)
+internal sealed class VersionChecker(ClusterBlockReader blocks, TimeProvider timeProvider)
 {
     private const string Unchecked = "the content was not checked, because only peers of an older release hold it";
     private const string Unfinished = "the check of targets and symbolic links was not finished";
@@ -36,11 +37,11 @@ internal sealed class VersionChecker(IPeerCalls calls, TimeProvider timeProvider
     {
         // A version that cannot be rejected is checked for the style in which it will be served, which an older peer does not record.
         var style = GetStyle(version.SkipsBadRules ? site.HasWebStyle : version.HasWebStyle);
-        var blocks = new HeldBlocks(calls, version.Cid, holders);
-        var check = new SiteCheck(version.Cid, style, blocks.ReadAsync);
+        var hasOnlyOlderHolders = false;
+        var check = CreateCheck(version, style, holders, () => hasOnlyOlderHolders = true);
         if (await TryAsync(check.CheckRulesAsync, RulesTimeout, cancellationToken) is { } obstacle)
         {
-            if (blocks.HasOnlyOlderHolders)
+            if (hasOnlyOlderHolders)
                 return version with { HadCopies = true, Warnings = Unchecked };
             _obstacles.Set(version.Id, $"it cannot be checked, because {obstacle}", timeProvider.GetTimestamp());
             return null;
@@ -68,7 +69,7 @@ internal sealed class VersionChecker(IPeerCalls calls, TimeProvider timeProvider
         Site site, SiteVersion version, IReadOnlyList<PeerId> holders, CancellationToken cancellationToken)
     {
         var style = GetStyle(site.HasWebStyle);
-        var check = new SiteCheck(version.Cid, style, new HeldBlocks(calls, version.Cid, holders).ReadAsync);
+        var check = CreateCheck(version, style, holders, null);
         return await TryAsync(check.CheckRulesAsync, StyleTimeout, cancellationToken) is { } obstacle
             ? [$"the live version was not checked for this style, because {obstacle}"]
             : DescribeServed(check.Findings, style);
@@ -87,6 +88,21 @@ internal sealed class VersionChecker(IPeerCalls calls, TimeProvider timeProvider
     /// <summary>Describes the findings of a version that is served in spite of its errors.</summary>
     private static List<string> DescribeServed(FindingList findings, SiteStyle style) =>
         findings.HasErrors && style == SiteStyle.Ipfs ? [.. Describe(findings), BrokenRoutes] : Describe(findings);
+
+    private SiteCheck CreateCheck(SiteVersion version, SiteStyle style, IReadOnlyList<PeerId> holders, Action? onOnlyOlderHolders)
+    {
+        return new(version.Cid, style, ReadAsync);
+
+        async Task<byte[]> ReadAsync(Cid cid, CancellationToken cancellationToken)
+        {
+            var read = await blocks.ReadOneAsync(new(version.Cid, cid), new() { Peers = holders }, cancellationToken);
+            if (read.Outcome == BlockOutcome.Found)
+                return read.Data.ToByteArray();
+            if (holders.Count > 0 && read.Misses.All(static miss => miss.Kind == BlockMissKind.Unsupported))
+                onOnlyOlderHolders?.Invoke();
+            throw new ClusterException(ClusterErrorKind.Unavailable, $"no holder delivers the block {cid}");
+        }
+    }
 
     /// <summary>Runs a part of a check. Returns why it did not finish, or null if it did.</summary>
     private async Task<string?> TryAsync(Func<CancellationToken, Task> part, TimeSpan timeout, CancellationToken cancellationToken)

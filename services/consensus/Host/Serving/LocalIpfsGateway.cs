@@ -49,7 +49,7 @@ internal sealed class LocalIpfsGateway(ClusterConfiguration configuration, Conne
                 return Findings.Create(Topic, $"the gateway of the IPFS daemon fetches content, {Effect}", GetCure("Gateway.NoFetch"));
             return (await ReadConfigurationAsync("Datastore", cancellationToken))?["HashOnRead"]?.ToString() == "true"
                 ? null
-                : Findings.Create(Topic, "the IPFS daemon would serve a damaged block as if it were good", GetCure("Datastore.HashOnRead"));
+                : Findings.Create(Topic, "the IPFS daemon would pass a damaged block to its own clients", GetCure("Datastore.HashOnRead"));
         }
         catch (IOException error)
         {

@@ -38,7 +38,7 @@ internal static class ClusterHostFactory
                 },
 
                 // The round trip only tunes windows. At the usual 30 seconds, its pings would be as many as all other frames of idle peers.
-                Yamux = new YamuxOptions { RoundTripInterval = TimeSpan.FromMinutes(5) },
+                Yamux = new YamuxOptions { RoundTripInterval = TimeSpan.FromMinutes(5), TargetBytesPerSecond = 160 << 20 },
                 Transports = settings.Transports,
                 Relay = true,
                 PortMapping = true,

@@ -114,7 +114,11 @@ internal sealed class HolderConnections(
         if (HasUrl(holder))
             return await ConnectAsync(peerGateways[holder.Peer.ToPeerId()], cancellationToken);
         if (!holder.Local)
-            return new TunnelStream(tunnels.AsyncDuplexStreamingCall(TunnelChunk.OpenTunnel, host: null, options: default), holder.Peer);
+        {
+            return await SocketTunnel.TryOpenAsync(tunnels, holder.Peer, cancellationToken)
+                ?? new TunnelStream(tunnels.AsyncDuplexStreamingCall(TunnelChunk.OpenTunnel, host: null, options: default), holder.Peer);
+        }
+
         var gateway = await new TunnelService.TunnelServiceClient(tunnels).GetIpfsGatewayAsync(new(), cancellationToken: cancellationToken);
         return await KuboGateway.ConnectAsync(KuboEndpoint.Parse(gateway.Address), cancellationToken);
     }

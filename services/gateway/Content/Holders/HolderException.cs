@@ -15,6 +15,9 @@ internal enum HolderFault
     /// <summary>The copy is damaged or lacks a block.</summary>
     Damaged,
 
+    /// <summary>The peer's IPFS daemon is another cluster, which keeps the content on another of its peers.</summary>
+    Indirect,
+
     /// <summary>The peer runs v1.1.6 or an earlier release.</summary>
     Unsupported,
 }
@@ -31,6 +34,9 @@ internal sealed class HolderException(ContentHolder holder, HolderFault fault, s
 
     public static HolderException CreateUnavailable(ContentHolder holder, string error) =>
         new(holder, HolderFault.Unavailable, $"is unavailable ({error})");
+
+    public static HolderException CreateIndirect(ContentHolder holder) =>
+        new(holder, HolderFault.Indirect, "keeps its copy in another cluster");
 
     /// <summary>Returns the sentence, without a full stop.</summary>
     public string Describe() => $"peer \"{(holder.PeerName.Length > 0 ? holder.PeerName : holder.Peer.ToPeerId())}\" {Message}";

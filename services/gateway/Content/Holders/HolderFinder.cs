@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
+using Cluster.Hosting.Clients;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -19,7 +20,7 @@ internal sealed class HolderFinder
 
     private readonly ServingService.ServingServiceClient _serving;
     private readonly ClusterScrubService.ClusterScrubServiceClient _scrubs;
-    private readonly ExpiringCache<(ByteString Peer, ByteString Root), bool> _wholeCopies;
+    private readonly ExpiringCache<(ByteString Peer, ByteString Root), CheckHolderResponse> _wholeCopies;
     private readonly ExpiringCache<(ByteString Peer, ByteString Root), bool> _scrubbed;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
@@ -38,6 +39,7 @@ internal sealed class HolderFinder
         (_locations, _wholeCopies) = (new(AnswerTtl, timeProvider), new(AnswerTtl, timeProvider));
         _scrubbed = new(TimeSpan.FromHours(1), timeProvider);
         (_timeProvider, _logger) = (timeProvider, logger);
+        Blocks = new(bulk);
         Order = new(timeProvider);
         Race = new(Order, timeProvider);
     }
@@ -45,6 +47,8 @@ internal sealed class HolderFinder
     public HolderOrder Order { get; }
 
     public HolderRace Race { get; }
+
+    public ClusterBlockClient Blocks { get; }
 
     /// <summary>The client for <c>ReadFromHolder</c>.</summary>
     public ServingService.ServingServiceClient Files { get; }
@@ -85,16 +89,18 @@ internal sealed class HolderFinder
     /// <param name="root">The pinned CID.</param>
     /// <param name="acceptsStatus">Whether the pin status of an older peer is enough.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The description of its IPFS daemon; null for an older peer.</returns>
     /// <exception cref="HolderException">It is not, or the peer cannot tell.</exception>
-    public async ValueTask CheckAsync(ContentHolder holder, ByteString root, bool acceptsStatus, CancellationToken cancellationToken)
+    public async ValueTask<DescribeStoreResponse?> CheckAsync(
+        ContentHolder holder, ByteString root, bool acceptsStatus, CancellationToken cancellationToken)
     {
-        if (_wholeCopies.TryGet((holder.Peer, root), out var isByStatus) && (acceptsStatus || !isByStatus))
-            return;
+        if (_wholeCopies.TryGet((holder.Peer, root), out var known) && (acceptsStatus || known.State == HolderState.Whole))
+            return known.Store;
         var started = _timeProvider.GetTimestamp();
         CheckHolderResponse response;
         try
         {
-            var request = new CheckHolderRequest { Peer = holder.Peer, Cid = root, AcceptStatus = acceptsStatus };
+            var request = new CheckHolderRequest { Peer = holder.Peer, Cid = root, AcceptStatus = acceptsStatus, DescribeStore = true };
             response = await _serving.CheckHolderAsync(request, Limit(cancellationToken));
         }
         catch (RpcException error)
@@ -104,8 +110,8 @@ internal sealed class HolderFinder
 
         if (response.State is HolderState.Whole or HolderState.ReportsPinned)
         {
-            _wholeCopies.Set((holder.Peer, root), response.State == HolderState.ReportsPinned, started);
-            return;
+            _wholeCopies.Set((holder.Peer, root), response, started);
+            return response.Store;
         }
 
         // The error of a dial lists private addresses, which are not for readers.

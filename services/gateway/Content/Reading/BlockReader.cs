@@ -36,7 +36,43 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
     /// <param name="maySkip">Whether the caller can stream a raw block for which there is no room.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="ContentException">No peer delivers it, or Kubo's denylist has it.</exception>
-    public async Task<HashedBlock> ReadAsync(Download download, Cid cid, bool maySkip, CancellationToken cancellationToken)
+    public Task<HashedBlock> ReadAsync(Download download, Cid cid, bool maySkip, CancellationToken cancellationToken) =>
+        download.ReadWithFallbackAsync(() => ReadOnceAsync(download, cid, maySkip, cancellationToken));
+
+    /// <summary>Begins to read some blocks from the cluster's block reader, in one call if their pin is known.</summary>
+    public IReadOnlyList<Task<byte[]>> ReadMany(Download download, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    {
+        if (!HasPin(download))
+            return [.. cids.Select(cid => ReadBytesAsync(download, cid, cancellationToken))];
+        return [.. cids.Zip(holders.Blocks.Fetch(download.Location.Root.ToCid(), cids, skipsLocal: false, cancellationToken), TakeAsync)];
+
+        async Task<byte[]> TakeAsync(Cid cid, Task<(byte[]? Data, bool IsRelayed)> fetch)
+        {
+            var (data, isRelayed) = await fetch;
+            if (isRelayed)
+                download.WasRelayed = true;
+            return data ?? throw CreateNotFound(503, cid);
+        }
+    }
+
+    /// <summary>Hashes blocks that a holder's Kubo is about to decode, unless that Kubo does so itself.</summary>
+    /// <exception cref="HolderException">The holder does not have all of them whole.</exception>
+    public async Task VerifyAtAsync(ContentHolder holder, Download download, IEnumerable<Cid> cids, CancellationToken cancellationToken)
+    {
+        if (await HashesAsync(holder, download, cancellationToken))
+            return;
+        foreach (var cid in cids)
+            (await ReadAtAsync(holder, download, cid, maySkip: false, cancellationToken)).Dispose();
+    }
+
+    public static bool HasPin(Download download) => download.Location.Verdict is ServingVerdict.Pinned or ServingVerdict.Sharded;
+
+    private static ContentException CreateNotFound(int status, Cid cid) => new(status, $"no peer of this cluster has the block {cid}");
+
+    private async ValueTask<bool> HashesAsync(ContentHolder holder, Download download, CancellationToken cancellationToken) =>
+        await client.RequireWholeAsync(holder, download, cancellationToken) is { HashesReads: true };
+
+    private async Task<HashedBlock> ReadOnceAsync(Download download, Cid cid, bool maySkip, CancellationToken cancellationToken)
     {
         if (cid.Multihash.Code == MultihashCode.Identity)
             return new(cid.Multihash.Digest.ToArray(), cid.Multihash.Digest.Length, null);
@@ -51,18 +87,17 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
 
     private async Task<HashedBlock> SearchAsync(Download download, Cid cid, CancellationToken cancellationToken)
     {
-        var isSharded = download.Location.Verdict == ServingVerdict.Sharded;
         var request = new SearchBlockRequest
         {
             Cid = cid.ToByteString(),
             LikelyPeer = download.LikelyPeer,
-            ShardedPin = isSharded ? download.Location.Root : ByteString.Empty,
+            ShardedPin = HasPin(download) ? download.Location.Root : ByteString.Empty,
         };
         var found = await holders.SearchBlockAsync(request, cancellationToken);
         if (found.Throttled)
             throw new ContentException(429, "this peer searches for too many blocks: try again later, or request a CAR of the root");
         if (!found.HasData)
-            throw new ContentException(cid == download.Root && !isSharded ? 404 : 503, $"no peer of this cluster has the block {cid}");
+            throw CreateNotFound(cid == download.Root && !HasPin(download) ? 404 : 503, cid);
         if (!found.Peer.IsEmpty)
             (download.WasRelayed, download.LikelyPeer) = (true, found.Peer);
         return new(found.Data.ToByteArray(), found.Data.Length, null);
@@ -77,8 +112,11 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
                 holder, HolderClient.CreateRequest(HttpMethod.Get, cid, "?format=raw"), cancellationToken);
             if ((int)response.StatusCode == 410)
                 throw ContentException.CreateDenied();
-            if ((int)response.StatusCode == 200 && await ReadBodyAsync(holder, response, cid, maySkip, cancellationToken) is { } block)
+            if ((int)response.StatusCode == 200
+                && await ReadBodyAsync(holder, download, response, cid, maySkip, cancellationToken) is { } block)
+            {
                 return block;
+            }
         }
         catch (HolderException)
         {
@@ -87,13 +125,12 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
             throw;
         }
 
-        await client.RequireWholeAsync(holder, download, cancellationToken);
-        throw client.ReportDamage(holder, download);
+        throw await client.ExplainMissAsync(holder, download, cancellationToken);
     }
 
     /// <summary>Returns the block in a response; null if it does not match its CID.</summary>
     private async Task<HashedBlock?> ReadBodyAsync(
-        ContentHolder holder, HttpResponseMessage response, Cid cid, bool maySkip, CancellationToken cancellationToken)
+        ContentHolder holder, Download download, HttpResponseMessage response, Cid cid, bool maySkip, CancellationToken cancellationToken)
     {
         var length = response.Content.Headers.ContentLength
             ?? throw HolderException.CreateUnavailable(holder, "its IPFS daemon sent a block without its length");
@@ -108,9 +145,13 @@ internal sealed class BlockReader(HolderFinder holders, HolderClient client, Kub
             await using var body = await response.Content.ReadAsStreamAsync(cancellationToken);
             await body.ReadExactlyAsync(bytes, cancellationToken);
 
-            // For the few hash functions that only Kubo knows, its setting HashOnRead has checked the bytes.
-            if (BlockHash.Matches(cid, bytes) == false)
+            var matches = BlockHash.Matches(cid, bytes);
+            if (matches == false)
                 return null;
+
+            // A few hash functions are known only to Kubo.
+            if (matches is null && !await HashesAsync(holder, download, cancellationToken))
+                throw new HolderException(holder, HolderFault.Unsupported, "needs the setting Datastore.HashOnRead for this hash function");
             (var block, room) = (new HashedBlock(bytes, length, room), null);
             return block;
         }

@@ -6,11 +6,12 @@ namespace Cluster.Gateway.Content.Reading;
 
 /// <summary>
 /// Supplies a <see cref="DagReader"/> with hashed blocks. One CAR brings them in the order of the walk. If it has a gap, or no holder has a
-/// whole copy, the rest is read block by block from any peer that has it. Thread-safe.
+/// whole copy, the rest is read block by block from any peer that has it. Content without such holders comes in batches from the
+/// cluster's block reader. Thread-safe.
 /// </summary>
 internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockReader blocks, TimeProvider timeProvider, ILogger logger)
 {
-    // Searches take long, and need no order.
+    // Blocks without a pin are searched for one by one, and the searches of all readers share a limit.
     private const int SearchesAhead = 4;
 
     /// <summary>Runs a walk.</summary>
@@ -19,18 +20,50 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
     /// <param name="isWholeTree">Whether it enters the entries of directories.</param>
     /// <param name="checkAsync">Sees each block before the walk does, and may throw.</param>
     /// <param name="walkAsync">The walk.</param>
-    public async Task RunAsync(
+    public Task RunAsync(
         Download download,
         Cid top,
         bool isWholeTree,
         Func<Cid, ReadOnlyMemory<byte>, ValueTask>? checkAsync,
-        Func<DagReader, Task> walkAsync)
+        Func<DagReader, Task> walkAsync) => download.HasHolders
+            ? RunOnCarAsync(download, top, isWholeTree ? "all" : "entity", checkAsync, walkAsync)
+            : RunOnBatchesAsync(download, checkAsync, walkAsync);
+
+    /// <summary>Writes a range of a file, and reads no chunk outside it.</summary>
+    public Task WriteFileAsync(Download download, Cid file, long offset, long length, Stream output, CancellationToken cancellationToken)
+    {
+        var scope = FormattableString.Invariant($"entity&entity-bytes={offset}:{offset + length - 1}");
+        return download.HasHolders ? RunOnCarAsync(download, file, scope, null, WalkAsync) : RunOnBatchesAsync(download, null, WalkAsync);
+
+        Task WalkAsync(DagReader reader) => reader.WriteFileAsync(file, offset, length, output, cancellationToken);
+    }
+
+    private Task RunOnBatchesAsync(
+        Download download, Func<Cid, ReadOnlyMemory<byte>, ValueTask>? checkAsync, Func<DagReader, Task> walkAsync)
+    {
+        return BlockReader.HasPin(download)
+            ? holders.Blocks.WalkAsync(Read, walkAsync)
+            : walkAsync(DagReader.FromBatches(Read, SearchesAhead));
+
+        IReadOnlyList<Task<byte[]>> Read(IReadOnlyList<Cid> cids, CancellationToken cancellationToken) =>
+            [.. cids.Zip(blocks.ReadMany(download, cids, cancellationToken), CheckAsync)];
+
+        async Task<byte[]> CheckAsync(Cid cid, Task<byte[]> read)
+        {
+            if (checkAsync is not null)
+                await checkAsync(cid, await read);
+            return await read;
+        }
+    }
+
+    private async Task RunOnCarAsync(
+        Download download, Cid top, string scope, Func<Cid, ReadOnlyMemory<byte>, ValueTask>? checkAsync, Func<DagReader, Task> walkAsync)
     {
         CarBody? car = null;
-        var needsCar = download.HasHolders;
+        var needsCar = true;
         try
         {
-            await walkAsync(new(ReadAsync, download.HasHolders ? 1 : SearchesAhead));
+            await walkAsync(new(ReadAsync, readAhead: 1));
         }
         finally
         {
@@ -50,7 +83,7 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
         async Task<byte[]?> ReadFromCarAsync(Cid cid, CancellationToken cancellationToken)
         {
             if (needsCar)
-                (needsCar, car) = (false, await OpenAsync(download, top, isWholeTree, cancellationToken));
+                (needsCar, car) = (false, await OpenAsync(download, top, scope, cancellationToken));
             if (car is null)
                 return null;
             var block = await FindAsync(car, cid, cancellationToken);
@@ -64,9 +97,9 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
         }
     }
 
-    private async Task<CarBody?> OpenAsync(Download download, Cid top, bool isWholeTree, CancellationToken cancellationToken)
+    private async Task<CarBody?> OpenAsync(Download download, Cid top, string scope, CancellationToken cancellationToken)
     {
-        var query = $"?format=car&car-order=dfs&car-dups=y&dag-scope={(isWholeTree ? "all" : "entity")}";
+        var query = $"?format=car&car-order=dfs&car-dups=y&dag-scope={scope}";
         var (holder, response, _) = await holders.Race.RunAsync(
             download.Location.Holders,
             HolderClient.HeadersTimeout,

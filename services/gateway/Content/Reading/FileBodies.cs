@@ -32,7 +32,7 @@ internal sealed class FileBodies(ContentCache cache, DagWalks walks, TimeProvide
     {
         if (file.Node is { Links.Count: 0, Fields.BlockSizes.Count: 0 } or { IsSymbolicLink: true })
             return Hold(new(file.Cid, CacheForm.Node), file.Node.Data, isRequired: file.Node.IsSymbolicLink);
-        if (!download.HasHolders || file.Node!.Size > maxBytes)
+        if (!download.IsPinned || file.Node!.Size > maxBytes)
             return null;
         var key = new CacheKey(file.Cid, CacheForm.Body);
         if (!cache.TryGet<byte[]?>(key, out var body))
@@ -105,8 +105,7 @@ internal sealed class FileBodies(ContentCache cache, DagWalks walks, TimeProvide
     {
         var bytes = new byte[length];
         using var output = new MemoryStream(bytes);
-        await walks.RunAsync(
-            download, file.Cid, false, null, reader => reader.WriteFileAsync(file.Cid, 0, length, output, cancellationToken));
+        await walks.WriteFileAsync(download, file.Cid, 0, length, output, cancellationToken);
         return bytes;
     }
 

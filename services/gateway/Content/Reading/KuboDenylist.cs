@@ -34,7 +34,7 @@ internal sealed class KuboDenylist(HolderFinder holders, HolderClient client, Co
     /// <summary>Begins to ask for a path, so that the answer arrives while its blocks are read.</summary>
     public void Prefetch(Download download, string path)
     {
-        if (path.Length > 0 && download.HasHolders)
+        if (path.Length > 0 && download.IsPinned)
             Renew(download, new(download.Root, CacheForm.Listing, path), timeProvider.GetTimestamp());
     }
 
@@ -43,7 +43,7 @@ internal sealed class KuboDenylist(HolderFinder holders, HolderClient client, Co
     public ValueTask RequireAllowedAsync(Download download, IReadOnlyList<Cid> blocks, params ReadOnlySpan<string> paths)
     {
         // A search reads each block by its CID, and nothing of it is cached.
-        if (!download.HasHolders)
+        if (!download.IsPinned)
             return ValueTask.CompletedTask;
         var now = timeProvider.GetTimestamp();
         List<Answer>? awaited = null;
@@ -137,7 +137,9 @@ internal sealed class KuboDenylist(HolderFinder holders, HolderClient client, Co
         {
             var request = HolderClient.CreateRequest(HttpMethod.Head, key.Cid, key.Detail + "?format=raw");
             var head = await client.SendAsync(holder, request, cancellationToken);
-            if ((int)head.StatusCode is 200 or 410)
+
+            // If only followers have the content, the lists of the trusted peers apply, although none of them has a block.
+            if ((int)head.StatusCode is 200 or 410 || (!download.HasHolders && (int)head.StatusCode == 404))
                 return head;
             head.Dispose();
             throw new HolderException(holder, HolderFault.Incomplete, "lacks a block");

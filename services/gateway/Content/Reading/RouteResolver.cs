@@ -1,15 +1,23 @@
+using Cluster.Contracts;
 using Cluster.Gateway.Content.Caching;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Web;
 using Cluster.Web.Routing;
 using Cluster.Web.Rules;
 using Ipld;
+using PathBlock = Cluster.Contracts.V1.PathBlock;
 
 namespace Cluster.Gateway.Content.Reading;
 
 /// <summary>Runs the router, and reads what it asks for until it has an answer. Thread-safe.</summary>
 internal sealed class RouteResolver(
-    HolderFinder holders, BlockReader blocks, FileBodies bodies, KuboDenylist denylist, ContentCache cache, TimeProvider timeProvider)
+    HolderFinder holders,
+    BlockReader blocks,
+    PathPrefetcher paths,
+    FileBodies bodies,
+    KuboDenylist denylist,
+    ContentCache cache,
+    TimeProvider timeProvider)
 {
     /// <summary>The most memory that the blocks of one path may take.</summary>
     private const int MaxPathBytes = 64 << 20;
@@ -28,7 +36,8 @@ internal sealed class RouteResolver(
     /// <exception cref="ContentException">A block cannot be read.</exception>
     public async ValueTask<Route> ResolveAsync(Download download, RouteRequest request, bool isPage)
     {
-        var known = new KnownContent(download.HasHolders ? cache : null, holders.Denials);
+        var known = new KnownContent(download.IsPinned ? cache : null, holders.Denials);
+        IReadOnlyList<PathBlock>? prefetched = null;
         for (var total = 0L; total <= MaxPathBytes;)
         {
             var route = isPage ? SiteRouter.FindPage(request, known) : SiteRouter.FindEntry(request, known);
@@ -38,7 +47,8 @@ internal sealed class RouteResolver(
             // Kubo takes longer for a path than for a block, so it is asked for the path first.
             if (total == 0 && request.Root == download.Root)
                 PrefetchPaths(download, request);
-            var (key, read) = Read(download, route, request.Style);
+            prefetched ??= await paths.ReadAsync(download, request);
+            var (key, read) = Read(download, route, request.Style, prefetched);
             var (value, bytes) = await read;
             known.Add(key, value);
             total += bytes;
@@ -62,7 +72,8 @@ internal sealed class RouteResolver(
             denylist.Prefetch(download, request.Path.TrimEnd('/'));
     }
 
-    private (CacheKey Key, Task<(object? Value, long Bytes)> Read) Read(Download download, Route need, SiteStyle style)
+    private (CacheKey Key, Task<(object? Value, long Bytes)> Read) Read(
+        Download download, Route need, SiteStyle style, IReadOnlyList<PathBlock> prefetched)
     {
         if (need is RulesNeeded { File: var file })
         {
@@ -71,6 +82,8 @@ internal sealed class RouteResolver(
         }
 
         var node = new CacheKey(((NodeNeeded)need).Cid, CacheForm.Node);
+        if (prefetched.FirstOrDefault(block => block.Cid.ToCid() == node.Cid) is { } sent)
+            return (node, Task.FromResult(StoreNode(download, node, sent.Data.ToByteArray())));
         return (node, _reads.RunAsync(node, download, token => ReadNodeAsync(download, node, token)));
     }
 
@@ -82,7 +95,12 @@ internal sealed class RouteResolver(
         // A raw block that was not read is streamed like a large file, for which only its size is needed.
         if (block.Bytes is null)
             return (new FileNode(new() { Type = UnixFsType.File, BlockSizes = [(ulong)block.Length] }, []), NodeBytes);
-        var node = FileNode.Parse(key.Cid, block.Bytes);
+        return StoreNode(download, key, block.Bytes);
+    }
+
+    private (object?, long) StoreNode(Download download, CacheKey key, byte[] block)
+    {
+        var node = FileNode.Parse(key.Cid, block);
         return Store(download, key, node, NodeBytes + block.Length + ((long)LinkBytes * (node?.Links.Count ?? 0)));
     }
 
@@ -96,7 +114,7 @@ internal sealed class RouteResolver(
 
     private (object?, long) Store(Download download, CacheKey key, object? value, long bytes)
     {
-        if (download.HasHolders)
+        if (download.IsPinned)
             cache.Add(key, value, bytes);
         return (value, bytes);
     }

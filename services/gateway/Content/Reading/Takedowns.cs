@@ -18,8 +18,8 @@ internal sealed class Takedowns(HolderFinder holders, KuboDenylist denylist)
     }
 
     /// <summary>
-    /// Returns the check for the blocks of one archive, which must be called in depth-first order. Kubo does not apply its denylist inside
-    /// a CAR, so it is asked for each file and directory, but not for each chunk of a file.
+    /// Returns the check for the blocks of one archive, which must see each block before those below it. Kubo does not apply its
+    /// denylist inside a CAR, so it is asked for each file and directory, but not for each chunk of a file.
     /// </summary>
     public Func<Cid, ReadOnlyMemory<byte>, ValueTask> CreateArchiveCheck(Download download)
     {
@@ -27,13 +27,19 @@ internal sealed class Takedowns(HolderFinder holders, KuboDenylist denylist)
         return async (cid, block) =>
         {
             await RequireNotDeniedAsync(download, [cid]);
-            if (!download.HasHolders)
+            if (!download.IsPinned)
                 return;
-            if (!chunks.Remove(cid))
+            bool isChunk;
+            lock (chunks)
+            {
+                isChunk = chunks.Remove(cid);
+                if (chunks.Count > MaxKnownChunks)
+                    chunks.Clear();
+                chunks.UnionWith(ListChunks(cid, block.Span));
+            }
+
+            if (!isChunk)
                 await denylist.RequireAllowedAsync(download, [cid]);
-            if (chunks.Count > MaxKnownChunks)
-                chunks.Clear();
-            chunks.UnionWith(ListChunks(cid, block.Span));
         };
     }
 

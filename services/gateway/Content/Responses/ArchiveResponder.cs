@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Gateway.Content.Holders;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Gateway.Http;
 using Ipld;
@@ -35,14 +36,12 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
     public async Task SendCarAsync(Download download, string roots, bool mayBeAbsent)
     {
         var context = download.Context;
-        if (!download.HasHolders)
+        if (await download.ReadWithFallbackAsync(() => OpenCarAsync(download, mayBeAbsent)) is not { } response)
         {
             await BuildCarAsync(download, roots);
             return;
         }
 
-        var request = HolderClient.Forward(context, download.Root, download.Request.Path);
-        var (_, response) = await client.OpenAsync(download, request, mayBeAbsent, context.Aborted);
         using var car = new CarBody(response, timeProvider);
         if (!await KuboAnswers.BeginAsync(download, response, roots, timeProvider))
             return;
@@ -74,6 +73,23 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
         _ => throw new ContentException(501, $"the links of {cid} cannot be read: request its blocks with ?format=raw"),
     });
 
+    /// <summary>Returns the CAR of a holder's Kubo; null if the content has no such holder.</summary>
+    private async Task<HttpResponseMessage?> OpenCarAsync(Download download, bool mayBeAbsent)
+    {
+        if (!download.HasHolders)
+            return null;
+        var createRequest = HolderClient.Forward(download.Context, download.Root, download.Request.Path);
+
+        // The Kubo behind another cluster's proxy may have only the first blocks, and would end its CAR there without an error.
+        var (_, response) = await client.AskAsync(
+            download,
+            async (holder, token) => await client.RequireWholeAsync(holder, download, token) is { IsCluster: true }
+                ? throw HolderException.CreateIndirect(holder)
+                : await client.OpenAtAsync(holder, download, createRequest(), mayBeAbsent, token),
+            download.Context.Aborted);
+        return response;
+    }
+
     /// <summary>Builds the CAR of a root that no Kubo has whole.</summary>
     private async Task BuildCarAsync(Download download, string roots)
     {
@@ -81,7 +97,7 @@ internal sealed class ArchiveResponder(HolderClient client, DagWalks walks, Take
         if (download.Request.Path is not ("" or "/") || context.GetParameter("dag-scope") is not ("" or "all")
             || context.GetParameter("entity-bytes").Length > 0)
         {
-            throw new ContentException(501, $"no peer has all of {root}, so only its whole CAR is served: omit the path and the scope");
+            throw new ContentException(501, $"no trusted peer has all of {root}, so only its whole CAR is served: omit path and scope");
         }
 
         var (type, tag) = ($"{ResponseFormats.CarType}; version=1; order=dfs; dups=n", $"W/\"{root}.car\"");

@@ -25,16 +25,16 @@ internal sealed class ContentResponder
     {
         var denylist = new KuboDenylist(holders, client, cache, timeProvider);
         _takedowns = new(holders, denylist);
-        var relay = new ContentRelay(holders, client, timeProvider, logger);
         var reader = new BlockReader(holders, client, denylist, cache);
         var walks = new DagWalks(holders, client, reader, timeProvider, logger);
+        var relay = new ContentRelay(holders, client, walks, timeProvider, logger);
         var bodies = new FileBodies(cache, walks, timeProvider);
-        _routes = new(holders, reader, bodies, denylist, cache, timeProvider);
-        _files = new(new(client, bodies, cache, timeProvider), bodies, relay, walks);
+        _routes = new(holders, reader, new(holders, denylist, cache, timeProvider, logger), bodies, denylist, cache, timeProvider);
+        _files = new(new(client, bodies, cache, timeProvider), bodies, relay);
         _listings = new(walks, _takedowns);
         _blocks = new(reader, relay, timeProvider);
         _archives = new(client, walks, _takedowns, timeProvider);
-        _kubo = new(client, relay, _takedowns, timeProvider);
+        _kubo = new(client, reader, relay, _takedowns, timeProvider);
         _earlier = new(holders, _routes, _takedowns);
         Links = new(_routes, _takedowns);
     }
@@ -96,7 +96,8 @@ internal sealed class ContentResponder
     private ValueTask RequireAllowedAsync(Download download, Route route, ResponseFormat format, bool isBelowRoot)
     {
         // A single block is read by its CID in any case, so Kubo need not be asked for it twice.
-        var isReadLater = route is EntryRoute && format == ResponseFormat.Raw && route.Blocks.Count == 1 && isBelowRoot;
+        var isReadLater = route is EntryRoute && format == ResponseFormat.Raw && route.Blocks.Count == 1 && isBelowRoot
+            && !download.Location.HasUntrustedHolders;
         var (path, otherPath) = !isBelowRoot ? ("", "") : route switch
         {
             FileRoute file => (file.File.Path, file.IsIndex ? file.File.Parent!.Path : ""),

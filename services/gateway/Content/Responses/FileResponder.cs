@@ -12,7 +12,7 @@ using Microsoft.Net.Http.Headers;
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Sends the file that the router has chosen: from memory if it is small, and otherwise as a stream. Thread-safe.</summary>
-internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentRelay relay, DagWalks walks)
+internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentRelay relay)
 {
     // Compression would save such a file less than its headers cost.
     private const int MinCompressedBytes = 256;
@@ -106,19 +106,9 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
             ? FileSelection.FromHeaders(context.RequestHeaders, etag, size, takesFirstRange: true, modified)
             : new(status, 0, size);
 
-    private async Task StreamAsync(Download download, SiteEntry file, FileSelection selection)
+    private Task StreamAsync(Download download, SiteEntry file, FileSelection selection)
     {
         download.BeginReading();
-        if (download.HasHolders)
-        {
-            await relay.SendAsync(download, file.Cid, selection.Offset, selection.Length);
-            return;
-        }
-
-        var aborted = download.Context.Aborted;
-        await using var body = new ResponseBody(download.Context);
-        await walks.RunAsync(
-            download, file.Cid, false, null, reader => reader.WriteFileAsync(file.Cid, selection.Offset, selection.Length, body, aborted));
-        await body.FlushAsync(aborted);
+        return relay.SendAsync(download, file.Cid, selection.Offset, selection.Length);
     }
 }

@@ -33,12 +33,15 @@ internal sealed class FileTypes(HolderClient client, FileBodies bodies, ContentC
             return MediaTypes.Binary;
         var key = new CacheKey(file.Cid, CacheForm.MediaType);
         if (!cache.TryGet<string>(key, out var type))
-            type = await AskAsync(download, file, key);
+            type = await ExamineAsync(download, file, key);
         return isWeb ? AddCharset(type) : type;
     }
 
     private static string AddCharset(string type) =>
         type.StartsWith("text/", StringComparison.Ordinal) && !type.Contains(';') ? type + Utf8 : type;
+
+    private Task<string> ExamineAsync(Download download, SiteEntry file, CacheKey key) =>
+        download.ReadWithFallbackAsync(() => AskAsync(download, file, key));
 
     /// <summary>Kubo is not told the name, because it would look the extension up in a table of its machine.</summary>
     private Task<string> AskAsync(Download download, SiteEntry file, CacheKey key) => _reads.RunAsync(key, download, async token =>
@@ -62,8 +65,7 @@ internal sealed class FileTypes(HolderClient client, FileBodies bodies, ContentC
             response.Dispose();
             if (response.StatusCode == HttpStatusCode.Gone)
                 throw ContentException.CreateDenied();
-            await client.RequireWholeAsync(holder, download, cancellationToken);
-            throw client.ReportDamage(holder, download);
+            throw await client.ExplainMissAsync(holder, download, cancellationToken);
         }
     });
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Gateway.Http;
 using Cluster.Hosting.Workers;
@@ -8,7 +9,8 @@ using Ipld;
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Leaves to Kubo what needs a codec other than UnixFS: paths through such blocks, and their rendering. Thread-safe.</summary>
-internal sealed class KuboAnswers(HolderClient client, ContentRelay relay, Takedowns takedowns, TimeProvider timeProvider)
+internal sealed class KuboAnswers(
+    HolderClient client, BlockReader blocks, ContentRelay relay, Takedowns takedowns, TimeProvider timeProvider)
 {
     private const int MaxErrorBytes = 1024;
 
@@ -60,7 +62,10 @@ internal sealed class KuboAnswers(HolderClient client, ContentRelay relay, Taked
         var (context, request) = (download.Context, download.Request);
         RequireHolders(download, cid);
         var path = request.Path.EndsWith('/') ? rest + "/" : rest;
-        var (_, response) = await client.OpenAsync(download, HolderClient.Forward(context, cid, path), false, context.Aborted);
+        var createRequest = HolderClient.Forward(context, cid, path);
+        var decoded = roots.Split(',').Select(static text => Cid.Parse(text))
+            .SkipWhile(root => root.Multihash != cid.Multihash).Union([cid]);
+        var (_, response) = await client.AskAsync(download, OpenAtAsync, context.Aborted);
         using (response)
         {
             // Kubo shows its page about a block only under a path with a final slash.
@@ -68,6 +73,12 @@ internal sealed class KuboAnswers(HolderClient client, ContentRelay relay, Taked
                 ContentResponder.Redirect(download, 301, $"{request.LinkPrefix}{request.Path}/{UrlPath.FormatQuery(context.Target.Query)}");
             else if (await BeginAsync(download, response, roots, timeProvider))
                 await relay.SendOnceAsync(download, response);
+        }
+
+        async Task<HttpResponseMessage> OpenAtAsync(ContentHolder holder, CancellationToken cancellationToken)
+        {
+            await blocks.VerifyAtAsync(holder, download, decoded, cancellationToken);
+            return await client.OpenAtAsync(holder, download, createRequest(), mayBeAbsent: false, cancellationToken);
         }
     }
 
@@ -81,7 +92,7 @@ internal sealed class KuboAnswers(HolderClient client, ContentRelay relay, Taked
     private static void RequireHolders(Download download, Cid cid)
     {
         if (!download.HasHolders)
-            throw new ContentException(501, $"{cid} is not pinned whole, so it cannot be decoded here: request it with ?format=raw");
+            throw new ContentException(501, $"no trusted peer has all of {cid}, so it cannot be decoded: request it with ?format=raw");
     }
 
     // The name of a file may hold control characters, which no header can.

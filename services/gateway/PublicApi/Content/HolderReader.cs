@@ -11,11 +11,12 @@ namespace Cluster.Gateway.PublicApi.Content;
 
 /// <summary>
 /// One read of the public API from a peer that has a whole copy, so that the local IPFS daemon stores nothing. It uses the holder's RPC API
-/// and needs no setting. If no holder can deliver, as with older peers or shards, the local IPFS daemon is asked instead. Not thread-safe.
+/// and needs no setting. If no holder can deliver, as with older peers, followers or shards, the local connector puts the content
+/// together from blocks. Not thread-safe.
 /// </summary>
 /// <param name="holders">The way to the holders.</param>
 /// <param name="root">The pinned CID.</param>
-/// <param name="readLocally">Reads through the local IPFS daemon.</param>
+/// <param name="readLocally">Reads through the local connector.</param>
 /// <param name="requireCopyAsync">Counts the copies, and throws if there is none.</param>
 /// <param name="timeProvider">The clock.</param>
 internal sealed class HolderReader(
@@ -47,10 +48,13 @@ internal sealed class HolderReader(
                 {
                     await read.MoveNextAsync(isFile && read.Holder is { Local: false }, cancellationToken);
                 }
-                catch (RpcException) when (isFile && read.Holder is not null && resumes < ContentRelay.MaxResumes)
+                catch (RpcException error) when (read.Holder is not null)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     holders.Order.MarkFailed(read.Holder);
+                    ReportDamage(read.Holder, error);
+                    if (!isFile || resumes >= ContentRelay.MaxResumes)
+                        throw;
                     break;
                 }
             }
@@ -63,6 +67,20 @@ internal sealed class HolderReader(
         }
     }
 
+    private static HolderRead FromAnyPeer(HolderRead request) => request switch
+    {
+        { Read: { } read } => new() { Read = new(read) { Sharded = true } },
+        { List: { } list } => new() { List = new(list) { Sharded = true } },
+        _ => new() { Stat = new(request.Stat) { Sharded = true } },
+    };
+
+    /// <summary>Has a holder scrub its copy if its Kubo has ended a read with an error, as it does at a corrupt block.</summary>
+    private void ReportDamage(ContentHolder holder, RpcException error)
+    {
+        if (error.StatusCode == StatusCode.Unknown)
+            holders.RequestScrub(holder, root.ToByteString());
+    }
+
     private async Task<OpenRead> OpenAsync(HolderRead request, CancellationToken cancellationToken)
     {
         var started = timeProvider.GetTimestamp();
@@ -73,7 +91,7 @@ internal sealed class HolderReader(
             return read;
         if (timeProvider.GetElapsedTime(started) > QuickFailure)
             await requireCopyAsync(cancellationToken);
-        return await OpenRead.StartAsync(null, token => readLocally(request, token), timeProvider, cancellationToken);
+        return await OpenRead.StartAsync(null, token => readLocally(FromAnyPeer(request), token), timeProvider, cancellationToken);
     }
 
     private async Task<IReadOnlyList<ContentHolder>> LocateAsync(CancellationToken cancellationToken)
@@ -91,7 +109,8 @@ internal sealed class HolderReader(
 
     private async Task<OpenRead> OpenAtAsync(ContentHolder holder, HolderRead request, CancellationToken cancellationToken)
     {
-        await holders.CheckAsync(holder, root.ToByteString(), acceptsStatus: false, cancellationToken);
+        if (await holders.CheckAsync(holder, root.ToByteString(), acceptsStatus: false, cancellationToken) is null)
+            throw new HolderException(holder, HolderFault.Unsupported, "runs an older version, which may send a damaged block");
         try
         {
             return await OpenRead.StartAsync(
@@ -102,6 +121,7 @@ internal sealed class HolderReader(
         }
         catch (RpcException error) when (error.StatusCode is not (StatusCode.NotFound or StatusCode.FailedPrecondition))
         {
+            ReportDamage(holder, error);
             throw HolderException.CreateUnavailable(holder, error.Status.Detail);
         }
     }
@@ -127,7 +147,7 @@ internal sealed class HolderReader(
             _parts = read(_ended.Token).GetAsyncEnumerator(_ended.Token);
         }
 
-        /// <summary>The holder; null if the local IPFS daemon fetches the content.</summary>
+        /// <summary>The holder; null if the blocks come from any peer.</summary>
         public ContentHolder? Holder { get; }
 
         public bool HasPart { get; private set; }

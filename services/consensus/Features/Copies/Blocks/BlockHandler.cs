@@ -6,7 +6,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
 
-/// <summary>Reads a block from the local IPFS daemon for a peer that heals its copy. Thread-safe.</summary>
+/// <summary>Reads a block from the local IPFS daemon for an older or an untrusted peer. Thread-safe.</summary>
 public sealed class BlockHandler(IConsensus consensus, V1.HealingService.HealingServiceClient connector)
 {
     public static PeerMethod<V1.ReadBlockRequest, V1.ReadBlockResponse> Method { get; } = new()

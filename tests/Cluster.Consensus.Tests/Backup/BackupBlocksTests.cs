@@ -2,7 +2,6 @@ using Cluster.Consensus.Backup;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Contracts;
 using Google.Protobuf;
-using Grpc.Core;
 using Ipld;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,7 +11,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Tests.Backup;
 
 /// <summary>Reads one block of a pin that is allocated to the peers 1 and 2.</summary>
-public sealed class BlockGathererTests : IAsyncLifetime
+public sealed class BackupBlocksTests : IAsyncLifetime
 {
     private static readonly ByteString Data = ByteString.CopyFromUtf8("data");
     private static readonly Cid Block = CidPrefix.V1.Sum(Multicodec.Raw, Data.Span);
@@ -20,9 +19,7 @@ public sealed class BlockGathererTests : IAsyncLifetime
     private readonly FakePeers _peers = new();
     private readonly TestPeer _peer;
 
-    public BlockGathererTests() => _peer = new(replace: services => services
-        .AddSingleton<IPeerCalls>(_peers)
-        .AddSingleton<V1.StoredBlockService.StoredBlockServiceClient>(new FetchingConnector(_peers)));
+    public BackupBlocksTests() => _peer = new(replace: services => services.AddSingleton<IPeerCalls>(_peers));
 
     public enum Holder
     {
@@ -79,7 +76,7 @@ public sealed class BlockGathererTests : IAsyncLifetime
     private async Task<Api.BlockResult> ReadAsync(Cid pin)
     {
         var results = new List<Api.BlockResult>();
-        await _peer.Get<BlockGatherer>().ReadAsync([new() { Pin = pin.ToByteString(), Cid = Block.ToByteString() }], AddAsync, default);
+        await _peer.Get<BackupBlocks>().ReadAsync([new() { Pin = pin.ToByteString(), Cid = Block.ToByteString() }], AddAsync, default);
         return Assert.Single(results);
 
         Task AddAsync(Api.ReadBlocksResponse response)
@@ -104,7 +101,7 @@ public sealed class BlockGathererTests : IAsyncLifetime
         public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
             where TRequest : class
-            where TResponse : class => Task.FromResult<PeerResult<TResponse>>(Holders[peer] == Holder.Go
+            where TResponse : class => Task.FromResult<PeerResult<TResponse>>(Holders[peer] is Holder.Go or Holder.Dead
                 ? new(Unsupported)
                 : new((TResponse)(object)new V1.ReadBlockResponse { Data = Holders[peer] == Holder.Older ? Data : ByteString.Empty }));
 
@@ -113,7 +110,9 @@ public sealed class BlockGathererTests : IAsyncLifetime
             where TRequest : class
             where TResponse : class
         {
-            var result = Holders.GetValueOrDefault(peer) switch
+            var fetches = request is V1.StoredBlocksRequest { Fetch: true };
+            Fetches += fetches ? 1 : 0;
+            var result = (fetches ? Holder.Good : Holders.GetValueOrDefault(peer)) switch
             {
                 Holder.Empty => Respond(new() { Failure = Api.BlockFailure.Unavailable, Reason = "lacks it" }),
                 Holder.Good => Respond(new() { Data = Data }),
@@ -126,21 +125,5 @@ public sealed class BlockGathererTests : IAsyncLifetime
             static PeerResult<TResponse> Respond(Api.BlockResult block) =>
                 new((TResponse)(object)new V1.StoredBlocks { Blocks = { block } });
         }
-    }
-
-    private sealed class FetchingConnector(FakePeers peers)
-        : V1.StoredBlockService.StoredBlockServiceClient, IAsyncStreamReader<V1.StoredBlocks>
-    {
-        private int _reads;
-
-        public V1.StoredBlocks Current { get; } = new() { Blocks = { new Api.BlockResult { Data = Data } } };
-
-        public override AsyncServerStreamingCall<V1.StoredBlocks> ReadStoredBlocks(V1.StoredBlocksRequest request, CallOptions options)
-        {
-            peers.Fetches += request.Fetch ? 1 : 0;
-            return new(this, Task.FromResult(Metadata.Empty), () => default, () => [], () => { });
-        }
-
-        public Task<bool> MoveNext(CancellationToken cancellationToken) => Task.FromResult(_reads++ == 0);
     }
 }

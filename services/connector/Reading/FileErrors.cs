@@ -1,0 +1,19 @@
+using Cluster.Contracts;
+using Grpc.Core;
+
+namespace Cluster.Connector.Reading;
+
+/// <summary>The errors of <c>FileService</c> that the content itself causes, whether Kubo or the connector has read it.</summary>
+internal static class FileErrors
+{
+    public static RpcException PathNotFound(string path) =>
+        new Status(StatusCode.NotFound, $"the pin has no file or directory \"{path}\"").ToException(ErrorCause.PathNotFound);
+
+    public static RpcException IsDirectory() =>
+        new Status(StatusCode.FailedPrecondition, "this is a directory: list it, name a file in it, or read it as an archive")
+            .ToException(ErrorCause.IsDirectory);
+
+    public static RpcException NotUnixFs() =>
+        new Status(StatusCode.FailedPrecondition, "this is neither a file nor a directory: read the pin as a CAR")
+            .ToException(ErrorCause.Unspecified);
+}

@@ -1,0 +1,69 @@
+using Cluster.Contracts;
+using Cluster.Hosting.Clients;
+using Grpc.Core;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Reading;
+
+/// <summary>
+/// Supplies the hashed blocks of a pin. The IPFS daemon would store every block that it fetches, and the content may be larger than this
+/// machine's disk. A block that is missing or corrupt here is therefore requested from the cluster's block reader. Thread-safe.
+/// </summary>
+public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluster, ILogger logger)
+{
+    private const int MaxConcurrentReads = 4;
+
+    public Task WalkAsync(Cid pin, Func<DagReader, Task> walkAsync) =>
+        cluster.WalkAsync((cids, token) => Read(pin, cids, token), walkAsync);
+
+    /// <summary>Begins to read some blocks, and returns one task for each.</summary>
+    public IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    {
+        var reads = StartAsync(pin, cids, cancellationToken);
+        return [.. cids.Select(async (_, index) => await (await reads)[index])];
+    }
+
+    private async Task<Task<byte[]>[]> StartAsync(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
+    {
+        var (reads, hasMissed) = (new Task<byte[]>[cids.Count], false);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentReads, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, cids.Count, options, async (index, token) =>
+        {
+            // After one miss the rest is probably elsewhere too. The block reader also asks this peer, and reports its damage.
+            var data = hasMissed ? null : await kubo.ReadLocalBlockAsync(cids[index], token);
+            if (data is not null && BlockHash.Matches(cids[index], data) == true)
+                reads[index] = Task.FromResult(data);
+            else
+                hasMissed = true;
+        });
+        var missing = Enumerable.Range(0, cids.Count).Where(index => reads[index] is null).ToList();
+        var fetches = cluster.Fetch(pin, missing.ConvertAll(index => cids[index]), skipsLocal: false, cancellationToken);
+        foreach (var (index, fetch) in missing.Zip(fetches))
+            reads[index] = CompleteAsync(cids[index], fetch, cancellationToken);
+        return reads;
+    }
+
+    private async Task<byte[]> CompleteAsync(Cid cid, Task<(byte[]? Data, bool IsRelayed)> fetch, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if ((await fetch).Data is { } sent)
+                return sent;
+        }
+        catch (RpcException error)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            ReadingLog.PeersNotAsked(logger, cid, error.Status.Detail);
+        }
+
+        // Peers of v1.1.6 send no blocks, and neither do those that do not trust this one. Their IPFS daemons do.
+        var data = await kubo.GetBlockAsync(cid, cancellationToken);
+        return BlockHash.Matches(cid, data) switch
+        {
+            true => data,
+            false => throw new IOException($"block {cid} is corrupt, and no peer has sent a good copy. Add the content again to heal it"),
+            null => throw new IOException($"only Kubo can verify the hash of block {cid}: set Datastore.HashOnRead on a holder"),
+        };
+    }
+}

@@ -1,0 +1,148 @@
+using System.IO.Pipelines;
+using System.Text;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Reading;
+
+/// <summary>
+/// Reads files and directories from hashed blocks. That is needed if the IPFS daemon would pass a damaged block on, or if it does not have
+/// the content. Thread-safe.
+/// </summary>
+public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks)
+{
+    // A larger part would be a large object in each process that it passes.
+    private const int PartBytes = 64 << 10;
+    private const int EntriesPerBatch = 32;
+
+    /// <summary>Passes on the parts of an entry in the form and range of a request, each valid until its task completes.</summary>
+    public async Task ReadAsync(ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var pipe = new Pipe(new PipeOptions(minimumSegmentSize: PartBytes, pauseWriterThreshold: 16 * PartBytes));
+        var writing = blocks.WalkAsync(request.Cid.ToCid(), reader => WriteAsync(request, reader, pipe.Writer, ended.Token));
+        try
+        {
+            for (ReadResult read = default; !read.IsCompleted; pipe.Reader.AdvanceTo(read.Buffer.End))
+            {
+                read = await pipe.Reader.ReadAsync(cancellationToken);
+                foreach (var part in read.Buffer)
+                {
+                    if (!part.IsEmpty)
+                        await onRead(part);
+                }
+            }
+
+            await writing;
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await pipe.Reader.CompleteAsync();
+        }
+    }
+
+    /// <summary>Describes an entry. The response is empty for a root that is not UnixFS data.</summary>
+    public async Task<StatFileResponse> StatAsync(Cid root, string path, CancellationToken cancellationToken)
+    {
+        var (cid, node, length) = await ResolveAsync(root, path, cancellationToken);
+        if (node is null)
+            return path.Length == 0 ? new() : throw FileErrors.NotUnixFs();
+        var dagSize = node.Links.Aggregate((ulong)length, static (sum, link) => unchecked(sum + link.Size));
+        return new() { Cid = cid.ToByteString(), Directory = node.IsDirectory, Size = GetSize(node), DagSize = dagSize };
+    }
+
+    /// <summary>Passes on the entries of a directory. A file has none.</summary>
+    public Task ListAsync(Cid root, string path, Func<ListFilesResponse, Task> onEntry, CancellationToken cancellationToken) =>
+        blocks.WalkAsync(root, async reader =>
+        {
+            if ((await ResolveAsync(root, path, cancellationToken)).Node is not { IsDirectory: true } directory)
+                return;
+            await foreach (var links in reader.ListAsync(directory, cancellationToken).Chunk(EntriesPerBatch))
+            {
+                // The link to a raw block states its size, and other codecs have neither a size nor a type.
+                var cids = links.Select(static link => link.Cid).Where(static cid => cid.Codec == Multicodec.DagPb).Distinct().ToList();
+                var read = cids.Zip(await Task.WhenAll(blocks.Read(root, cids, cancellationToken))).ToDictionary();
+                foreach (var link in links)
+                {
+                    var node = read.TryGetValue(link.Cid, out var block) ? FileNode.Parse(link.Cid, block) : null;
+                    var size = node is not null ? GetSize(node) : link.Cid.Codec == Multicodec.Raw ? link.Size : 0;
+                    var type = node?.Fields.Type ?? UnixFsType.File;
+                    await onEntry(new() { Name = link.Name, Cid = link.Cid.ToByteString(), Type = (uint)type, Size = size });
+                }
+            }
+        });
+
+    private static ulong GetSize(FileNode node) => node.IsDirectory ? 0 : (ulong)node.Size;
+
+    private async Task WriteAsync(ReadFileRequest request, DagReader reader, PipeWriter pipe, CancellationToken cancellationToken)
+    {
+        await using var output = pipe.AsStream();
+        var root = request.Cid.ToCid();
+        if (request.Car)
+        {
+            await kubo.RequireNotBlockedAsync(root, "", cancellationToken);
+            await reader.WriteCarAsync(root, GetLinksAsync, output, cancellationToken);
+            return;
+        }
+
+        var (entry, node, _) = await ResolveAsync(root, request.Path, cancellationToken);
+        var name = Path.GetFileName($"{root}/{request.Path}".TrimEnd('/'));
+        await (node switch
+        {
+            null => throw FileErrors.NotUnixFs(),
+            _ when request.Tar => reader.WriteTarAsync(entry, name, output, cancellationToken),
+            { IsDirectory: true } => throw FileErrors.IsDirectory(),
+            _ => reader.WriteRangeAsync(node, request.Offset, request.Length, output, cancellationToken),
+        });
+
+        async Task<IReadOnlyList<Cid>> GetLinksAsync(Cid cid, byte[] block)
+        {
+            if (BlockLinks.Read(cid.Codec, block) is { } links)
+                return links;
+            await StoreForKuboAsync(cid, block, cancellationToken);
+            return await kubo.GetLinksAsync(cid, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns the entry at a path, with its node if it is UnixFS data, and the length of its block.</summary>
+    private async Task<(Cid Cid, FileNode? Node, int Length)> ResolveAsync(Cid root, string path, CancellationToken cancellationToken)
+    {
+        await kubo.RequireNotBlockedAsync(root, path, cancellationToken);
+        var (cid, names) = (root, new Queue<string>(path.Split('/', StringSplitOptions.RemoveEmptyEntries)));
+        while (cid.IsDefined)
+        {
+            var block = await ReadBlockAsync(cid, cancellationToken);
+            var node = FileNode.Parse(cid, block);
+            if (names.Count == 0)
+                return (cid, node, block.Length);
+            if (node is null)
+            {
+                // Only Kubo can follow a path through another codec.
+                await StoreForKuboAsync(cid, block, cancellationToken);
+                (cid, names) = ((await kubo.StatFileAsync(cid, string.Join('/', names), cancellationToken)).Cid, []);
+            }
+            else
+            {
+                var name = Encoding.UTF8.GetBytes(names.Dequeue());
+                cid = node.IsDirectory ? await new DagReader(ReadBlockAsync).FindAsync(node, name, cancellationToken) : default;
+            }
+        }
+
+        throw FileErrors.PathNotFound(path);
+
+        Task<byte[]> ReadBlockAsync(Cid wanted, CancellationToken token) => blocks.Read(root, [wanted], token)[0];
+    }
+
+    /// <summary>Makes sure that the IPFS daemon has the right bytes of a block that it is about to decode.</summary>
+    private async Task StoreForKuboAsync(Cid cid, byte[] block, CancellationToken cancellationToken)
+    {
+        if (await kubo.ReadLocalBlockAsync(cid, cancellationToken) is not { } stored)
+            await kubo.PutBlockAsync(new(cid, block), cancellationToken);
+        else if (!stored.AsSpan().SequenceEqual(block))
+            throw new IOException($"block {cid} is corrupt on this peer. Try again when it has been healed");
+    }
+}

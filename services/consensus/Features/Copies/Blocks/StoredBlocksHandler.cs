@@ -1,0 +1,45 @@
+using System.Runtime.CompilerServices;
+using Cluster.Consensus.PeerCalls;
+using Grpc.Core;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>Reads blocks from the local IPFS daemon for the <see cref="ClusterBlockReader"/> of any peer. Thread-safe.</summary>
+internal sealed class StoredBlocksHandler(PeerId localPeer, V1.StoredBlockService.StoredBlockServiceClient connector)
+{
+    public static PeerMethod<V1.StoredBlocksRequest, V1.StoredBlocks> Method { get; } = new()
+    {
+        Protocol = "/cluster-micro/blocks/1.0.0",
+        Request = FrameCodec.Of(V1.StoredBlocksRequest.Parser),
+        Response = FrameCodec.Of(V1.StoredBlocks.Parser),
+        MaxRequestBytes = 256 << 10,
+        Timeout = TimeSpan.FromSeconds(30),
+        MaxStreamsPerPeer = 16,
+        IsStreaming = true,
+    };
+
+    public static PeerMethod<V1.ReadPathsRequest, V1.ReadPathsResponse> PathsMethod { get; } = new()
+    {
+        Protocol = "/cluster-micro/paths/1.0.0",
+        Request = FrameCodec.Of(V1.ReadPathsRequest.Parser),
+        Response = FrameCodec.Of(V1.ReadPathsResponse.Parser),
+        MaxResponseBytes = 2 << 20,
+        MaxStreamsPerPeer = 32,
+    };
+
+    public async Task<V1.ReadPathsResponse> HandlePathsAsync(
+        PeerId caller, V1.ReadPathsRequest request, CancellationToken cancellationToken) =>
+        await connector.ReadPathsAsync(request, cancellationToken: cancellationToken);
+
+    /// <summary>Streams the stored blocks. Only the local peer can ask the IPFS daemon to fetch those that it lacks.</summary>
+    public async IAsyncEnumerable<V1.StoredBlocks> HandleAsync(
+        PeerId caller, V1.StoredBlocksRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        request.Fetch &= caller == localPeer;
+        using var call = connector.ReadStoredBlocks(request, cancellationToken: cancellationToken);
+        await foreach (var blocks in call.ResponseStream.ReadAllAsync(cancellationToken))
+            yield return blocks;
+    }
+}
