@@ -37,7 +37,11 @@ public enum BlockMissKind
 public readonly record struct WantedBlock(Cid Pin, Cid Cid);
 
 /// <summary>A peer that has not supplied a block. The reason continues a sentence that begins with the peer's name.</summary>
-public sealed record BlockMiss(PeerId Peer, BlockMissKind Kind, string Reason);
+public sealed record BlockMiss(PeerId Peer, BlockMissKind Kind, string Reason)
+{
+    /// <summary>Whether the call has failed only because too many others to that peer were in progress.</summary>
+    public bool IsBusy { get; init; }
+}
 
 /// <summary>The result for one wanted block.</summary>
 /// <param name="Index">Its position in the request.</param>

@@ -131,8 +131,8 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
 
     private BlockAnswer Fail(SoughtBlock block, PeerError error) => error.Kind == PeerFailure.Unsupported
         ? Miss(block, BlockMissKind.Unsupported, block.NeedsLinks ? NoLinks : "runs a version that sends no blocks")
-        : Miss(block, BlockMissKind.Failed, $"has failed: {error.Message}");
+        : Miss(block, BlockMissKind.Failed, $"has failed: {error.Message}", isBusy: error.Kind == PeerFailure.Busy);
 
-    private BlockAnswer Miss(SoughtBlock block, BlockMissKind kind, string reason) =>
-        new(block, new(peer, kind, reason), ByteString.Empty, []);
+    private BlockAnswer Miss(SoughtBlock block, BlockMissKind kind, string reason, bool isBusy = false) =>
+        new(block, new(peer, kind, reason) { IsBusy = isBusy }, ByteString.Empty, []);
 }
