@@ -65,7 +65,7 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
         {
             if (!wanted.Remove(block.Cid, out var indexes))
                 return;
-            foreach (var index in indexes)
+            foreach (var index in indexes.Where(index => BlockLinks.Read(cids[index].Codec, block.Data.Span) is not null))
                 await writer.WriteAsync(new() { Index = index, Data = UnsafeByteOperations.UnsafeWrap(block.Data) });
         }
     }
@@ -117,15 +117,18 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
         }
 
         var result = new BlockResult { Index = index, Data = UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory) };
+        if (!BackupLimits.NeedsLinks(cid) && !(request.Bulk && BlockLinks.Read(cid.Codec, buffer.WrittenSpan) is null))
+            return result;
         try
         {
-            if (BackupLimits.NeedsLinks(cid))
-                result.Links.Add((await kubo.GetLinksAsync(cid, cancellationToken)).Select(static link => link.ToByteString()));
+            result.Links.Add((await kubo.GetLinksAsync(cid, cancellationToken)).Select(static link => link.ToByteString()));
+            result.LinksListed = true;
             return result;
         }
         catch (KuboException error) when (!error.IsDaemonAway)
         {
-            return StoredBlockWriter.Fail(index, $"cannot read its links: {error.Message}");
+            // A block of a known codec is then corrupt or malformed, which the caller sees for itself.
+            return BackupLimits.NeedsLinks(cid) ? StoredBlockWriter.Fail(index, $"cannot read its links: {error.Message}") : result;
         }
     }
 }

@@ -31,7 +31,7 @@ internal sealed class BackupBlocks(ClusterBlockReader reader, IConsensus consens
     }
 
     private static Api.BlockResult ToMessage(BlockRead read) => read.Data.Length <= BackupLimits.MaxBlockBytes
-        ? new() { Index = read.Index, Data = read.Data, Links = { read.Links } }
+        ? new() { Index = read.Index, Data = read.Data, Links = { read.Links ?? [] }, LinksListed = read.Links is not null }
         : new() { Index = read.Index, Failure = Api.BlockFailure.Unavailable, Reason = "a backup takes no block of more than 3 MiB" };
 
     /// <summary>Tells the blocks that are lost from those whose pin is gone or has never had a copy. In doubt a block is lost.</summary>

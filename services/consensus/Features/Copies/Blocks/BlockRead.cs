@@ -52,8 +52,8 @@ public sealed record BlockRead(int Index, BlockOutcome Outcome, IReadOnlyList<Bl
     /// <summary>The hashed bytes, if it was found.</summary>
     public ByteString Data { get; init; } = ByteString.Empty;
 
-    /// <summary>The links that <see cref="BlockReadOptions.IsBackup"/> asks for.</summary>
-    public IReadOnlyList<ByteString> Links { get; init; } = [];
+    /// <summary>The links that <see cref="BlockReadOptions.IsBackup"/> asks for; null if Kubo has not listed them.</summary>
+    public IReadOnlyList<ByteString>? Links { get; init; }
 
     /// <summary>The peer that has sent it.</summary>
     public PeerId Source { get; init; }

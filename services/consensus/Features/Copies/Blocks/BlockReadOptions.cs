@@ -18,7 +18,7 @@ public sealed record BlockReadOptions
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>
-    /// Whether the blocks are read for a backup. Holders may then read them in bulk, and list the links of codecs that only Kubo knows.
+    /// Whether the blocks are read for a backup. Holders may then read them in bulk, and list the links that only Kubo can decode.
     /// The local IPFS daemon fetches a block whose holder cannot send it.
     /// </summary>
     public bool IsBackup { get; init; }

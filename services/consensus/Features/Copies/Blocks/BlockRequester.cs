@@ -10,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>One peer's response about one block: either a miss, or hashed bytes.</summary>
-internal sealed record BlockAnswer(SoughtBlock Block, BlockMiss? Miss, ByteString Data, IReadOnlyList<ByteString> Links);
+internal sealed record BlockAnswer(SoughtBlock Block, BlockMiss? Miss, ByteString Data, IReadOnlyList<ByteString>? Links);
 
 /// <summary>Asks one peer for blocks, with the best protocol that it has, and hashes what it sends. Not thread-safe.</summary>
 internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, PeerId peer, IReadOnlyList<SoughtBlock> blocks)
@@ -78,7 +78,7 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
         {
             var block = blocks[result.Index];
             if (result.Failure == Api.BlockFailure.Unspecified)
-                answers.Add(Verify(block, result.Data, result.Links, message.Hashed));
+                answers.Add(Verify(block, result.Data, block.NeedsLinks || result.LinksListed ? result.Links : null, message.Hashed));
             else if (message.Unreadable.Contains(result.Index))
                 _doubtful.Add(Miss(block, BlockMissKind.Failed, result.Reason));
             else
@@ -108,7 +108,7 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
                 var request = new V1.ReadBlockRequest { Cid = block.Cid.ToByteString(), Pin = pin.ToByteString() };
                 var result = await calls.CallAsync(peer, BlockHandler.Method, request, cancellationToken);
                 if (result is { Succeeded: true, Value.HasData: true })
-                    return Verify(block, result.Value.Data, [], isHashedThere: false);
+                    return Verify(block, result.Value.Data, null, isHashedThere: false);
                 if (result.Succeeded)
                     return isOlder ? Miss(block, BlockMissKind.Missing, "lacks it") : earlier;
                 error = result.Error;
@@ -119,14 +119,14 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
     }
 
     /// <summary>Applies the rule for all blocks. What cannot be checked here is taken only from a trusted peer.</summary>
-    private BlockAnswer Verify(SoughtBlock block, ByteString data, IReadOnlyList<ByteString> links, bool isHashedThere) =>
+    private BlockAnswer Verify(SoughtBlock block, ByteString data, IReadOnlyList<ByteString>? links, bool isHashedThere) =>
         BlockHash.Matches(block.Cid, data.Span) switch
         {
             false => Miss(block, BlockMissKind.Corrupt, "has sent bytes that do not match its CID"),
             null when !(_isTrusted && isHashedThere) => Miss(
                 block, BlockMissKind.Unsupported, "has it, but only a trusted peer's Kubo with Datastore.HashOnRead can verify its hash"),
-            _ when block.NeedsLinks && !_isTrusted => Miss(block, BlockMissKind.Unsupported, NoLinks),
-            _ => new(block, null, data, block.NeedsLinks ? links : []),
+            _ when links is not null && !_isTrusted => Miss(block, BlockMissKind.Unsupported, NoLinks),
+            _ => new(block, null, data, links),
         };
 
     private BlockAnswer Fail(SoughtBlock block, PeerError error) => error.Kind == PeerFailure.Unsupported
@@ -134,5 +134,5 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
         : Miss(block, BlockMissKind.Failed, $"has failed: {error.Message}", isBusy: error.Kind == PeerFailure.Busy);
 
     private BlockAnswer Miss(SoughtBlock block, BlockMissKind kind, string reason, bool isBusy = false) =>
-        new(block, new(peer, kind, reason) { IsBusy = isBusy }, ByteString.Empty, []);
+        new(block, new(peer, kind, reason) { IsBusy = isBusy }, ByteString.Empty, null);
 }

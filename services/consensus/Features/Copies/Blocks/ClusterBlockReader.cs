@@ -44,7 +44,7 @@ public sealed class ClusterBlockReader(
                     await attempt.DisposeAsync();
                     running.AddRange(AskNextPeers(attempt.OverdueAt is null ? [] : attempt.Blocks, options, now));
                     if (attempt.Blocks.Where(static block => block.TryBeginFetch()).ToList() is [_, ..] indirect)
-                        running.Add(Ask(calls.LocalPeer, indirect, isBulk: false, fetches: true, now));
+                        running.Add(Ask(calls.LocalPeer, indirect, isBulk: true, fetches: true, now));
                 }
                 else if (Accept(attempt.Peer, attempt.TakeAnswers(now)) is [_, ..] found)
                 {
