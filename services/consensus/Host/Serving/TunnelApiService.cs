@@ -7,7 +7,8 @@ using Libp2p;
 namespace Cluster.Consensus.Serving;
 
 /// <summary>The contract <c>TunnelService</c>.</summary>
-internal sealed class TunnelApiService(Libp2pHost host, LocalIpfsGateway gateway, TunnelListener listener, IHostApplicationLifetime lifetime)
+internal sealed class TunnelApiService(
+    Libp2pHost host, LocalIpfsGateway gateway, TunnelListener listener, IHostApplicationLifetime lifetime)
     : TunnelService.TunnelServiceBase
 {
     public override async Task<IpfsGateway> GetIpfsGateway(Empty request, ServerCallContext context)
