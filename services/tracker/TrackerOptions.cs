@@ -56,6 +56,9 @@ public sealed record TrackerOptions
     /// <summary>Time for which the content of a removed pin stays pinned.</summary>
     public TimeSpan UnpinGrace { get; init; }
 
+    /// <summary>Tells whether a jump of the clock is in doubt. No grace ends by itself meanwhile.</summary>
+    public Func<bool> ClockMayBeAhead { get; init; } = static () => false;
+
     /// <summary>Minimum age of a copy that this peer confirms.</summary>
     public TimeSpan ReleaseDelay { get; init; } = TimeSpan.FromMinutes(1);
 

@@ -13,10 +13,15 @@ public sealed class PublicAccessTests(ClusterFixture fixture) : IClassFixture<Cl
     {
         var members = fixture.Cluster.Members;
         await Tab.ShowAsync($"/pins/{await fixture.Cluster.StoreAsync("press photos", "media", members[0], members[1])}");
+        await Tab.SeeAsync("could not tell whether others can fetch this pin");
+
+        // These peers stay on loopback and have no swarm key, so the other verdicts are prepared ones.
+        const string Private = """{"verdict":"PUBLIC_VERDICT_PRIVATE","summary":"Private","holders":[]}""";
+        await Tab.Page.RouteAsync("**/CheckPublicAccess", route => route.FulfillAsync(new() { Body = Private }));
+        await Tab.PressAsync("Check again");
         await Tab.SeeAsync("A site or a gateway link may still serve it");
         var faults = await Tab.AuditLooksAsync("public-private");
 
-        // These peers stay on loopback, so the verdict of a public network is a prepared one.
         object[] findings =
         [
             Describe("dht", "GOOD", "Kubo is in the public DHT, and knows 212 of its nodes."),

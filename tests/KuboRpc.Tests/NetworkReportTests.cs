@@ -49,8 +49,20 @@ public sealed class NetworkReportTests
     [InlineData("""{"Provide":{"Strategy":"mfs+unique"}}""", false, "Provide.Strategy")]
     [InlineData("""{"Provide":{"DHT":{"Interval":"0s"}}}""", false, "Provide.DHT.Interval")]
     [InlineData("""{"Routing":{"Type":"none"}}""", false, "Routing.Type")]
-    public async Task The_settings_name_what_keeps_pins_from_being_announced(string json, bool isPublic, string setting) =>
-        Assert.Equal(new(isPublic, setting), await ReadAsync(200, json, client => client.ReadNetworkSettingsAsync()));
+    public async Task The_settings_name_what_keeps_pins_from_being_announced(string json, bool isPublic, string setting)
+    {
+        var settings = await ReadAsync(200, json, client => client.ReadNetworkSettingsAsync());
+        Assert.Equal((isPublic, setting), (settings!.HasPublicBootstrap, settings.SilencingSetting));
+    }
+
+    [Theory]
+    [InlineData("""{"Addresses":{"Announce":null,"AppendAnnounce":["/ip4/45.0.0.1/tcp/1"]}}""")]
+    [InlineData("""{"Addresses":{"Announce":["/ip4/45.0.0.1/tcp/1"],"Swarm":["/ip4/0.0.0.0/tcp/2"]}}""")]
+    public async Task The_settings_name_the_addresses_that_the_operator_announces(string json)
+    {
+        var settings = await ReadAsync(200, json, client => client.ReadNetworkSettingsAsync());
+        Assert.Equal(["/ip4/45.0.0.1/tcp/1"], settings!.ConfiguredAddresses);
+    }
 
     [Fact]
     public void Fuzzed_reports_are_read_or_rejected() =>

@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Pinset;
@@ -75,6 +76,11 @@ internal static class DaemonCommand
         ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("DEBUG", "service", $"Configuration:\n{configuration.ToDisplayJson()}\n"), alreadySaid: false);
         foreach (var text in IneffectiveSettings.Describe(configuration).Concat(DatabaseFolder.DescribeUnused(run.Folder.Root, configuration, PinStore.FolderName)))
             ConfigurationLogWriter.Write(run.Loggers, new ConfigurationLogLine("WARN", "config", text), alreadySaid: false);
+        var ownRepository = options.WithIpfs ? new KuboRepository(configuration).Root : null;
+        var stores = new StoreCheck(configuration, ownRepository);
+        if (stores.FindFault() is { } fault)
+            DaemonLog.StoreMissing(logger, fault.Description);
+        stores.Require();
         if (options.Init)
             setup.Complete(configuration);
         if (!options.WithIpfs && new KuboRepository(configuration) is { Exists: true } repository)
@@ -106,6 +112,13 @@ internal static class DaemonCommand
             return 0;
         }
 
+        var record = new StoreRecordFile(run.Folder.Root);
+        if (CollectionRule.IsWithheld(record.Read(), configuration, invocation.Channels.Environment, options.WithIpfs))
+        {
+            environment[CollectionRule.Variable] = "0s";
+            DaemonLog.CollectionWithheld(logger);
+        }
+
         var wasReady = false;
         var exitCode = await peer.RunAsync(
             new PeerStartInfo(run.Folder, configuration)
@@ -115,6 +128,7 @@ internal static class DaemonCommand
                 Debug = run.Debug,
                 ServiceEnvironment = environment,
                 Ipfs = ipfs,
+                Stores = new StoreCheck(configuration, ownRepository),
                 OnReady = joining is null ? null : setup.CompleteJoin,
                 OnAnnounced = () =>
                 {
@@ -125,6 +139,14 @@ internal static class DaemonCommand
             },
             invocation.Channels.Environment,
             run.Loggers);
+        if (peer.LostStore is { } lost)
+        {
+            await invocation.Error.WriteAsync($"The peer has stopped: {lost.Reason}\n");
+
+            // If the record has vanished too, a restart with --init would create a new peer. This code tells systemd not to restart.
+            return File.Exists(record.Location) ? 1 : StartupException.DamageExitCode;
+        }
+
         if (exitCode != 0 && !wasReady)
             await invocation.Error.WriteAsync(StartReport.DescribeFailure(configuration, peer.StartFailure));
         return exitCode;
@@ -187,4 +209,11 @@ internal static partial class DaemonLog
 
     [LoggerMessage(EventId = 8090, Level = LogLevel.Warning, Message = "the Kubo in {Folder} is not started: add --with-ipfs, unless you run it yourself")]
     public static partial void KuboNotStarted(ILogger service, string folder);
+
+    [LoggerMessage(EventId = 8091, Level = LogLevel.Error, Message = "the peer does not start, because {Reason}")]
+    public static partial void StoreMissing(ILogger service, string reason);
+
+    [LoggerMessage(EventId = 8092, Level = LogLevel.Warning, Message = "garbage is not collected, because the IPFS repository is not known "
+        + "to be one that this peer has created. If its unpinned content may be deleted, set " + CollectionRule.Variable + "=24h")]
+    public static partial void CollectionWithheld(ILogger service);
 }

@@ -2,6 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Cluster.Service.Doctor;
 using Cluster.Service.Setup;
@@ -86,6 +87,7 @@ internal static class DoctorCommand
         return
         [
             Findings.Create("peer", reason, "start it and run doctor again, which then checks other peers and the IPFS daemon too"),
+            .. new[] { new StoreCheck(configuration, new KuboRepository(configuration).Root).FindFault() }.OfType<Finding>(),
             .. PortProbe.Check(configuration),
             .. kubo is null ? [] : PortProbe.Check(kubo),
             .. Findings.FromConfiguration(configuration, hasKeys: null),

@@ -28,6 +28,7 @@ internal static class StateCleanupCommand
         try
         {
             await StateManager.CleanAsync(peer, run.Loggers.CreateLogger("service"), run.Loggers.CreateLogger("crdt"), cancellationToken);
+            peer.RecordReplacement();
         }
         catch (Exception error) when (error is IOException or StorageException or UnauthorizedAccessException)
         {

@@ -56,6 +56,7 @@ internal static class StateImportCommand
             // The import logs where it keeps the old state as soon as the input is read, so the line must be gone by then.
             var counted = new CountingStream(input, done => progress?.Report(done), () => progress?.Dispose());
             count = await StateManager.ImportAsync(peer, counted, options, logger, cancellationToken);
+            peer.RecordReplacement();
         }
         catch (Exception error) when (error is FormatException or IOException or StorageException or UnauthorizedAccessException)
         {

@@ -22,6 +22,17 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
     /// <summary>Whether a flatfs store acknowledges blocks before they are on disk.</summary>
     public bool HasUnsyncedBlocks => FindFlatStores(Get("Datastore.Spec")).Any(static store => store["sync"]?.ToString() != "true");
 
+    /// <summary>The directories of the datastores, which are absolute or relative to the repository.</summary>
+    public IEnumerable<string> DatastorePaths => FindPaths(Get("Datastore.Spec"));
+
+    /// <summary>The directory of the datastore that has the blocks; null if they are not on a disk.</summary>
+    public string? BlocksPath => FindPaths(FindObjects(Get("Datastore.Spec"))
+        .FirstOrDefault(static mount => mount["mountpoint"]?.ToString() == "/blocks") ?? Get("Datastore.Spec")).FirstOrDefault();
+
+    /// <summary>Whether it has the two settings by which <see cref="Initialize"/> differs from Kubo's defaults in any network.</summary>
+    public bool LooksInitialized => FindFlatStores(Get("Datastore.Spec")).Any() && !HasUnsyncedBlocks
+        && Get("Datastore.StorageMax")?.ToString() is [.., 'M', 'B'];
+
     /// <summary>Returns the addresses of <c>API</c>, <c>Gateway</c> or <c>Swarm</c>, without transports that are unknown here.</summary>
     public IEnumerable<Multiaddr> GetAddresses(string name) => GetTexts("Addresses." + name)
         .Select(static text => Multiaddr.TryParse(text, out var address, out _) ? address : null)
@@ -90,21 +101,28 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
             Set("Addresses.Gateway", gateway.ToString());
         if (configuration.Kubo.SwarmPort is > 0 and var port)
             SetTexts("Addresses.Swarm", GetTexts("Addresses.Swarm").Select(text => Port().Replace(text, Invariant($"{port}"))));
-        if (!configuration.RunsContentApi)
-            return;
 
-        // Readers must cause no fetch, and must not get a damaged block as if it were good.
-        Set("Gateway.NoFetch", true);
+        // Nobody must get a damaged block as if it were good.
         Set("Datastore.HashOnRead", true);
+
+        // Readers of the content gateway must cause no fetch.
+        if (configuration.RunsContentApi)
+            Set("Gateway.NoFetch", true);
     }
 
     public override string ToString() => _root.ToString();
 
-    private static IEnumerable<JsonObject> FindFlatStores(JsonNode? spec) => spec switch
+    private static IEnumerable<JsonObject> FindFlatStores(JsonNode? spec) =>
+        FindObjects(spec).Where(static store => store["type"]?.ToString() == "flatfs");
+
+    private static IEnumerable<string> FindPaths(JsonNode? spec) => FindObjects(spec)
+        .Where(static store => store["type"]?.ToString() is "flatfs" or "levelds" or "pebbleds" or "badgerds")
+        .Select(static store => store["path"]?.ToString()).OfType<string>();
+
+    private static IEnumerable<JsonObject> FindObjects(JsonNode? spec) => spec switch
     {
-        JsonObject store when store["type"]?.ToString() == "flatfs" => [store],
-        JsonObject wrapper => wrapper.SelectMany(static member => FindFlatStores(member.Value)),
-        JsonArray mounts => mounts.SelectMany(FindFlatStores),
+        JsonObject wrapper => wrapper.SelectMany(static member => FindObjects(member.Value)).Prepend(wrapper),
+        JsonArray mounts => mounts.SelectMany(FindObjects),
         _ => [],
     };
 

@@ -20,7 +20,10 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
 
     public bool Exists => File.Exists(ConfigurationPath) && !File.Exists(UnfinishedPath);
 
-    public long FreeBytes => new DriveInfo(Root).AvailableFreeSpace;
+    /// <summary>The free space for blocks, whose directory may be a link to another disk or a mount point.</summary>
+    public long FreeBytes => new DriveInfo(
+        Path.Combine(Root, ReadConfiguration().BlocksPath ?? "") is var blocks && Directory.Exists(blocks) ? blocks : Root)
+        .AvailableFreeSpace;
 
     private string ConfigurationPath => Path.Combine(Root, "config");
 
@@ -71,6 +74,14 @@ internal sealed class KuboRepository(ClusterConfiguration peer)
 
         // Kubo names an unreadable version itself when it starts.
         static int? ParseVersion(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var version) ? version : null;
+    }
+
+    /// <summary>Has Kubo create the datastores that are empty. It does so whenever a command opens the repository.</summary>
+    public Task CreateDatastoresAsync(string binary, CancellationToken cancellationToken)
+    {
+        // Commands go to the address in this file, which a killed Kubo leaves behind.
+        File.Delete(Path.Combine(Root, "api"));
+        return RunAsync("creating the datastores of the IPFS repository", binary, ["repo", "stat", "--size-only"], cancellationToken);
     }
 
     public KuboConfiguration ReadConfiguration() => Read(ConfigurationPath, static text =>

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Net;
 using System.Security.Cryptography;
 using Cluster.Hosting;
+using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Cluster.Supervision;
 using static System.FormattableString;
@@ -15,6 +16,7 @@ internal sealed class KuboSetup(
     private const string Operation = "starting the IPFS daemon";
 
     private readonly KuboRepository _repository = new(configuration);
+    private readonly KuboStores _stores = new(configuration, environment, notify);
 
     /// <summary>
     /// Returns the path of Kubo's program. The one that a release brings is the last choice, so that an operator can upgrade Kubo alone.
@@ -45,6 +47,7 @@ internal sealed class KuboSetup(
         try
         {
             var (binary, api) = (FindBinary(configuration, environment), GetApiEndPoint());
+            RequireStores();
             var network = await OpenAsync(binary, serviceEnvironment.ContainsKey(ServiceOptions.BootstrapVariable), cancellationToken);
             var kubo = _repository.ReadConfiguration();
             kubo.Apply(configuration);
@@ -59,6 +62,8 @@ internal sealed class KuboSetup(
 
             _repository.Write(kubo);
             await _repository.UpgradeAsync(binary, notify, cancellationToken);
+            await _stores.RenewAsync(binary, cancellationToken);
+            _stores.Remember(isCreated: false);
             notify($"Kubo runs in the {network} network, with its repository in {_repository.Root}");
             serviceEnvironment[ServiceOptions.IpfsNetworkVariable] = network;
             serviceEnvironment["CLUSTER_IPFSPROXY_NODEMULTIADDRESS"] = configuration.IpfsHttp.NodeAddress.ToString();
@@ -66,7 +71,11 @@ internal sealed class KuboSetup(
                 serviceEnvironment["CLUSTER_RESTAPI_CONSOLE_GATEWAYS"] = gateway;
             return new(binary, CreateEnvironment(network), api)
             {
-                BeforeRestart = token => _repository.UpgradeAsync(binary, notify, token),
+                BeforeRestart = token =>
+                {
+                    RequireStores();
+                    return _repository.UpgradeAsync(binary, notify, token);
+                },
             };
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
@@ -85,6 +94,8 @@ internal sealed class KuboSetup(
 
         return null;
     }
+
+    private void RequireStores() => new StoreCheck(configuration, _repository.Root).Require();
 
     private IPEndPoint GetApiEndPoint() =>
         configuration.IpfsHttp.NodeAddress is { IsLoopback: true } address && address.TryGetTcpEndPoint(out var api) && api.Port > 0
@@ -105,6 +116,7 @@ internal sealed class KuboSetup(
                 RequireKeyOfMembers(joins);
             await _repository.CreateAsync(
                 binary, wanted.Length > 0 ? wanted : IpfsNetworks.Public, key ?? RandomNumberGenerator.GetBytes(32), cancellationToken);
+            _stores.Remember(isCreated: true);
         }
 
         // A change of the network could publish private content.

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
 using Cluster.Model;
 using Cluster.Model.Configuration;
 using Cluster.Service.Commands;
@@ -32,6 +33,9 @@ internal sealed class PeerSetup(
         RecordInvite(configuration);
         if (!File.Exists(folder.ServiceToken))
             InitCommand.Try("saving the service token", folder.ServiceToken, () => ServiceToken.WriteRandom(folder));
+        var (stores, byDefault) = (new StoreRecordFile(folder.Root), CollectionRule.HasDefault(configuration, environment));
+        InitCommand.Try(
+            "saving the configuration", stores.Location, () => stores.Update(record => record with { CollectsByDefault = byDefault }));
         Write(folder.Configuration, configuration.ToJson());
         notify($"configuration written to {folder.Configuration}.");
     }
@@ -101,8 +105,9 @@ internal sealed class PeerSetup(
         return configuration.WithContentApi() with { ContentApi = configuration.ContentApi with { ListenAddresses = [address] } };
     }
 
-    private bool HasRun(ClusterConfiguration configuration) =>
-        Directory.Exists(DatabaseFolder.Get(folder.Root, configuration, "tracker")) || Directory.Exists(configuration.DefaultDataPath);
+    internal static bool HasRun(ClusterConfiguration configuration) =>
+        Directory.Exists(DatabaseFolder.Get(configuration.Folder, configuration, "tracker"))
+        || Directory.Exists(configuration.DefaultDataPath);
 
     private void RecordInvite(ClusterConfiguration configuration)
     {
@@ -146,9 +151,10 @@ internal sealed class PeerSetup(
         // Outside the public network, IPFS daemons find each other only through their peers.
         var connector = configuration.IpfsHttp with { ConnectSwarmsDelay = GoDuration.FromSeconds(2) };
 
-        // Another IPFS daemon may hold unpinned content of its owner, so only the peer's own one has its garbage collected.
-        var day = GoDuration.FromHours(24);
-        var replicas = options.WithIpfs ? configuration.Replicas with { GcInterval = day, UnpinGrace = day } : configuration.Replicas;
+        // A repository that exists already may hold unpinned content of its owner, so only a new one has its garbage collected.
+        var replicas = options.WithIpfs ? configuration.Replicas with { UnpinGrace = GoDuration.FromHours(24) } : configuration.Replicas;
+        if (options.WithIpfs && !new KuboRepository(InitCommand.ApplyEnvironment(configuration, context)).Exists)
+            replicas = replicas with { GcInterval = CollectionRule.DefaultInterval };
         configuration = configuration with { Cluster = cluster, IpfsHttp = connector, Replicas = replicas };
         configuration = InitCommand.ApplyEnvironment(configuration, context);
         return !options.WithIpfs ? configuration : AddContentApi(configuration) with

@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Cluster.Pinset;
 using Cluster.Pinset.RaftStore;
@@ -63,6 +64,8 @@ internal sealed class OfflinePeer
     /// <exception cref="StartupException">It cannot be opened; most often a service of this folder still has it open.</exception>
     public Database OpenDatabase(ILogger service, CancellationToken cancellationToken)
     {
+        // An export of the empty mount point would look like that of an empty pinset.
+        new StoreCheck(Configuration).Require();
         try
         {
             if ((IsCrdt || RaftFolder.IsOfVersion1) && StateTakeover.Run(DatabasePath, Configuration, new TakeoverOptions(), cancellationToken) is { } report)
@@ -94,6 +97,16 @@ internal sealed class OfflinePeer
         {
             throw ToStartupException(error);
         }
+    }
+
+    /// <summary>Records the pinset that an import or a cleanup has left, even if the recorded one was missing.</summary>
+    public void RecordReplacement()
+    {
+        var (file, store) = (new StoreRecordFile(Folder.Root), StoreLocation.FromPinset(Configuration));
+        if (!file.Read().Stores.ContainsKey(store.Name))
+            return;
+        ConfigurationFolder.Create(store.Folder);
+        file.Remember(store, isAdopted: false);
     }
 
     private StartupException ToStartupException(Exception error) => error is StorageException { Kind: StorageErrorKind.Corruption }

@@ -5,6 +5,7 @@ using Cluster.Pinset.RaftStore;
 using Cluster.Pinset.Takeover;
 using Cluster.Pinset.Transfer;
 using Cluster.Storage;
+using DurableFiles;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Service.State;
@@ -97,6 +98,7 @@ internal static class StateManager
         {
             using (var database = Database.Open(draft, new DatabaseOptions { Format = PinStore.Format }))
                 await fill(PinStore.Open(database));
+            DirectoryMark.Copy(folder, draft);
             var place = DamagedFolder.PutAside(folder);
             Directory.Move(draft, folder);
             StateCommandLog.Kept(service, place);

@@ -3,6 +3,7 @@ using Cluster.Hosting.Clients;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Discovery;
 using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -25,6 +26,9 @@ public sealed record PeerStartInfo(ConfigurationFolder Folder, ClusterConfigurat
 
     /// <summary>The IPFS daemon to run beside the services; null for none.</summary>
     public IpfsStartInfo? Ipfs { get; init; }
+
+    /// <summary>The stores without which the peer must not go on; null if they are not watched.</summary>
+    public StoreCheck? Stores { get; init; }
 
     /// <summary>Called when the peer is ready.</summary>
     public Action? OnReady { get; init; }
@@ -57,6 +61,9 @@ public sealed class SupervisedPeer : IDisposable
 
     /// <summary>After <see cref="RunAsync"/>, the first reason why a service could not start; null if none is known.</summary>
     public string? StartFailure { get; private set; }
+
+    /// <summary>After <see cref="RunAsync"/>, the error of a store whose loss has ended the peer; otherwise null.</summary>
+    public StartupException? LostStore => _supervisor?.LostStore;
 
     /// <summary>Runs the services until a signal, or until one of them stops the peer. The caller holds the lock of the folder.</summary>
     /// <param name="start">The peer.</param>
@@ -96,6 +103,7 @@ public sealed class SupervisedPeer : IDisposable
         _supervisor = new Supervisor(variables, new ReadinessCheck(channels), new LivenessCheck(channels, TimeProvider.System), systemd, loggers, TimeProvider.System)
         {
             LeavesOnShutdown = start.Configuration.Cluster.LeaveOnShutdown,
+            Stores = start.Stores,
             OnReady = start.OnReady,
             OnAnnounced = start.OnAnnounced,
         };
@@ -104,7 +112,8 @@ public sealed class SupervisedPeer : IDisposable
         var code = await _supervisor.RunAsync(_signals.Stop);
         await trimmer.StopAsync(CancellationToken.None);
         StartFailure = StartFailureFile.Take(endpoints) ?? _supervisor.StartFailure;
-        Directory.Delete(endpoints.SocketFolder, recursive: true);
+        if (Directory.Exists(endpoints.SocketFolder))
+            Directory.Delete(endpoints.SocketFolder, recursive: true);
         return code;
     }
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Cluster.Hosting;
 using Cluster.Hosting.Lifetime;
+using Cluster.Hosting.Stores;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Supervision;
@@ -58,6 +59,12 @@ internal sealed class Supervisor
     /// <summary>Whether consensus needs time to move copies away before it stops.</summary>
     public bool LeavesOnShutdown { get; init; }
 
+    /// <summary>The stores to watch; null for none.</summary>
+    public StoreCheck? Stores { get; init; }
+
+    /// <summary>The error of a store whose loss has ended the peer.</summary>
+    public StartupException? LostStore { get; private set; }
+
     /// <summary>Called when the peer is ready.</summary>
     public Action? OnReady { get; init; }
 
@@ -75,6 +82,7 @@ internal sealed class Supervisor
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var keeping = ServiceName.All.Select(name => SuperviseAsync(name, stopping.Token)).ToArray();
         var announcing = AnnounceAsync(stopping.Token);
+        var watching = WatchStoresAsync(stopping.Token);
         await using (stop.Register(() => ended.TrySetResult(0)))
         {
             var code = await ended.Task;
@@ -86,6 +94,7 @@ internal sealed class Supervisor
                 await StopAsync(name);
             await Task.WhenAll(keeping);
             await announcing;
+            await watching;
             return code == 0 && departureFailed ? 1 : code;
         }
     }
@@ -97,6 +106,33 @@ internal sealed class Supervisor
         {
             foreach (var process in running.Values)
                 process.Kill();
+        }
+    }
+
+    /// <summary>
+    /// Ends the peer when a store vanishes. The services are killed, which loses nothing. An orderly stop would go on to acknowledge
+    /// requests, would write into the empty mount point, and might leave the cluster.
+    /// </summary>
+    private async Task WatchStoresAsync(CancellationToken stopping)
+    {
+        try
+        {
+            while (Stores is not null)
+            {
+                // A network file system may block for ever, and that must not hold up a stop.
+                await Task.Run(Stores.Require, stopping).WaitAsync(stopping);
+                await Task.Delay(StoreCheck.Interval, clock, stopping);
+            }
+        }
+        catch (StartupException error)
+        {
+            LostStore = error;
+            ended.TrySetResult(1);
+            KillAll();
+        }
+        catch (OperationCanceledException)
+        {
+            // The peer stops.
         }
     }
 
@@ -167,7 +203,7 @@ internal sealed class Supervisor
                     running.Remove(name);
                 if (stopping.IsCancellationRequested && ready && LeavesOnShutdown && name == ServiceName.Consensus)
                     departureFailed = exitCode is not (0 or ServiceContext.PeerLeftExitCode);
-                if (stopping.IsCancellationRequested || StopsPeer(exitCode))
+                if (stopping.IsCancellationRequested || LostStore is not null || StopsPeer(exitCode))
                     return;
                 pause = policy.NextPause(clock.GetElapsedTime(started));
                 SupervisorLog.Ended(service, name, process.Id, exitCode, pause.TotalMilliseconds);

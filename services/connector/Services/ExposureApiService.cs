@@ -45,6 +45,7 @@ public sealed class ExposureApiService(KuboClient kubo, ServiceContext service, 
         await Task.WhenAll(agent, dhtPeers, reachability, announcements);
         exposure.SearchesSafely = KuboTraits.SearchesSafely(await agent);
         exposure.SilencingSetting = settings?.SilencingSetting ?? string.Empty;
+        exposure.ConfiguredAddresses.Add(settings?.ConfiguredAddresses.Take(MaxAddresses) ?? []);
 
         // A machine with many containers has more private addresses than fit.
         exposure.Addresses.Add(id.Addresses.OrderByDescending(static text => Libp2p.Multiaddr.Parse(text).IsPublic).Take(MaxAddresses));
@@ -54,6 +55,7 @@ public sealed class ExposureApiService(KuboClient kubo, ServiceContext service, 
         {
             exposure.AutoNat = new() { IsPublic = found.IsPublic == true, IsPrivate = found.IsPublic == false };
             exposure.AutoNat.Reachable.Add(found.Reachable.Take(MaxAddresses));
+            exposure.AutoNat.Unreachable.Add(found.Unreachable.Take(MaxAddresses));
         }
 
         if (await announcements is { } state)
@@ -74,7 +76,8 @@ public sealed class ExposureApiService(KuboClient kubo, ServiceContext service, 
     private ExposedNetwork GetNetwork(KuboNetworkSettings? settings) => service.Options.Variable(ServiceOptions.IpfsNetworkVariable) switch
     {
         IpfsNetworks.Public => ExposedNetwork.Public,
-        { Length: > 0 } => ExposedNetwork.Private,
+        IpfsNetworks.Private => ExposedNetwork.Private,
+        IpfsNetworks.Local => ExposedNetwork.Local,
         _ when settings is null => ExposedNetwork.Unspecified,
         _ => settings.HasPublicBootstrap ? ExposedNetwork.Public : ExposedNetwork.PresumedPrivate,
     };

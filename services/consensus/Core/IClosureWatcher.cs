@@ -3,7 +3,7 @@ namespace Cluster.Consensus;
 /// <summary>Tells whether other peers require keys that the local pinset does not have yet. Thread-safe.</summary>
 public interface IClosureWatcher
 {
-    /// <summary>Whether a trusted peer required credentials when it was last seen, and the local pinset has yet to say so.</summary>
+    /// <summary>Whether this peer or a trusted one required credentials when last seen, and the pinset has yet to say so.</summary>
     bool LacksKeys { get; }
 
     /// <summary>A task that completes when <see cref="LacksKeys"/> may have changed because of another peer.</summary>

@@ -20,6 +20,7 @@ using Cluster.Consensus.Space;
 using Cluster.Consensus.Status;
 using Cluster.Consensus.Undo;
 using Cluster.Consensus.Users;
+using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Workers;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -44,6 +45,8 @@ public static class FeatureRegistration
         services.AddSingleton(static provider => provider.GetRequiredService<IConsensus>().State);
         services.TryAddSingleton(static provider =>
             new WorkerRunner(Failures.IsExpected, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger>()));
+        services.TryAddSingleton(static provider => new ClockGuard(provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<PeerNotices>();
         services.AddSingleton<Readiness>();
         services.AddSingleton<KnownMembers>();
         services.AddPeerCalls();

@@ -11,6 +11,7 @@ using Cluster.Consensus.RaftReplication;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Services;
 using Cluster.Consensus.Serving;
+using Cluster.Consensus.Stores;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Lifetime;
@@ -33,6 +34,7 @@ internal static class ConsensusRegistration
         var identity = IdentityLoader.Load(service.Context.Folder, service.Context.Options.Environment, Console.Error.WriteLine);
         var settings = SettingsOf(configuration) with { RepoGcClosed = service.Context.Options.Variable(ServiceOptions.RepoGcClosedVariable) == "1" };
         var logger = service.Logger("cluster");
+        var recorder = new PinsetRecorder(service.Context, logger);
         var metrics = new MetricCache(TimeProvider.System);
         var peering = PeeringOptions.From(configuration, identity, service.Context.Options);
         settings = settings with { JoinAddresses = peering.GetJoinAddresses(identity.Id) };
@@ -43,6 +45,8 @@ internal static class ConsensusRegistration
             : new CrdtMode(service, network, peering, metrics));
         var consensus = mode.Consensus;
         var database = consensus.State.Database;
+        recorder.RecordOpened(consensus.State);
+        service.AddStores(recorder, logger);
 
         service.AnnounceStop(configuration.Consensus, "stopping Consensus component");
         var parts = service.Services;
@@ -123,7 +127,11 @@ internal static class ConsensusRegistration
             parts.AddSingleton(new Libp2pMetrics(network.Host, network.Relay));
         parts.AddSingleton<IPeerTransport, Libp2pPeerTransport>();
         parts.AddSingleton<INetworkView, NetworkView>();
-        parts.AddSingleton(_ => new ClosureWatcher(network.Host, consensus.State.Access, consensus.IsTrusted, peering.ClusterName));
+        parts.AddSingleton(p => new ClosureWatcher(network.Host, consensus.State.Access, consensus.IsTrusted, peering.ClusterName)
+        {
+            WasClosed = p.GetRequiredService<PinsetRecorder>().WasClosed,
+            Remember = p.GetRequiredService<PinsetRecorder>().RecordClosure,
+        });
         parts.AddSingleton<IClosureWatcher>(p => p.GetRequiredService<ClosureWatcher>());
     }
 

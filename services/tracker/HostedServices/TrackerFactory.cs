@@ -1,4 +1,5 @@
 using Cluster.Hosting;
+using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Configuration;
 using Cluster.Storage;
 
@@ -15,6 +16,7 @@ public static class TrackerFactory
     {
         ArgumentNullException.ThrowIfNull(context);
         var configuration = context.Configuration;
+        var clock = new ClockGuard(time, new ClockFile(context.Folder, context.Logger("pintracker")).Read());
         var settings = new TrackerOptions
         {
             ConcurrentPins = configuration.Stateless.ConcurrentPins,
@@ -23,6 +25,7 @@ public static class TrackerFactory
             PriorityPinMaxRetries = configuration.Stateless.PriorityPinMaxRetries,
             PinRecoverInterval = configuration.Cluster.PinRecoverInterval.ToTimeSpan(),
             UnpinGrace = configuration.Replicas.UnpinGrace.ToTimeSpan(),
+            ClockMayBeAhead = () => clock.MayBeAhead,
             ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
             ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
 

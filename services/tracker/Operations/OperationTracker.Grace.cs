@@ -6,6 +6,8 @@ namespace Cluster.Tracker.Operations;
 // The content of a removed pin stays for a while, so that a restore finds it. The end of that time is the row's RetryAt.
 public sealed partial class OperationTracker
 {
+    private static readonly TimeSpan ClockReviewDelay = TimeSpan.FromMinutes(10);
+
     /// <summary>Ends the grace of a removed item now. Returns false if it has none.</summary>
     public bool Purge(Cid cid, DateTimeOffset now)
     {
@@ -61,6 +63,19 @@ public sealed partial class OperationTracker
             NeededVersions = GetNeededVersions(before, null),
         };
         index.Replace(before, WithCopy(row, before));
+        return true;
+    }
+
+    /// <summary>Extends the grace of a removed or a narrowed item if it may be over only because the clock has jumped.</summary>
+    private bool TryExtendGrace(TrackedPin pin, DateTimeOffset now)
+    {
+        if (pin is not ({ State: TrackedPinState.InGrace } or { State: TrackedPinState.Pinned, MaxDepth: 0 })
+            || settings.UnpinGrace <= TimeSpan.Zero || !settings.ClockMayBeAhead())
+        {
+            return false;
+        }
+
+        index.Replace(pin, pin with { RetryAt = now + ClockReviewDelay });
         return true;
     }
 

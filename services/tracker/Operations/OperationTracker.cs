@@ -211,6 +211,8 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         // Without an IPFS daemon a retry would only fail again.
         foreach (var pin in IsDaemonAway || now < _retriesFrom ? [] : index.DueForRetry(now, 500))
         {
+            if (TryExtendGrace(pin, now))
+                continue;
             if (pin.State == TrackedPinState.InGrace)
                 ReviewGrace(pin, now);
             else if (pin is { State: TrackedPinState.Pinned, MaxDepth: 0 } && !_byCid.ContainsKey(pin.Cid))

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.PeerRpc;
+using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
@@ -27,6 +28,45 @@ public sealed class MajorityClockTests
         var agreed = await clock.GetAgreedTimeAsync(default).WaitAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(isConnected ? rightTime : GoTime.Now(peer.Clock).UnixNanoseconds, agreed?.UnixNanoseconds);
+    }
+
+    [Theory]
+    [InlineData(true, 8, 8)]
+    [InlineData(true, 0, 0)]
+    [InlineData(false, 8, 0)]
+    public async Task A_jump_counts_only_when_another_member_has_the_same_time(bool isConnected, int daysOfOther, int expectedDays)
+    {
+        await using var peer = new TestPeer(
+            wrap: static inner => new FakePeersetConsensus(inner, Self) { Members = { Id(1) }, Trusted = { Id(1) } });
+        var wall = new ShiftedTimeProvider(peer.Clock);
+        var guard = new ClockGuard(wall);
+        var clock = peer.Create<MajorityClock>(new FakeClockCalls(isConnected, Encode(daysOfOther)), wall, guard);
+        wall.Shift = TimeSpan.FromDays(8);
+
+        await peer.Create<ClockJumpWorker>(guard, clock).StepAsync(default);
+
+        Assert.Equal(Encode(expectedDays), (await clock.HandleAsync(Id(1), [], default))[..sizeof(long)]);
+        Assert.Equal(expectedDays == 0, new PeerNotices(guard, wall).ClockJump is not null);
+
+        byte[] Encode(int days)
+        {
+            var bytes = new byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64BigEndian(bytes, GoTime.FromDateTimeOffset(peer.Clock.GetUtcNow().AddDays(days)).UnixNanoseconds);
+            return bytes;
+        }
+    }
+
+    [Fact]
+    public async Task A_lone_peer_expires_by_its_time_from_before_a_jump_for_an_hour()
+    {
+        await using var peer = new TestPeer();
+        var wall = new ShiftedTimeProvider(peer.Clock);
+        var clock = peer.Create<MajorityClock>(new FakeClockCalls(false, []), wall, new ClockGuard(wall));
+        wall.Shift = TimeSpan.FromDays(8);
+
+        Assert.Equal(GoTime.Now(peer.Clock).UnixSeconds, (await clock.GetAgreedTimeAsync(default))?.UnixSeconds);
+        peer.Clock.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(GoTime.Now(wall).UnixSeconds, (await clock.GetAgreedTimeAsync(default))?.UnixSeconds);
     }
 
     private sealed class FakeClockCalls(bool isConnected, byte[] response) : IPeerCalls

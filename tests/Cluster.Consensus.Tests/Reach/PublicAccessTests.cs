@@ -11,6 +11,7 @@ public sealed class PublicAccessTests : IAsyncLifetime
 {
     private const string Quic = "/ip4/45.0.0.1/udp/4001/quic-v1";
     private const string Tcp = "/ip4/45.0.0.1/tcp/4001";
+    private const string Forwarded = "/ip4/45.0.0.1/tcp/14001";
     private const string WebRtc = "/ip4/45.0.0.1/udp/4001/webrtc-direct/certhash/uEiCi2jvXo2oTtMtd6CFlTqX8nYZ8ulvD9y_B8WDMNWZoFg";
     private const string Relayed = "/ip4/45.0.0.9/tcp/443/wss/p2p/12D3KooWDaaQbvRB3dg2BUqeWahsDVFjVH89Xri1Mf7GirExWjVB/p2p-circuit";
 
@@ -33,6 +34,11 @@ public sealed class PublicAccessTests : IAsyncLifetime
         ["overdue"] = static exposure => exposure.Announcements.OverdueRegions = 1,
         ["private"] = static exposure => exposure.Network = V1.ExposedNetwork.Private,
         ["own bootstrap"] = static exposure => exposure.Network = V1.ExposedNetwork.PresumedPrivate,
+        ["local"] = static exposure => exposure.Network = V1.ExposedNetwork.Local,
+        ["forwarded port"] = static exposure => Append(exposure, new() { IsPrivate = true, Unreachable = { Tcp } }),
+        ["another port reached"] = static exposure => Append(exposure, new() { IsPublic = true, Reachable = { Tcp } }),
+        ["forwarded port closed"] = static exposure => Append(exposure, new() { IsPublic = true, Unreachable = { Forwarded } }),
+        ["forwarded port reached"] = static exposure => Append(exposure, new() { Reachable = { Forwarded } }),
         ["hidden settings"] = static exposure => exposure.Network = V1.ExposedNetwork.Unspecified,
     };
 
@@ -71,7 +77,12 @@ public sealed class PublicAccessTests : IAsyncLifetime
     [InlineData("long queue", Partly, "announcements")]
     [InlineData("overdue", Partly, "announcements")]
     [InlineData("private", Private, "")]
-    [InlineData("own bootstrap", Private, "network")]
+    [InlineData("own bootstrap", Unknown, "network")]
+    [InlineData("local", No, "network")]
+    [InlineData("forwarded port", Unknown, "reachability browsers")]
+    [InlineData("another port reached", Unknown, "reachability browsers")]
+    [InlineData("forwarded port closed", No, "reachability browsers")]
+    [InlineData("forwarded port reached", Partly, "browsers")]
     [InlineData("hidden settings", Unknown, "network")]
     public async Task Each_defect_has_its_verdict_and_a_cure(string change, Api.PublicVerdict verdict, string checks)
     {
@@ -175,6 +186,13 @@ public sealed class PublicAccessTests : IAsyncLifetime
         AutoNat = new() { Reachable = { Tcp, Quic } },
         Announcements = new() { IsOnline = true, CidsPerMinute = 100, Regions = 4 },
     };
+
+    private static void Append(V1.Exposure exposure, V1.Exposure.Types.AutoNat autoNat)
+    {
+        SetAddresses(exposure, Forwarded, Forwarded);
+        exposure.ConfiguredAddresses.Add(Forwarded);
+        exposure.AutoNat = autoNat;
+    }
 
     private static void SetAddresses(V1.Exposure exposure, string confirmed, params string[] announced)
     {

@@ -36,6 +36,25 @@ public sealed class ClosureWatcherTests
         await workers.StopAsync(default);
     }
 
+    [Fact]
+    public async Task A_peer_that_was_closed_stays_so_until_its_pinset_has_closed_and_opened()
+    {
+        await using var peer = new TestPeer();
+        await using var host = CreateHost();
+        List<bool> recorded = [];
+        using var watcher = new ClosureWatcher(host, peer.State.Access, _ => true, "ours") { WasClosed = true, Remember = recorded.Add };
+        await watcher.StepAsync(default);
+        Assert.True(watcher.LacksKeys);
+
+        await peer.ForceAsync(AccessRecordCodec.CreateClosingPin());
+        await watcher.StepAsync(default);
+        await peer.Consensus.CommitAsync([StateOperation.Remove(AccessRecordCodec.CreateClosingPin().Cid)], default);
+        await watcher.StepAsync(default);
+
+        Assert.False(watcher.LacksKeys);
+        Assert.Equal([true, false], recorded);
+    }
+
     private static Libp2pHost CreateHost() =>
         new(new HostOptions { Key = PrivateKey.GenerateEd25519(), Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] });
 }

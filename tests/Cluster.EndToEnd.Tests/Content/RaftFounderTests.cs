@@ -29,6 +29,7 @@ public sealed class RaftFounderTests
 
         await founder.StopDaemonAsync();
         Directory.Delete(Path.Combine(founder.Folder, "raft"), recursive: true);
+        await RaftPeers.RunAsync(founder, "stores", "replace", founder.Folder);
         await founder.StartDaemonAsync();
         var apart = await PinAsync(founder, ipfs);
         await WaitAsync(founder, "the error", () => Task.FromResult(founder.Log.Contains("is in another Raft cluster")));

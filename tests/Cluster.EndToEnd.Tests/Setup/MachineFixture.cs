@@ -51,6 +51,12 @@ internal sealed class MachineFixture(Network network, string name, string progra
     public async Task<int> SignalAsync(string signal)
     {
         await RunAsync($"kill -{signal} -- -{ProcessId}");
+        return await WaitForExitAsync();
+    }
+
+    /// <summary>Waits until all processes that write the log have ended, and returns the exit code.</summary>
+    public async Task<int> WaitForExitAsync()
+    {
         await _daemon!.WaitForExitAsync().WaitAsync(Timeout);
         return _daemon.ExitCode;
     }

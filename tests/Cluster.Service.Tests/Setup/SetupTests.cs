@@ -6,6 +6,7 @@ using Cluster.CommandLine;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
 using Cluster.Service.Commands;
 using Cluster.Service.Doctor;
@@ -20,6 +21,7 @@ namespace Cluster.Service.Tests.Setup;
 public sealed class SetupTests : IDisposable
 {
     private readonly ConfigurationFolder _folder = new(ServiceProcessFixture.NewFolder());
+    private readonly string _elsewhere = ServiceProcessFixture.NewFolder();
     private readonly PortReservation _ports = PortReservation.Take();
     private readonly Dictionary<string, string> _environment = [];
     private readonly Dictionary<string, string> _services = [];
@@ -35,6 +37,7 @@ public sealed class SetupTests : IDisposable
     public void Dispose()
     {
         _ports.Dispose();
+        Directory.Delete(_elsewhere, recursive: true);
         Directory.Delete(_folder.Root, recursive: true);
     }
 
@@ -181,18 +184,69 @@ public sealed class SetupTests : IDisposable
         Assert.Equal(isTooOld ? "version" : null, VersionDiagnosis.Check(agent, isPublic: false).SingleOrDefault()?.Topic);
 
     [KuboFact]
-    public async Task A_lost_repository_is_made_again_only_with_init_and_stays_private()
+    public async Task A_lost_repository_is_made_again_only_when_declared_and_stays_private()
     {
         var invite = InviteTests.Create(1);
         var repository = await PrepareAsync(Options(invite));
         Assert.Equal(invite.SwarmKey.ToByteArray(), repository.ReadSwarmKey());
         Directory.Delete(repository.Root, recursive: true);
 
+        Assert.Contains($"stores replace {repository.Root}", await RejectAsync(Options(invite)));
+        await RunAsync(0, "stores", "replace", repository.Root);
         Assert.Contains("add --init", await RejectAsync(Options() with { Init = false }));
         Assert.Contains("start with an invite", await RejectAsync(Options()));
         File.Delete(Path.Combine(_folder.Root, "peerstore"));
         Assert.Equal("private", (await PrepareAsync(Options())).ReadNetwork());
         Assert.Contains("is not the key of the invite", await RejectAsync(Options(invite)));
+    }
+
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("24h", 24)]
+    public void A_new_peer_collects_in_an_existing_repository_only_if_asked(string variable, int hours)
+    {
+        _environment["CLUSTER_KUBO_BINARY"] = Environment.ProcessPath!;
+        if (variable.Length > 0)
+            _environment[CollectionRule.Variable] = variable;
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(_folder.Root, "ipfs")).FullName, "config"), "{}");
+
+        var configuration = Initialize(Options() with { WithIpfs = true }).Configuration;
+
+        Assert.Equal(hours, configuration.Replicas.GcInterval.ToTimeSpan().TotalHours);
+        Assert.False(new StoreRecordFile(_folder.Root).Read().CollectsByDefault);
+    }
+
+    [KuboFact]
+    public async Task The_default_collection_is_withheld_from_any_repository_but_the_own_one()
+    {
+        _environment["CLUSTER_KUBO_FOLDER"] = _elsewhere;
+        var (file, options) = (new StoreRecordFile(_folder.Root), Options() with { Network = "local" });
+        var config = Path.Combine((await PrepareAsync(options)).Root, "config");
+        Assert.Equal((false, true), (IsWithheld(), IsWithheld(withIpfs: false)));
+
+        // The directory of an earlier release has databases, but no record.
+        Directory.CreateDirectory(Path.Combine(_folder.Root, "tracker"));
+        File.Delete(file.Location);
+        await PrepareAsync(options);
+        Assert.False(IsWithheld());
+
+        File.Delete(file.Location);
+        await File.WriteAllTextAsync(config, (await File.ReadAllTextAsync(config)).Replace("\"sync\": true", "\"sync\": false"));
+        await PrepareAsync(options);
+        Assert.True(IsWithheld());
+        _environment[CollectionRule.Variable] = "24h";
+        Assert.False(IsWithheld());
+
+        bool IsWithheld(bool withIpfs = true) =>
+            CollectionRule.IsWithheld(file.Read(), Initialize(options).Configuration, _environment, withIpfs);
+    }
+
+    [Fact]
+    public void The_own_Kubo_hashes_its_blocks_even_without_a_content_gateway()
+    {
+        var (json, configuration) = (new JsonObject(), Initialize(Options()).Configuration);
+        new KuboConfiguration(json).Apply(configuration);
+        Assert.Equal((false, true), (configuration.RunsContentApi, (bool)json["Datastore"]!["HashOnRead"]!));
     }
 
     [KuboFact]
@@ -320,12 +374,14 @@ public sealed class SetupTests : IDisposable
     private async Task<string> RejectAsync(SetupOptions options) =>
         (await Assert.ThrowsAsync<StartupException>(() => PrepareAsync(options))).Message;
 
-    private async Task<string> FailAsync(params string[] arguments)
+    private Task<string> FailAsync(params string[] arguments) => RunAsync(1, arguments);
+
+    private async Task<string> RunAsync(int exitCode, params string[] arguments)
     {
         var output = new StringWriter();
         var streams = new StandardStreams(output, output, TextReader.Null, _environment);
         string[] line = ["--config", _folder.Root, "--loglevel", "error", .. arguments];
-        Assert.Equal(1, await CommandLineRunner.RunAsync(ServiceProgram.Create(), line, streams, default));
+        Assert.Equal(exitCode, await CommandLineRunner.RunAsync(ServiceProgram.Create(), line, streams, default));
         return output.ToString();
     }
 }

@@ -30,6 +30,22 @@ public sealed class GraceTests
         Assert.Equal(TrackedPinState.Unpinning, _peer.State(1));
     }
 
+    [Fact]
+    public void No_grace_ends_while_the_clock_may_be_ahead()
+    {
+        var isInDoubt = true;
+        var peer = new OperationTrackerFixture(new TrackerOptions { UnpinGrace = Grace, ClockMayBeAhead = () => isInDoubt });
+        peer.Track(1);
+        peer.Complete(1);
+        peer.Untrack(1);
+
+        peer.Tick(TimeSpan.FromDays(8));
+        Assert.Equal(TrackedPinState.InGrace, peer.State(1));
+        isInDoubt = false;
+        peer.Tick(TimeSpan.FromMinutes(10));
+        Assert.Equal(TrackedPinState.Unpinning, peer.State(1));
+    }
+
     [Theory]
     [InlineData(true, TrackedPinState.Pinned)]
     [InlineData(false, TrackedPinState.Retained)]

@@ -6,7 +6,8 @@ namespace KuboRpc;
 /// <summary>The result of AutoNAT, by which other nodes dial the IPFS daemon back.</summary>
 /// <param name="IsPublic">Whether the node as a whole can be dialled; null until AutoNAT has a verdict.</param>
 /// <param name="Reachable">The addresses that were dialled with success.</param>
-public sealed record KuboReachability(bool? IsPublic, IReadOnlyList<string> Reachable);
+/// <param name="Unreachable">The addresses that were dialled in vain.</param>
+public sealed record KuboReachability(bool? IsPublic, IReadOnlyList<string> Reachable, IReadOnlyList<string> Unreachable);
 
 /// <summary>The state of Kubo's sweeping provider, which announces CIDs to the DHT.</summary>
 /// <param name="IsOnline">Whether it reaches the DHT.</param>
@@ -19,7 +20,8 @@ public sealed record KuboAnnouncements(bool IsOnline, long WaitingCids, double C
 /// <summary>The settings that decide whether others learn of an IPFS daemon's pins.</summary>
 /// <param name="HasPublicBootstrap">See <see cref="KuboTraits.HasPublicBootstrap"/>.</param>
 /// <param name="SilencingSetting">The key of the setting that keeps it from announcing pins; empty if there is none.</param>
-public sealed record KuboNetworkSettings(bool HasPublicBootstrap, string SilencingSetting);
+/// <param name="ConfiguredAddresses">The addresses that the operator has told it to announce.</param>
+public sealed record KuboNetworkSettings(bool HasPublicBootstrap, string SilencingSetting, IReadOnlyList<string> ConfiguredAddresses);
 
 /// <summary>Reads Kubo's reports on its network. Malformed ones cause an <see cref="InvalidKuboResponseException"/>.</summary>
 internal static class KuboNetworkParser
@@ -27,9 +29,8 @@ internal static class KuboNetworkParser
     /// <summary>Reads <c>swarm/addrs/autonat</c>.</summary>
     public static KuboReachability ReadReachability(JsonElement root) => new(
         JsonFields.Text(root, "reachability") switch { "Public" => true, "Private" => false, _ => null },
-        [.. JsonFields.List(root, "reachable").Select(static item => item.ValueKind == JsonValueKind.String
-            ? JsonFields.Text(item)
-            : throw JsonFields.WrongKind("address", item, "a string"))]);
+        ReadAddresses(root, "reachable"),
+        ReadAddresses(root, "unreachable"));
 
     /// <summary>Counts the nodes of <c>stats/dht</c>.</summary>
     public static int CountDhtPeers(JsonElement root) =>
@@ -64,8 +65,17 @@ internal static class KuboNetworkParser
             : Find(root, "Provide.DHT.Interval")?.ToString() is "0" or "0s" ? "Provide.DHT.Interval"
             : ReadText(root, "Routing", "Type") == "none" ? "Routing.Type"
             : string.Empty;
-        return new(KuboTraits.HasPublicBootstrap(JsonFields.Find(root, "Bootstrap")?.GetRawText() ?? string.Empty), silencing);
+        string[] configured = JsonFields.Find(root, "Addresses") is { } addresses
+            ? [.. ReadAddresses(addresses, "Announce"), .. ReadAddresses(addresses, "AppendAnnounce")]
+            : [];
+        return new(KuboTraits.HasPublicBootstrap(JsonFields.Find(root, "Bootstrap")?.GetRawText() ?? string.Empty), silencing, configured);
     }
+
+    private static string[] ReadAddresses(JsonElement parent, string name) =>
+    [
+        .. JsonFields.List(parent, name).Select(static item =>
+            item.ValueKind == JsonValueKind.String ? JsonFields.Text(item) : throw JsonFields.WrongKind("address", item, "a string")),
+    ];
 
     private static string ReadText(JsonElement root, string path, string name) =>
         Find(root, path) is { } section ? JsonFields.Text(section, name) : string.Empty;

@@ -51,7 +51,8 @@ public sealed class ExecutionLock : IDisposable
     public void Dispose()
     {
         // Removed while still locked, so that no other process can lock a file that is being removed.
-        File.Delete(path);
+        if (File.Exists(path))
+            File.Delete(path);
         file.Dispose();
     }
 

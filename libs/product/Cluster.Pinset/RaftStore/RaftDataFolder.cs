@@ -58,7 +58,8 @@ public sealed class RaftDataFolder(string path)
     public string? PutAside(int backups)
     {
         var data = Directory.Exists(Root)
-            ? Directory.GetFileSystemEntries(Root).Where(static entry => Path.GetFileName(entry) is not (Tracker or DirectoryMark.FileName)).ToArray()
+            ? Directory.GetFileSystemEntries(Root)
+                .Where(static entry => Path.GetFileName(entry) is not (Tracker or DirectoryMark.FileName)).ToArray()
             : [];
         if (data.Length == 0)
             return null;

@@ -95,7 +95,10 @@ public sealed class PeerFiguresReader(
         if (figures.Counts?.Scrub is { } scrub)
             (scrub.Error, scrub.Damage) = (Cut(scrub.Error), string.Empty);
         if (figures.Counts is { } counts)
+        {
             counts.CollectionObstacle = Cut(counts.CollectionObstacle);
+            (counts.ClockJump, counts.IpfsReplacement) = (Cut(counts.ClockJump), Cut(counts.IpfsReplacement));
+        }
     }
 
     private async Task<V1.TrackerCounts> RequestCountsAsync(PeerId peer, CancellationToken cancellationToken) =>

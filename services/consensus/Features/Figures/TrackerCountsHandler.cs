@@ -7,7 +7,7 @@ namespace Cluster.Consensus.Figures;
 
 /// <summary>Returns the counts of the local tracker to a peer that collects the figures of the cluster. Thread-safe.</summary>
 public sealed class TrackerCountsHandler(
-    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, CollectionStatus collection)
+    V1.Tracker.TrackerClient tracker, V1.ScrubService.ScrubServiceClient scrubs, CollectionStatus collection, PeerNotices notices)
 {
     public static PeerMethod<V1.Empty, V1.TrackerCounts> Method { get; } = new()
     {
@@ -24,5 +24,9 @@ public sealed class TrackerCountsHandler(
         Queue = await tracker.QueueSizeAsync(request, cancellationToken: cancellationToken),
         Scrub = await scrubs.ScrubAsync(new V1.ScrubRequest(), cancellationToken: cancellationToken),
         CollectionObstacle = collection.Obstacle,
+        ClockJump = Format(notices.ClockJump),
+        IpfsReplacement = Format(notices.IpfsReplacement),
     };
+
+    private static string Format(V1.Finding? finding) => finding is { IsNote: false } ? $"{finding.Description} {finding.Cure}" : "";
 }

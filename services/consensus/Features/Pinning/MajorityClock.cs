@@ -3,6 +3,7 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Clocks;
 using Cluster.Model;
 using Cluster.Pinset.SystemRecords;
 using Libp2p;
@@ -11,9 +12,13 @@ namespace Cluster.Consensus.Pinning;
 
 /// <summary>Asks the known members for their clocks and for the position of their pinsets, and answers them in turn. Thread-safe.</summary>
 public sealed class MajorityClock(
-    IConsensus consensus, IPeerCalls calls, KnownMembers known, MetricCache metrics, INetworkView network, TimeProvider timeProvider)
-    : IExpiryClock
+    IConsensus consensus, IPeerCalls calls, KnownMembers known, MetricCache metrics, INetworkView network, TimeProvider timeProvider,
+    ClockGuard? guard = null) : IExpiryClock
 {
+    private const int MaxWitnesses = 8;
+
+    private static readonly TimeSpan MaxDifference = TimeSpan.FromMinutes(1);
+
     /// <summary>
     /// The request is empty. The response is the Unix time in nanoseconds (8 bytes, big-endian), followed by the position.
     /// </summary>
@@ -25,6 +30,9 @@ public sealed class MajorityClock(
         MaxStreamsPerPeer = 4,
         Timeout = TimeSpan.FromSeconds(5),
     };
+
+    /// <summary>The vote of the local peer, which leaves out a jump that is in doubt.</summary>
+    private long LocalVote => GoTime.FromDateTimeOffset(guard?.GetSafeTime() ?? timeProvider.GetUtcNow()).UnixNanoseconds;
 
     /// <inheritdoc/>
     public async Task<GoTime?> GetAgreedTimeAsync(CancellationToken cancellationToken)
@@ -44,12 +52,26 @@ public sealed class MajorityClock(
         return times.Length >= quorum.Size ? GoTime.FromUnix(0, times[quorum.Size - 1]) : null;
     }
 
+    /// <summary>
+    /// Returns whether another member reports the time of the local wall clock. Members whose clocks have jumped ahead together do not
+    /// confirm each other, because each reports its time without the jump.
+    /// </summary>
+    public async Task<bool> IsConfirmedAsync(CancellationToken cancellationToken)
+    {
+        var others = (await known.GetQuorumAsync(cancellationToken)).Members
+            .Where(peer => peer != calls.LocalPeer && calls.IsConnected(peer)).Take(MaxWitnesses);
+        var results = await Task.WhenAll(others.Select(peer => calls.CallAsync(peer, Method, [], cancellationToken)));
+        double now = GoTime.Now(timeProvider).UnixNanoseconds;
+        return results.Any(result => result.Value is { Length: >= sizeof(long) } response
+            && Math.Abs(now - BinaryPrimitives.ReadInt64BigEndian(response)) <= MaxDifference.TotalNanoseconds);
+    }
+
     /// <summary>Responds to a member.</summary>
     public Task<byte[]> HandleAsync(PeerId caller, byte[] request, CancellationToken cancellationToken)
     {
         // The time comes first, so the position has every change that was made before that time.
         var time = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(time, GoTime.Now(timeProvider).UnixNanoseconds);
+        BinaryPrimitives.WriteInt64BigEndian(time, LocalVote);
         return Task.FromResult<byte[]>([.. time, .. consensus.GetPosition()]);
     }
 
@@ -68,7 +90,7 @@ public sealed class MajorityClock(
     private async Task<long?> ReadClockAsync(PeerId peer, bool sendsPings, CancellationToken cancellationToken)
     {
         if (peer == calls.LocalPeer)
-            return GoTime.Now(timeProvider).UnixNanoseconds;
+            return LocalVote;
         var result = await calls.CallAsync(peer, Method, [], cancellationToken);
         if (result.Value is { Length: >= sizeof(long) } response)
         {
@@ -78,6 +100,8 @@ public sealed class MajorityClock(
 
         // A peer of an older version has been reached, and sends its heads unasked. Its pings are all that tells its time.
         var isOlder = result.Error?.Kind == PeerFailure.Unsupported && sendsPings;
-        return isOlder ? GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-network.ClockLead)).UnixNanoseconds : null;
+        return isOlder
+            ? Math.Min(LocalVote, GoTime.Now(timeProvider).Add(GoDuration.FromTimeSpan(-network.ClockLead)).UnixNanoseconds)
+            : null;
     }
 }

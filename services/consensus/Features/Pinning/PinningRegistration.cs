@@ -82,6 +82,7 @@ internal static class PinningRegistration
         services.AddSingleton<ExpiryDiagnosis>();
         services.AddSingleton<Metrics.PeerMemory>();
         services.AddWorker<KnownMembersWorker>();
+        services.AddWorker<ClockJumpWorker>();
         services.AddWorker<RequestExpirer>();
         services.AddWorker<StateSyncWorker>();
     }

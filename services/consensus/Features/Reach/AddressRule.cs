@@ -21,8 +21,31 @@ internal static class AddressRule
         // An address that Kubo was told not to announce is of no use, even if it is open.
         var confirmed = ParsePublic(exposure.AutoNat?.Reachable ?? []).Where(static address => !IsRelayed(address)).ToArray();
         var open = Array.FindAll(direct, address => confirmed.Any(other => SharesPort(address, other)));
-        var reachability = CheckReachability(exposure.AutoNat, direct, open, hasRelays: announced.Length > direct.Length);
+        var reachability = (open.Length == 0 ? CheckConfigured(exposure, direct) : null)
+            ?? CheckReachability(exposure.AutoNat, direct, open, hasRelays: announced.Length > direct.Length);
         return (reachability, CheckBrowsers(reachability.State, direct, open));
+    }
+
+    /// <summary>
+    /// AutoNAT reports on the addresses that Kubo has found by itself. Its verdict on the node therefore neither confirms nor refutes an
+    /// address that the operator has added, such as a forwarded port. Returns null if no such address matters.
+    /// </summary>
+    private static PublicFinding? CheckConfigured(V1.Exposure exposure, Multiaddr[] direct)
+    {
+        var (configured, closed) = (ParsePublic(exposure.ConfiguredAddresses), ParsePublic(exposure.AutoNat?.Unreachable ?? []));
+        var added = Array.FindAll(direct, address => configured.Any(other => SharesPort(address, other)));
+        if (added.Length == 0 || (exposure.AutoNat is { IsPublic: true } && added.Length < direct.Length))
+            return null;
+        if (added.FirstOrDefault(address => !closed.Any(other => SharesPort(address, other))) is { } untested)
+        {
+            return PublicCheck.Reachability.Unknown(
+                $"Kubo announces {Shorten(untested)} because its settings say so, and reports no test of that address.",
+                "Test it from a machine outside your network with \"ipfs swarm connect\".");
+        }
+
+        return added.Length < direct.Length
+            ? null
+            : PublicCheck.Reachability.Failed($"Other nodes cannot connect to Kubo at {Shorten(added[0])}.", PortCure);
     }
 
     private static PublicFinding CheckReachability(V1.Exposure.Types.AutoNat? autoNat, Multiaddr[] direct, Multiaddr[] open, bool hasRelays)

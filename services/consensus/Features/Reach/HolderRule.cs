@@ -42,7 +42,7 @@ internal static class HolderRule
     /// <summary>Returns the verdict on a peer. Only findings that are all good give a yes.</summary>
     public static PublicVerdict Judge(IReadOnlyList<PublicFinding> findings)
     {
-        if (findings is [{ State: PublicCheckState.Good or PublicCheckState.Warning } only] && only.Check == PublicCheck.Network.Name)
+        if (findings is [{ State: PublicCheckState.Good } only] && only.Check == PublicCheck.Network.Name)
             return PublicVerdict.Private;
 
         // IPFS nodes can fetch without an address for browsers.
@@ -74,9 +74,14 @@ internal static class HolderRule
     private static PublicFinding CheckNetwork(V1.ExposedNetwork network) => network switch
     {
         V1.ExposedNetwork.Private => PublicCheck.Network.Good("It was set up to stay outside the public IPFS network."),
-        V1.ExposedNetwork.PresumedPrivate => PublicCheck.Network.Warning(
-            "Its IPFS daemon does not use the public bootstrap nodes, so it is taken to be in a private network.",
-            "If it should be public, run \"ipfs bootstrap add auto\" and restart it."),
+        V1.ExposedNetwork.Local => PublicCheck.Network.Failed(
+            "Kubo listens only on this machine. It has no swarm key, so a node to which it connects by itself can still fetch from it.",
+            "That is intended with --ipfs-network local. For another network, set up a new peer."),
+        V1.ExposedNetwork.PresumedPrivate => PublicCheck.Network.Unknown(
+            "Its IPFS daemon does not use the public bootstrap nodes, and its API does not tell whether it has a swarm key. "
+            + "Without one, any node that reaches it can fetch content.",
+            "To keep strangers out, give it a swarm.key and start it with LIBP2P_FORCE_PNET=1. "
+            + "If it should be public, run \"ipfs bootstrap add auto\" and restart it."),
         _ => PublicCheck.Network.Unknown(
             "Its IPFS daemon does not show its settings, so its network is unknown.", "Allow the command config/show in Kubo's API."),
     };

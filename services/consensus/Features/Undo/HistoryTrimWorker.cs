@@ -1,10 +1,11 @@
+using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Workers;
 using Cluster.Pinset;
 
 namespace Cluster.Consensus.Undo;
 
 /// <summary>Frees the space of removed pins and requests that are no longer listed.</summary>
-internal sealed class HistoryTrimWorker(PinStore state) : IWorker
+internal sealed class HistoryTrimWorker(PinStore state, ClockGuard clock) : IWorker
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
 
@@ -16,7 +17,8 @@ internal sealed class HistoryTrimWorker(PinStore state) : IWorker
 
     public Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
-        state.History.Trim(cancellationToken);
+        if (!clock.MayBeAhead)
+            state.History.Trim(cancellationToken);
         return Task.FromResult(Pace.After(Interval));
     }
 }

@@ -4,6 +4,7 @@ using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.V1;
 using Cluster.Hosting;
+using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Configuration;
 using Cluster.Hosting.Workers;
 using Google.Protobuf;
@@ -15,6 +16,7 @@ namespace Cluster.Consensus.Services;
 /// <summary>The gRPC service behind <c>doctor</c> and <c>invite</c>.</summary>
 internal sealed class SetupApiService(
     ServiceContext service, PeeringManager peering, IConsensus consensus, WorkerRunner workers, ExpiryDiagnosis expiry,
+    PeerNotices notices, ClockGuard clock, Stores.PinsetRecorder recorder, IClosureWatcher closure,
     Serving.LocalIpfsGateway gateway, Names.NameDiagnosis names, Serving.OpenGatewayDiagnosis openGateway)
     : SetupService.SetupServiceBase
 {
@@ -26,7 +28,9 @@ internal sealed class SetupApiService(
         var members = await consensus.PeersAsync(context.CancellationToken);
         var response = new DiagnoseResponse();
         response.Findings.Add(await new ConnectionDiagnosis(peering).RunAsync(members, context.CancellationToken));
-        response.Findings.Add(Findings.FromConfiguration(service.Configuration, hasKeys: consensus.State.Access.Current.IsClosed));
+        var isClosed = closure.LacksKeys || consensus.State.Access.Current.IsClosed;
+        response.Findings.Add(Findings.FromConfiguration(service.Configuration, hasKeys: isClosed));
+        response.Findings.Add(new[] { recorder.Diagnose(closure.LacksKeys), notices.ClockJump, notices.IpfsReplacement }.OfType<Finding>());
         response.Findings.Add(WorkerFindings.Create(workers.GetStatuses()));
         if (await expiry.RunAsync(context.CancellationToken) is { } waiting)
             response.Findings.Add(waiting);
@@ -36,6 +40,13 @@ internal sealed class SetupApiService(
             response.Findings.Add(open);
         response.Findings.Add(await names.RunAsync(context.CancellationToken));
         return response;
+    }
+
+    public override Task<ConfirmClockResponse> ConfirmClock(ConfirmClockRequest request, ServerCallContext context)
+    {
+        var before = clock.Confirm();
+        clock.Flush();
+        return Task.FromResult(new ConfirmClockResponse { HadJumped = before.Jump != TimeSpan.Zero });
     }
 
     public override async Task<Invite> DraftInvite(DraftInviteRequest request, ServerCallContext context)

@@ -38,8 +38,14 @@ public sealed class ClosureWatcher : IWorker, IHostObserver, IClosureWatcher, ID
     /// <inheritdoc/>
     public bool NeedsReadiness => false;
 
+    /// <summary>Whether the peer was closed in its last run. It then stays closed until its pinset has said so too.</summary>
+    public bool WasClosed { get; init; }
+
+    /// <summary>Records for the next run whether the peer is closed.</summary>
+    public Action<bool>? Remember { get; init; }
+
     /// <inheritdoc/>
-    public bool LacksKeys => !_hasBeenClosed && !_closedPeers.IsEmpty;
+    public bool LacksKeys => !_hasBeenClosed && (WasClosed || !_closedPeers.IsEmpty);
 
     /// <inheritdoc/>
     public Task WhenChanged => Volatile.Read(ref _changed).Task;
@@ -68,6 +74,8 @@ public sealed class ClosureWatcher : IWorker, IHostObserver, IClosureWatcher, ID
         var access = _access.Current;
         _accessReplaced = access.WhenReplaced;
         Announce(access.IsClosed);
+        if (_hasBeenClosed)
+            Remember?.Invoke(access.IsClosed);
         return Task.FromResult(Pace.Idle);
     }
 

@@ -60,6 +60,7 @@ internal sealed class OverviewBuilder(ServiceClients clients, PeerDirectory dire
             overview.Problems.Add(BackupJudge.FindProblems(overview.Backup, clients.Time.GetUtcNow()));
         }
 
+        overview.Problems.Add(ProblemFinder.FindChangedMachines(figures.Peers));
         overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
         overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
         ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);

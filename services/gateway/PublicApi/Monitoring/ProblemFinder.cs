@@ -51,6 +51,19 @@ internal static class ProblemFinder
         }
     }
 
+    /// <summary>Returns a problem for each peer whose clock has jumped, or whose IPFS daemon has another identity.</summary>
+    public static IEnumerable<Problem> FindChangedMachines(IEnumerable<Contracts.V1.PeerFigures> peers)
+    {
+        foreach (var figures in peers.Where(static figures => figures.Counts is not null))
+        {
+            var peer = new Peer { Id = ApiFields.FormatPeer(figures.Peer.Id), Name = figures.Peer.Name };
+            if (figures.Counts.ClockJump is { Length: > 0 } jump)
+                yield return Create(ProblemType.ClockJumped, peer, 0, $"{GetName(peer)}: {jump}");
+            if (figures.Counts.IpfsReplacement is { Length: > 0 } replacement)
+                yield return Create(ProblemType.IpfsReplaced, peer, 0, $"{GetName(peer)}: {replacement}");
+        }
+    }
+
     /// <summary>Returns the problem of a site whose readers get an error.</summary>
     public static Problem DescribeUnserved(string site, string reason) => new()
     {
