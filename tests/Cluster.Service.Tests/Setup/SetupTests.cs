@@ -344,6 +344,20 @@ public sealed class SetupTests : IDisposable
         Assert.Contains("--config /var/lib/ipfs-cluster", await FailAsync("doctor"));
 
     [Fact]
+    public void Doctor_names_a_gateway_that_is_open_to_others_and_one_that_lacks_keys()
+    {
+        _environment[ContentApiSection.ListenVariable] = "/ip4/127.0.0.1/tcp/9000";
+        Assert.Null(Findings.FindOpenGateway(Initialize(Options()).Configuration));
+        _environment[ContentApiSection.ListenVariable] = "/ip4/0.0.0.0/tcp/9000";
+        Assert.NotNull(Findings.FindOpenGateway(Initialize(Options()).Configuration));
+
+        _environment["CLUSTER_CONTENT_ACCESS"] = "keys";
+        var closed = Initialize(Options()).Configuration;
+        Assert.Null(Findings.FindOpenGateway(closed));
+        Assert.Contains(Findings.FromConfiguration(closed, false), finding => finding.Description.Contains("has no keys"));
+    }
+
+    [Fact]
     public void Doctor_names_an_empty_secret()
     {
         var (_, made) = Initialize(Options());
