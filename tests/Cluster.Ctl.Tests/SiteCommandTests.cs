@@ -37,6 +37,14 @@ public sealed class SiteCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_wait_outlasts_a_peer_that_does_not_know_the_version_yet()
+    {
+        var unknown = Json("""{"code":404,"message":"the site docs has no version 2b"}""", 404);
+        await using var peer = new StubPeer(Json(Site), Version("WAITING"), unknown, Version("LIVE", """ "served":true, """));
+        Assert.Contains("is live", (await CtlResult.OfAsync("-l", peer.Host, "sites", "publish", "docs", Cid)).Output);
+    }
+
+    [Fact]
     public async Task A_failed_version_ends_the_command_with_its_reason()
     {
         await using var peer = new StubPeer(Json(Site), Version("WAITING"), Version("FAILED", """ "reason":"quota exceeded", """));

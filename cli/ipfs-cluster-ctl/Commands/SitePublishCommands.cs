@@ -8,6 +8,10 @@ namespace Cluster.Ctl.Commands;
 /// <summary><c>sites publish</c>, <c>promote</c> and <c>rollback</c>, which add a version and wait until readers can get it.</summary>
 internal static class SitePublishCommands
 {
+    private const int MaxUnknownAnswers = 10;
+
+    private static readonly TimeSpan UnknownDelay = TimeSpan.FromMilliseconds(500);
+
     private static readonly Option NoWait = Option.Boolean("Return as soon as the version exists, and not when it is live", "no-wait");
 
     public static Command Publish { get; } = new("publish", "Put a directory, a CID or a CAR file online as a new version")
@@ -169,10 +173,20 @@ internal static class SitePublishCommands
         Invocation invocation, CtlContext context, Site site, SiteVersion version, CancellationToken cancellationToken)
     {
         var request = new GetSiteVersionRequest { Name = site.Id, Version = version.Id, Wait = true };
+        var unknownAnswers = 0;
         while (version.State == SiteVersionState.Waiting)
         {
             var before = version.Reason;
-            version = await context.Client.CallAsync<SiteVersion>(request, cancellationToken);
+            try
+            {
+                version = await context.Client.CallAsync<SiteVersion>(request, cancellationToken);
+            }
+            catch (RestClient.ClusterApiException error) when (error.Error.Code == 404 && ++unknownAnswers <= MaxUnknownAnswers)
+            {
+                // A load balancer may have chosen a peer that has not received the version yet. One that was dropped stays unknown.
+                await Task.Delay(UnknownDelay, context.Clock, cancellationToken);
+            }
+
             if (version.State == SiteVersionState.Waiting && version.Reason != before)
                 await invocation.NoteAsync($"version {version.Number} is waiting with {version.Reason}");
         }
