@@ -51,6 +51,7 @@ internal static class CopyOutput
         var counts = states.Where(state => state.Count > 0).Select(state => $"{state.Count} {state.Name}");
         var note = peer.State switch
         {
+            PeerState.Present when peer.Follower => $"follower: {peer.Sampled} passed a sample",
             PeerState.Present => string.Empty,
             PeerState.Legacy => "unverified: its version, such as v1.1.6, neither scrubs nor retains copies",
             _ => FormatState(peer.State, peer.Error),

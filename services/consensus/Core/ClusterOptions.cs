@@ -26,6 +26,12 @@ public sealed record ClusterOptions
     /// <summary>The setting <c>replicas.repair_delay</c>.</summary>
     public TimeSpan RepairDelay { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>The setting <c>replicas.scrub_interval</c>.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromDays(30);
+
+    /// <summary>The setting <c>replicas.scrub_bytes_per_second</c>.</summary>
+    public long ScrubBytesPerSecond { get; init; } = 20_000_000;
+
     /// <summary>The setting <c>replicas.concurrent_moves</c>.</summary>
     public int ConcurrentMoves { get; init; } = 4;
 

@@ -187,6 +187,8 @@ internal static class ConsensusRegistration
             DisableRepinning = cluster.DisableRepinning,
             NamesSecretPath = configuration.ContentApi.NamesSecretPath,
             RepairDelay = configuration.Replicas.RepairDelay.ToTimeSpan(),
+            ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
+            ScrubBytesPerSecond = configuration.Replicas.ScrubBytesPerSecond,
             ConcurrentMoves = configuration.Replicas.ConcurrentMoves,
             AutoRebalance = configuration.Replicas.AutoRebalance,
             GcInterval = configuration.Replicas.GcInterval.ToTimeSpan(),

@@ -91,7 +91,7 @@ public sealed class ReleaseTests : IAsyncLifetime
         var calls = local.CreateCalls();
         var links = new IpfsLinkWorker(calls, local.Remote, null!, TimeProvider.System, NullLogger.Instance);
         other.Serve(options, PeerHandler.ForCall(ConfirmationHandler.Method, new ConfirmationHandler(_tracker, links).HandleAsync));
-        var client = new ConfirmationClient(calls, local.Remote, TimeProvider.System);
+        var client = new ConfirmationClient(calls, local.Remote, local.Core.Create<FollowerSampler>(calls), TimeProvider.System);
         var service = new ReleaseApiService(calls, local.Consensus, options, local.Core.Daemon, client, links, TimeProvider.System);
         return Assert.Single(await service.FindObstaclesAsync([TestPeer.Cid(1)], CancellationToken.None));
     }

@@ -15,7 +15,8 @@ namespace Cluster.Consensus.Copies;
 /// <summary>The contract <c>CensusService</c>.</summary>
 public sealed class CensusApiService(
     ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
-    IClusterDagReader dags, TimeProvider timeProvider) : V1.CensusService.CensusServiceBase
+    IClusterDagReader dags, FollowerSampler sampler, PassedSamples samples, TimeProvider timeProvider)
+    : V1.CensusService.CensusServiceBase
 {
     private const int MaxPageBytes = 64 << 10;
 
@@ -156,6 +157,8 @@ public sealed class CensusApiService(
         Peer = ToMessage(peer.Peer),
         Presence = peer.Presence,
         Error = peer.Error,
+        Follower = sampler.Covers(peer.Peer),
+        Sampled = Math.Min(samples.Counts.GetValueOrDefault(peer.Peer), peer.Copies.GetValueOrDefault(CopyState.Good)),
         Copies = { peer.Copies.ToDictionary(copies => (int)copies.Key, copies => copies.Value) },
     };
 

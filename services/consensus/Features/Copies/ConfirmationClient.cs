@@ -10,7 +10,8 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Requests confirmations of copies from a peer, which may be the local one. Thread-safe.</summary>
-public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, TimeProvider timeProvider) : ICopyConfirmer
+public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, FollowerSampler sampler, TimeProvider timeProvider)
+    : ICopyConfirmer
 {
     private const int MaxConcurrentStatuses = 8;
 
@@ -42,7 +43,19 @@ public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, Tim
         return request;
     }
 
+    /// <summary>Another copy may go because of a confirmation, so that of a follower needs a sample too.</summary>
     private async Task<PeerConfirmation[]> RequestAsync(
+        PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop? stop, CancellationToken cancellationToken)
+    {
+        const string Unproven = "it is a follower, and its copy has not passed a sample";
+        var responses = await CallAsync(peer, pins, stop, cancellationToken);
+        if (!sampler.Covers(peer) || pins.Where((_, i) => responses[i].Obstacle is null).ToList() is not [_, ..] confirmed)
+            return responses;
+        var unproven = await sampler.FindUnprovenAsync(peer, confirmed, cancellationToken);
+        return [.. responses.Select((each, i) => unproven.Contains(pins[i].Cid) ? each with { Obstacle = Unproven } : each)];
+    }
+
+    private async Task<PeerConfirmation[]> CallAsync(
         PeerId peer, IReadOnlyList<Pin> pins, V1.ConfirmCopiesRequest.Types.Stop? stop, CancellationToken cancellationToken)
     {
         var request = CreateRequest(pins);

@@ -11,10 +11,28 @@ internal static class CopiesRegistration
 {
     public static void AddCopies(this IServiceCollection services, ClusterOptions options)
     {
+        AddSampling(services, options);
         AddCensus(services, options);
         AddBlockReader(services);
         AddRelease(services, options);
         AddScrubbing(services);
+    }
+
+    private static void AddSampling(IServiceCollection services, ClusterOptions options)
+    {
+        services.AddSingleton<SampleMisses>();
+        services.AddSingleton<PassedSamples>();
+        services.AddSingleton<FollowerSampler>();
+        if (options.FollowerMode)
+            return;
+        services.AddSingleton<SamplingWorker>();
+        services.AddSingleton<IWorker>(static provider =>
+        {
+            var worker = provider.GetRequiredService<SamplingWorker>();
+            provider.GetRequiredService<ClusterScrubApiService>().Started += worker.OnScrubStarted;
+            return worker;
+        });
+        services.AddWorker<SampleRecheckWorker>();
     }
 
     private static void AddCensus(IServiceCollection services, ClusterOptions options)

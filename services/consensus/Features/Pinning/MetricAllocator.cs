@@ -21,6 +21,9 @@ public sealed class MetricAllocator(
     /// <inheritdoc cref="AllocationRequest.IsClosed"/>
     public Func<PeerId, bool>? IsClosed { get; init; }
 
+    /// <summary>Returns whether a peer is a follower that has failed a sample of its copies.</summary>
+    public Func<PeerId, bool> HasFailedSample { get; init; } = static _ => false;
+
     /// <inheritdoc/>
     public IReadOnlyList<PeerId> Allocate(Pin pin, Pin? existing, IReadOnlyCollection<PeerId> excluded, long size = 0)
     {
@@ -109,6 +112,8 @@ public sealed class MetricAllocator(
             return "allocated already";
         if (request.Excluded.Contains(peer))
             return "excluded";
+        if (HasFailedSample(peer))
+            return "a follower that has failed a sample of its copies";
         if (request.Eligible?.Invoke(peer) == false)
             return "not a member, or excluded by pin_only_on_trusted_peers or pin_only_on_untrusted_peers";
         if (IsClosed?.Invoke(peer) == true)
@@ -123,7 +128,8 @@ public sealed class MetricAllocator(
     }
 
     /// <inheritdoc/>
-    public bool IsEligible(PeerId peer) => consensus.IsMember(peer) && new TrustPolicy(consensus, settings).MayReceive(peer);
+    public bool IsEligible(PeerId peer) =>
+        consensus.IsMember(peer) && new TrustPolicy(consensus, settings).MayReceive(peer) && !HasFailedSample(peer);
 
     /// <inheritdoc/>
     public void Reserve(IReadOnlyList<PeerId> receivers, long size)

@@ -36,6 +36,7 @@ internal static class PinningRegistration
                 provider.GetRequiredService<ILogger>())
             {
                 IsClosed = peer => consensus.State.Jobs.IsClosed(peer, time),
+                HasFailedSample = provider.GetRequiredService<Copies.SampleMisses>().IsFailing,
             };
         });
         services.AddSingleton<PinPlanner>();

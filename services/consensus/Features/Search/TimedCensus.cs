@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 
@@ -12,8 +13,9 @@ internal sealed class TimedCensus(
     MetricCache metrics,
     ClusterOptions options,
     ShardedRootCheck roots,
+    SampleMisses misses,
     TimeProvider timeProvider)
 {
     public CopyCensus Census { get; } =
-        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, timeProvider);
+        new(consensus, new TimedReportSource(reports, timeProvider), knownMembers, metrics, options, roots, misses, timeProvider);
 }

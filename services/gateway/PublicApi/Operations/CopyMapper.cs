@@ -54,6 +54,8 @@ internal static class CopyMapper
         Damaged = holder.Copies.GetValueOrDefault((int)V1.CopyState.Damaged),
         Absent = holder.Copies.GetValueOrDefault((int)V1.CopyState.Absent),
         Unknown = holder.Copies.GetValueOrDefault((int)V1.CopyState.Unknown),
+        Follower = holder.Follower,
+        Sampled = holder.Sampled,
     };
 
     private static CountedCopy ToMessage(V1.CountedPin.Types.Holder holder) => new()

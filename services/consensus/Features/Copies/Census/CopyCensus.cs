@@ -1,4 +1,5 @@
 using Cluster.Consensus.Allocation;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -17,7 +18,7 @@ namespace Cluster.Consensus.Census;
 /// </summary>
 public sealed class CopyCensus(
     IConsensus consensus, ICopyReportSource source, KnownMembers knownMembers, MetricCache metrics, ClusterOptions options,
-    ShardedRootCheck roots, TimeProvider timeProvider) : ICopyCensus
+    ShardedRootCheck roots, SampleMisses misses, TimeProvider timeProvider) : ICopyCensus
 {
     /// <summary>A peer may have gone on accepting content for this long after its last ping.</summary>
     public static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
@@ -109,7 +110,8 @@ public sealed class CopyCensus(
     {
         var draining = consensus.State.Jobs.GetPeers(ClusterJobType.Drain, timeProvider.GetUtcNow());
         var expected = reports.Select(static report => report.Peer).Concat(quorum.Members).Concat(draining).Where(_trust.CountsCopiesOf);
-        var reachable = reports.Where(static report => report.Presence is not (PeerPresence.Unreachable or PeerPresence.IpfsDown));
+        var reachable = reports.Where(static report =>
+            report.Presence is not (PeerPresence.Unreachable or PeerPresence.IpfsDown or PeerPresence.FailedSample));
         var silent = expected.Except(reachable.Select(static report => report.Peer)).ToList();
         if (silent.Count == 0)
             return long.MinValue;
@@ -132,6 +134,12 @@ public sealed class CopyCensus(
 
     private async Task OpenAsync(ReportStreams streams, PeerReport report, CensusQuery query, CancellationToken cancellationToken)
     {
+        if (misses.FindFailure(report.Peer) is { } failure)
+        {
+            report.Fail(PeerPresence.FailedSample, failure);
+            return;
+        }
+
         if (query.Silent.Contains(report.Peer))
         {
             report.Fail(PeerPresence.Unreachable, "it does not respond");
@@ -154,7 +162,9 @@ public sealed class CopyCensus(
         if (sorted.Length == 0)
             return [];
         var latest = PeerMetrics.Create(options.AllocateBy.SelectMany(metrics.Latest), options.AllocateBy, GoTime.Now(timeProvider));
-        var memberSet = members.ToHashSet();
+
+        // Like a dead follower, a failing one does not make the pins on all peers degraded.
+        var memberSet = members.Where(peer => !misses.IsFailing(peer)).ToHashSet();
         return
         [
             .. sorted.Select(peer => new PeerReport(peer)

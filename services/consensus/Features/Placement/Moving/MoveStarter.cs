@@ -1,4 +1,5 @@
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -14,7 +15,7 @@ namespace Cluster.Consensus.Placement;
 public sealed class MoveStarter(
     IConsensus consensus, MetricCache metrics, ICopyCensus census, PlacementReader placement, ClusterJobWriter jobWriter,
     MoveCommitter committer, Rebalancer rebalancer, ClusterOptions options, TimeProvider timeProvider, ILogger logger,
-    MoveCoordinator coordinator, FaultClock faults)
+    MoveCoordinator coordinator, FaultClock faults, SampleMisses misses)
 {
     /// <summary>Time for the metrics of the other peers to arrive after a start. Without them every holder would look dead.</summary>
     public static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(30);
@@ -98,7 +99,9 @@ public sealed class MoveStarter(
 
         var (holders, live) = (snapshot.GetAllocatedPeers(), placement.GetLivePeers());
         var missing = holders.Except(live).ToList();
-        var ipfsDown = holders.Intersect(live).Where(peer => !metrics.IsServing(peer) || _ipfsDown.Contains(peer));
+
+        // A follower that has failed a sample is replaced like a holder whose IPFS daemon is dead.
+        var ipfsDown = holders.Intersect(live).Where(peer => !metrics.IsServing(peer) || _ipfsDown.Contains(peer) || misses.IsFailing(peer));
         faults.Observe(missing, ipfsDown, hasMajority: standing == Standing.Majority);
         var present = placement.CreateView() with { Standing = standing };
         PeerId[] lost = [.. holders.Where(peer => faults.IsOverdue(peer) || present.IsRemoved(peer))];

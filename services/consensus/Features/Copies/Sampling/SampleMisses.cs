@@ -1,0 +1,79 @@
+using Ipld;
+using Libp2p;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>A block that a follower did not send, although it reported a good copy of the pin.</summary>
+public readonly record struct SampleMiss(PeerId Follower, Cid Pin, Cid Block);
+
+/// <summary>Remembers the blocks that followers owe, and decides from them which followers fail. Does no I/O. Thread-safe.</summary>
+/// <remarks>
+/// A block can rot on an honest follower too. Such a follower reports the damage once it has hashed the copy, and then only that copy is
+/// lost to the count. The miss is kept until the block arrives, so that the follower cannot simply call the copy good again.
+/// </remarks>
+public sealed class SampleMisses(TimeProvider timeProvider)
+{
+    /// <summary>A follower that owes so many blocks fails even if it admits them all.</summary>
+    public const int MaxPerFollower = 64;
+
+    /// <summary>A follower whose pins have moved away cannot send the block any more, and gets another chance after this time.</summary>
+    public static readonly TimeSpan Ttl = TimeSpan.FromDays(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<SampleMiss, (long DeniedAt, bool IsAdmitted)> _misses = [];
+
+    // Every allocation reads this, so it is replaced as a whole and needs no lock.
+    private volatile Dictionary<PeerId, SampleMiss> _failing = [];
+
+    /// <summary>Returns whether a follower's copies must not count.</summary>
+    public bool IsFailing(PeerId peer) => _failing.ContainsKey(peer);
+
+    /// <summary>Returns the reason why a follower's copies do not count; null if they do.</summary>
+    public string? FindFailure(PeerId peer) => _failing.TryGetValue(peer, out var miss)
+        ? $"it reported a good copy of {miss.Pin}, but did not send its block {miss.Block}"
+        : null;
+
+    /// <summary>Notes that a follower calls a copy good and does not send the block.</summary>
+    public void OnDenied(SampleMiss miss) => Change(() => _misses[miss] = (timeProvider.GetTimestamp(), false));
+
+    /// <summary>Notes that the follower itself reports the copy as damaged or incomplete.</summary>
+    public void OnAdmitted(SampleMiss miss) => Change(() =>
+    {
+        if (_misses.TryGetValue(miss, out var entry))
+            _misses[miss] = entry with { IsAdmitted = true };
+    });
+
+    /// <summary>Settles a miss, because the block has arrived or its pin has left the pinset.</summary>
+    public void Remove(SampleMiss miss) => Change(() => _misses.Remove(miss));
+
+    /// <summary>Notes that the pin has moved away from the follower. That settles only a miss that it has admitted.</summary>
+    public void OnReleased(SampleMiss miss) => Change(() =>
+    {
+        if (_misses.GetValueOrDefault(miss).IsAdmitted)
+            _misses.Remove(miss);
+    });
+
+    /// <summary>Forgets the misses that have expired, and returns the others.</summary>
+    public SampleMiss[] ListOpen()
+    {
+        SampleMiss[] open = [];
+        Change(() =>
+        {
+            foreach (var (miss, _) in _misses.Where(each => timeProvider.GetElapsedTime(each.Value.DeniedAt) >= Ttl))
+                _misses.Remove(miss);
+            open = [.. _misses.Keys];
+        });
+        return open;
+    }
+
+    private void Change(Action change)
+    {
+        lock (_lock)
+        {
+            change();
+            _failing = _misses.OrderBy(static each => each.Value.IsAdmitted).GroupBy(static each => each.Key.Follower)
+                .Where(static owed => !owed.First().Value.IsAdmitted || owed.Count() >= MaxPerFollower)
+                .ToDictionary(static owed => owed.Key, static owed => owed.First().Key);
+        }
+    }
+}
