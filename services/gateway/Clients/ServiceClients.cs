@@ -43,6 +43,14 @@ public sealed class ServiceClients
 
     /// <summary>Creates the clients.</summary>
     public ServiceClients(ServiceChannels channels, IBatchedClusterClient calls, TimeProvider timeProvider, ILogger logger)
+        : this(channels.For, channels.ForBulk, calls, timeProvider, logger)
+    {
+    }
+
+    /// <summary>Creates the clients on any transport, such as that of the simulated cluster.</summary>
+    internal ServiceClients(
+        Func<ServiceName, CallInvoker> channels, Func<ServiceName, CallInvoker> bulkChannels, IBatchedClusterClient calls,
+        TimeProvider timeProvider, ILogger logger)
     {
         Consensus = WithCaller(channels, ServiceName.Consensus);
         Cluster = new(WithCaller(channels, ServiceName.Consensus));
@@ -62,7 +70,7 @@ public sealed class ServiceClients
         Signing = new(WithCaller(channels, ServiceName.Consensus));
         Connector = new(WithCaller(channels, ServiceName.Connector));
         Network = new(WithCaller(channels, ServiceName.Consensus));
-        _holders = new(() => new(channels.For(ServiceName.Consensus), channels.ForBulk(ServiceName.Consensus), timeProvider, logger));
+        _holders = new(() => new(channels(ServiceName.Consensus), bulkChannels(ServiceName.Consensus), timeProvider, logger));
         _calls = calls;
         _timeProvider = timeProvider;
         _logger = logger;
@@ -133,6 +141,9 @@ public sealed class ServiceClients
 
     /// <summary>The bytes of the running uploads of users with the role <c>pin</c>.</summary>
     internal ConcurrentDictionary<string, long> UploadedBytes { get; } = new();
+
+    /// <summary>Creates the random IDs that end up in the pinset.</summary>
+    internal Func<Guid> CreateId { get; init; } = Guid.NewGuid;
 
     /// <summary>Source of the current time.</summary>
     public TimeProvider Time => _timeProvider;
@@ -256,8 +267,8 @@ public sealed class ServiceClients
                error.StatusCode == StatusCode.Unavailable && error.Status.DebugException is not null;
     }
 
-    private static CallInvoker WithCaller(ServiceChannels channels, ServiceName service) =>
-        channels.For(service).Intercept(static headers => CurrentCaller.Value is { } caller ? [.. headers, CallerHeader.Create(caller)] : headers);
+    private static CallInvoker WithCaller(Func<ServiceName, CallInvoker> channels, ServiceName service) =>
+        channels(service).Intercept(static headers => CurrentCaller.Value is { } caller ? [.. headers, CallerHeader.Create(caller)] : headers);
 
     /// <summary>Whether the client ended the call. It has no text for that, in contrast to a service.</summary>
     private static bool IsOwnDeadline(RpcException error) => error.StatusCode == StatusCode.DeadlineExceeded && error.Status.Detail.Length == 0;

@@ -20,6 +20,11 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Check 13: removed content stays for its grace, unless giving it up made room for something.
 /// Check 14: removed content yields to an upload that has room without it.
 /// Check 15: no request is given up while a peer has its content.
+/// Check 16: whenever an upload or a restore is acknowledged, its bytes are whole on as many disks as it promised.
+/// Check 17: no peer charges a user less than the distinct blocks that the user keeps.
+/// Check 18: abandoned pieces leave the pinset and the disks, and are in no backup.
+/// Check 19: no copy counts on a follower that lies, and all copies of the other followers pass their samples.
+/// Check 20: a peer stores nothing in the mount point of an absent disk.
 /// </remarks>
 public sealed class ClusterSimulationTests
 {
@@ -39,6 +44,9 @@ public sealed class ClusterSimulationTests
         "direct pins", "fetches that timed out", "fetches beyond a quota",
         "sharded adds", "changes of sharded files", "unpins of sharded files", "restores of sharded files", "confirmed restores", "purges",
         "pins without room", "pins that met a full disk", "graces ended early", "uploads resumed", "uploads without room",
+        "deltas", "pieces", "uploads continued", "runs with abandoned pieces", "publications of uploads", "repeated uploads",
+        "whole uploads after a delta", "blocks healed by an upload", "pins saved", "restores of backups", "absent disks",
+        "lying followers", "followers that failed a sample", "followers that passed their samples",
     ];
 
     [Fact]
@@ -70,6 +78,10 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.ShardsIgnoreRoots, "check 10")]
     [InlineData(BrokenFeature.EndsGraceInVain, "check 13")]
     [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
+    [InlineData(BrokenFeature.UploadsKeepOldHolders, "check 16")]
+    [InlineData(BrokenFeature.DeltasTrustBase, "check 16")]
+    [InlineData(BrokenFeature.BelievesFollowers, "check")]
+    [InlineData(BrokenFeature.ForgetsItsStores, "check 20")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>
         Assert.Contains((await RunProgramAsync(1, UsualSeeds, feature)).Lines, line => line.StartsWith("seed ") && line.Contains(check));
 

@@ -8,9 +8,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Runs seeds of the simulated cluster. It is a process of its own because it needs the whole thread pool (see <see cref="Scheduler"/>).
 /// The arguments are the first seed and the number of seeds. With one seed alone it prints the whole history and the logs of the peers.
 /// With the name of a <see cref="BrokenFeature"/> it ends at the first seed that fails. The arguments <c>traffic PEERS</c> run the
-/// <see cref="TrafficScenario"/> instead, and a further <c>mesh</c> runs it with the gossip of v1.1.6. The arguments
-/// <c>restore COUNT</c> run so many seeds of the <see cref="RestoreScenario"/>. With <c>deltas</c> before the seed, the seeds are those
-/// of the <see cref="DeltaScenario"/>.
+/// <see cref="TrafficScenario"/> instead, and a further <c>mesh</c> runs it with the gossip of v1.1.6.
 /// </summary>
 internal static class SimulationProgram
 {
@@ -23,38 +21,30 @@ internal static class SimulationProgram
             return 0;
         }
 
-        if (args is ["restore", var runs] && int.TryParse(runs, CultureInfo.InvariantCulture, out var seeds))
-        {
-            Scheduler.UseOneThread();
-            Task.Run(() => RestoreAsync(seeds)).GetAwaiter().GetResult();
-            return 0;
-        }
-
         var broken = Array.Find(Enum.GetValues<BrokenFeature>(), feature => args.Contains(feature.ToString()));
         int[] numbers =
         [
-            .. args.Where(text => text != broken.ToString() && text != "deltas")
+            .. args.Where(text => text != broken.ToString())
                 .Select(text => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0),
         ];
         if (numbers is not ([> 0] or [> 0, > 0]))
         {
-            Console.Error.WriteLine(
-                "usage: dotnet Cluster.Simulation.Tests.dll [deltas] SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh] | restore COUNT");
+            Console.Error.WriteLine("usage: dotnet Cluster.Simulation.Tests.dll SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh]");
             return 2;
         }
 
         Scheduler.UseOneThread();
         var count = numbers is [_, var given] ? given : 1;
         var trace = numbers.Length == 1 ? Console.Out : null;
-        return Task.Run(() => RunAsync(numbers[0], count, broken, trace, args[0] == "deltas")).GetAwaiter().GetResult();
+        return Task.Run(() => RunAsync(numbers[0], count, broken, trace)).GetAwaiter().GetResult();
     }
 
-    private static async Task<int> RunAsync(int first, int count, BrokenFeature broken, TextWriter? trace, bool hasDeltas)
+    private static async Task<int> RunAsync(int first, int count, BrokenFeature broken, TextWriter? trace)
     {
         var (tally, failures) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
         foreach (var seed in Enumerable.Range(first, count))
         {
-            var cluster = await (hasDeltas ? RunDeltasAsync(seed, broken, trace) : RunAsync(seed, broken, trace));
+            var cluster = await RunAsync(seed, broken, trace);
             foreach (var (kind, times) in cluster.Tally)
                 tally[kind] = tally.GetValueOrDefault(kind) + times;
             var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', cluster.History))))[..12];
@@ -64,8 +54,7 @@ internal static class SimulationProgram
                 continue;
             failures++;
             Console.WriteLine($"seed {seed}: {cluster.Failure}");
-            var scenario = hasDeltas ? "deltas " : string.Empty;
-            Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {scenario}{seed} {broken}\n");
+            Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {seed} {broken}\n");
             if (broken != BrokenFeature.None)
                 break;
         }
@@ -78,32 +67,12 @@ internal static class SimulationProgram
     private static Task<SimCluster> RunAsync(int seed, BrokenFeature broken, TextWriter? trace) => RunAsync(
         folder => new SimCluster(seed, folder, trace) { BrokenFeature = broken }, cluster => new ClusterScenario(cluster).RunAsync());
 
-    private static Task<SimCluster> RunDeltasAsync(int seed, BrokenFeature broken, TextWriter? trace)
-    {
-        var versions = new VersionSeries(new Random(seed));
-
-        // A multiple of 300 selects none of the special groups of seeds, such as those with small disks.
-        return RunAsync(
-            folder => new SimCluster(seed % 7_000_000 * 300, folder, trace, more: versions.Contents) { BrokenFeature = broken },
-            cluster => new DeltaScenario(cluster, versions).RunAsync());
-    }
-
     private static Task<SimCluster> MeasureTrafficAsync(int peers, bool isDirect)
     {
         var gossip = isDirect ? TrafficMeter.DefaultOptions : TrafficMeter.DefaultOptions with { MaxDirectPeers = 0 };
         return RunAsync(
             folder => new SimCluster(1, folder, null, TrafficScenario.CreateSettings(peers)),
             cluster => new TrafficScenario(cluster, gossip, Console.Out).RunAsync());
-    }
-
-    private static async Task RestoreAsync(int count)
-    {
-        foreach (var seed in Enumerable.Range(1, count))
-        {
-            Console.WriteLine($"seed {seed}");
-            await RunAsync(
-                folder => new SimCluster(seed, folder, null, RestoreScenario.Settings), cluster => new RestoreScenario(cluster).RunAsync());
-        }
     }
 
     private static async Task<SimCluster> RunAsync(Func<string, SimCluster> create, Func<SimCluster, Task> play)

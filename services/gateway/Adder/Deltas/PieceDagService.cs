@@ -11,6 +11,7 @@ internal sealed class PieceDagService(ServiceClients peer, AddParameters paramet
     : PartialDagService(peer, parameters, logger)
 {
     private readonly List<DagPbLink> _links = [];
+    private readonly Func<Guid> _createId = peer.CreateId;
 
     public override ValueTask WriteAsync(IpldBlock block, CancellationToken cancellationToken)
     {
@@ -28,7 +29,7 @@ internal sealed class PieceDagService(ServiceClients peer, AddParameters paramet
     public override async ValueTask FinishAsync(CancellationToken cancellationToken)
     {
         // The random bytes make the pin the sender's alone, even if another user uploads the same file.
-        var node = DagPbNode.Encode(_links, new UnixFsNode { Type = UnixFsType.Directory, Data = Guid.NewGuid().ToByteArray() }.Encode());
+        var node = DagPbNode.Encode(_links, new UnixFsNode { Type = UnixFsType.Directory, Data = _createId().ToByteArray() }.Encode());
         var cid = CidPrefix.V1.Sum(Multicodec.DagPb, node);
         await SendAsync(new(cid, node, 0), cancellationToken);
         await Destinations.FinishAsync([cid], UploadPinning.Roots, cancellationToken);

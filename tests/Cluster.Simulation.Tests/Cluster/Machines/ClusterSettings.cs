@@ -10,6 +10,9 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// </summary>
 internal sealed record ClusterSettings(int Peers, int Regions, ClusterOptions Cluster, CrdtOptions Crdt, TrackerOptions Tracker)
 {
+    /// <summary>The number of followers beside the trusted <see cref="Peers"/>.</summary>
+    public int Followers { get; init; }
+
     public TimeSpan PingInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Chooses mostly small clusters, because the cost of a run grows with the square of the size.</summary>
@@ -44,8 +47,17 @@ internal sealed record ClusterSettings(int Peers, int Regions, ClusterOptions Cl
         Tracker = Tracker with { UnpinGrace = TimeSpan.FromSeconds(60) },
     };
 
+    /// <summary>Returns these settings for three trusted peers with followers, which may be the only ones to get allocations.</summary>
+    public ClusterSettings WithFollowers(bool storeEverything) => this with
+    {
+        Peers = 3,
+        Followers = storeEverything ? 3 : 2,
+        Cluster = Cluster with { PinOnlyOnUntrustedPeers = storeEverything },
+    };
+
     public override string ToString() =>
         $"{Peers} peers in {Regions} regions, default factors {Cluster.DefaultReplication.Minimum}/{Cluster.DefaultReplication.Maximum}, "
         + $"disable_repinning {Cluster.DisableRepinning}, auto_rebalance {Cluster.AutoRebalance}, "
+        + (Followers > 0 ? $"{Followers} followers, pin_only_on_untrusted_peers {Cluster.PinOnlyOnUntrustedPeers}, " : string.Empty)
         + $"max_history_bytes {Crdt.MaxHistoryBytes}, unpin_grace {Tracker.UnpinGrace.TotalSeconds} s";
 }

@@ -19,6 +19,8 @@ internal sealed class SimBlock(Cid cid, ByteString bytes)
 
     public Cid Cid => cid;
 
+    public bool IsLeaf => cid.Codec == Multicodec.Raw;
+
     /// <summary>The size that the IPFS daemons report for the block.</summary>
     public long Size { get; init; } = Content.BlockBytes;
 }

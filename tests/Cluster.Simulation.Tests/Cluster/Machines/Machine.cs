@@ -1,5 +1,6 @@
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
+using Cluster.Hosting.Stores;
 using Cluster.Pinset;
 using Cluster.Storage;
 using Google.Protobuf;
@@ -43,6 +44,22 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
     /// <summary>Machines reach each other if they are on the same side of a partition.</summary>
     public int Side { get; set; }
 
+    public bool IsFollower => number >= cluster.Settings.Peers;
+
+    /// <summary>Whether it gives up a copy without asking the new holders, as a follower usually does.</summary>
+    public bool ReleasesAtOnce => IsFollower && !cluster.Settings.Cluster.PinOnlyOnUntrustedPeers;
+
+    /// <summary>Whether it keeps only root blocks, and calls its copies whole nevertheless.</summary>
+    public bool IsLying { get; set; }
+
+    /// <summary>Whether a fault has ever taken or damaged one of its blocks.</summary>
+    public bool HasLostBlocks { get; set; }
+
+    /// <summary>Whether the product starts its Kubo when it finds an empty mount point in place of the recorded repository.</summary>
+    public bool StartsWithoutDisk => StoreRule.Judge(
+        cluster.BrokenFeature == BrokenFeature.ForgetsItsStores ? null : new StoreEntry("ipfs", IpfsId),
+        new StoreSighting(HasData: false, Id: null)) is StoreVerdict.New or StoreVerdict.Same;
+
     public bool IsSlow { get; set; }
 
     public TimeSpan ClockError { get; set; }
@@ -76,6 +93,9 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
 
     public void EraseIpfsDisk() => Repo = new();
 
+    /// <summary>Puts another repository in the place of the present one. The IPFS daemon must be down.</summary>
+    public void Mount(SimRepo repo) => Repo = repo;
+
     /// <summary>Replaces the disk with the pinset and the tracker's index. The peer must be down, and keeps its identity.</summary>
     public void ErasePeerDisk()
     {
@@ -87,5 +107,5 @@ internal sealed class Machine(SimCluster cluster, int number, Identity identity)
 
     public void Dispose() => _database?.Dispose();
 
-    public override string ToString() => $"peer{number}";
+    public override string ToString() => IsFollower ? $"follower{number}" : $"peer{number}";
 }

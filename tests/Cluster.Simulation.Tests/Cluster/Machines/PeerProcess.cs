@@ -47,7 +47,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         _services = CreateFeatures();
         _tracker = new TrackerComponents(
             Path.Combine(machine.Folder, "tracker"),
-            _cluster.Settings.Tracker,
+            _cluster.Settings.Tracker with { CopyBeforeRelease = !machine.ReleasesAtOnce },
             new Tracker.LocalPeer(machine.Id.ToBytes(), machine.ToString()),
             Channel,
             Channel,
@@ -97,6 +97,14 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
     public CallInvoker CreateChannel(Func<IMethod, CallHandler> route, Func<TimeSpan> getLatency) =>
         new InProcessChannel(route, error => GrpcErrors.StatusOf(error, _logger), Clock) { Closed = Killed, GetLatency = getLatency };
 
+    /// <summary>Creates the channel of the gateway, which states its deadlines by the simulated clock.</summary>
+    public CallInvoker CreateGatewayChannel() => new InProcessChannel(Server.Find, error => GrpcErrors.StatusOf(error, _logger), Clock)
+    {
+        Closed = Killed,
+        GetLatency = GetLocalLatency,
+        DeadlineClock = Clock,
+    };
+
     public void Start()
     {
         var replication = new SimReplication(this);
@@ -104,6 +112,7 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         Consensus.StartHistory(replication, replication);
         Watch(_tracker.RunAsync(Killed));
         Watch(RunServicesAsync());
+        Watch(Connector.RunAsync());
         Watch(Monitor.RunAsync());
         _cluster.Network.Greet(Machine);
     }
@@ -131,7 +140,10 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         {
             ScheduleWrite = write => Clock.CreateTimer(
                 _ => write(), null, _cluster.Random.Seconds(0.001, 0.005) + GetLocalLatency(), Timeout.InfiniteTimeSpan),
-            CreateWriterId = () => new Guid(_cluster.Random.Next(), 0, 0, BitConverter.GetBytes(_cluster.Random.NextInt64())),
+            CreateWriterId = _cluster.Random.NextGuid,
+            IsFollower = Machine.IsFollower,
+            TrustAll = _cluster.Settings.Followers == 0,
+            TrustedPeers = _cluster.Settings.Followers == 0 ? [] : _cluster.TrustedPeers,
         };
         var pinset = PinStore.Open(database, new PinStoreOptions { HistoryTtl = TimeSpan.FromDays(1), TimeProvider = Clock });
         return new CrdtConsensus(Machine.Id, pinset, options, Metrics, Clock, _cluster.Random, _logger);
@@ -148,13 +160,15 @@ internal sealed class PeerProcess : IHostApplicationLifetime, IDisposable
         services.AddSingleton<IPeerTransport>(links).AddSingleton<IRemotePeers>(links);
         services.AddSingleton<INetworkView>(links).AddSingleton<IClosureWatcher>(links);
         services.AddSingleton<IPinTracker>(new SimTrackerClient(Channel)).AddSingleton<IIpfsConnector>(new IpfsConnectorClient(Channel));
-        services.AddFeatures(Machine.Identity, _cluster.Settings.Cluster with { PeerName = Machine.ToString() });
+        var options = _cluster.Settings.Cluster with { PeerName = Machine.ToString(), FollowerMode = Machine.IsFollower };
+        services.AddFeatures(Machine.Identity, options);
         services.Break(_cluster.BrokenFeature);
 
         // The host offers these two services. Only joining and the bandwidth need its libp2p parts.
         services.AddSingleton<PeeringManager>(static _ => null!);
         services.AddSingleton<ClusterService>().AddSingleton<StateService>();
 
+        Server.Add(new SimUploadRelay(links));
         var provider = services.BuildServiceProvider();
         foreach (var type in services.Select(service => service.ServiceType).Where(InProcessServer.IsService))
             Server.Add(type, () => provider.GetRequiredService(type));

@@ -1,4 +1,6 @@
+using Cluster.Contracts;
 using Google.Protobuf;
+using Ipld;
 using Libp2p;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -6,21 +8,20 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>The world of one seed: machines, network, contents and time, with the history of what has happened.</summary>
 internal sealed class SimCluster : IDisposable
 {
-    private const int ContentCount = 10;
     private const int HistoryLines = 40;
 
     private static readonly Identity[] Identities = CreateIdentities(12);
 
     private readonly List<(string Text, Content? Subject)> _history = [];
     private readonly List<IDisposable> _disposables = [];
+    private readonly List<Content> _allContents;
     private readonly TextWriter? _trace;
 
     /// <param name="seed">Decides everything.</param>
     /// <param name="folder">Receives the databases.</param>
     /// <param name="trace">Receives the whole history and the logs of the peers, if it is not null.</param>
     /// <param name="settings">Replaces the settings that the seed chooses, if it is not null.</param>
-    /// <param name="more">Further contents, which a scenario of its own uses.</param>
-    public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null, IEnumerable<Content>? more = null)
+    public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null)
     {
         (Folder, _trace, Random) = (folder, trace, new Random(seed));
         Scheduler = new Scheduler(Random);
@@ -30,6 +31,9 @@ internal sealed class SimCluster : IDisposable
         HasDirectPins = seed % 300 is (> 90 and <= 100) or (> 180 and <= 210);
         HasSite = seed % 300 is > 200 and <= 260;
         Settings = settings ?? ClusterSettings.Choose(Random);
+        HasVersions = seed % 300 is (> 20 and <= 50) or (> 195 and <= 200) or (> 240 and <= 260);
+        if (seed % 300 is (> 50 and <= 60) or (> 115 and <= 120))
+            Settings = Settings.WithFollowers(storeEverything: seed % 3 > 0);
         if (HasOnlyPartitions)
             Settings = Settings with { Cluster = Settings.Cluster with { DisableRepinning = false, AutoRebalance = false } };
         Files = seed % 300 > 260 ? ShardedFile.Create(seed) : [];
@@ -42,21 +46,15 @@ internal sealed class SimCluster : IDisposable
             Settings = Settings.WithCollectionAndGrace();
         Network = new SimNetwork(this);
         var identities = Settings.Peers <= Identities.Length ? Identities : CreateIdentities(Settings.Peers);
-        Machines = [.. Random.Sample(identities, Settings.Peers).Select((identity, number) => new Machine(this, number, identity))];
+        var chosen = Random.Sample(identities, Settings.Peers + Settings.Followers);
+        Machines = [.. chosen.Select((identity, number) => new Machine(this, number, identity))];
         _disposables.AddRange(Machines);
         if (HasSmallDisks)
             Machines.ForEach(machine => machine.Disk = SimDiskSize.ChooseSmall(Random));
-        SimBlock[] leaves = [.. Enumerable.Range(0, ContentCount - 2).Select(number => CreateLeaf($"leaf {seed} {number}"))];
-        Contents =
-        [
-            .. Enumerable.Range(0, ContentCount)
-                .Select(number => (Number: number, Leaf: leaves[number % leaves.Length]))
-                .Select(each => new Content(
-                    $"file{each.Number}",
-                    HasSite ? SiteOracle.CreateRoot(each.Number, each.Leaf) : new($"root {seed} {each.Number}"),
-                    each.Leaf)),
-        ];
-        AllContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct(), .. more ?? []];
+        TrustedPeers = [.. Members.Select(machine => machine.Id)];
+        Contents = HasVersions ? Folders.CreateVersions(seed, Random) : Folders.CreateSimple(seed, ChooseLeafSize);
+        _allContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct()];
+        Uploads = new UploadOracle(this);
         Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
         Graces = new GraceOracle(this);
@@ -93,13 +91,23 @@ internal sealed class SimCluster : IDisposable
     /// <summary>The machines that have not been destroyed.</summary>
     public List<Machine> Machines { get; }
 
+    /// <summary>Those of them that are no followers.</summary>
+    public IEnumerable<Machine> Members => Machines.Where(machine => !machine.IsFollower);
+
+    public IReadOnlyList<PeerId> TrustedPeers { get; }
+
     public IReadOnlyList<Content> Contents { get; }
+
+    /// <summary>The pieces that the gateways have made so far.</summary>
+    public List<Content> Pieces { get; } = [];
 
     /// <summary>The files that are added in shards. Most runs have none.</summary>
     public IReadOnlyList<ShardedFile> Files { get; }
 
-    /// <summary>The contents together with the roots and the parts of the sharded files.</summary>
-    public IReadOnlyList<Content> AllContents { get; }
+    /// <summary>The contents together with the pieces, and with the roots and the parts of the sharded files.</summary>
+    public IReadOnlyList<Content> AllContents => _allContents;
+
+    public UploadOracle Uploads { get; }
 
     public ShardOracle Shards { get; }
 
@@ -118,6 +126,9 @@ internal sealed class SimCluster : IDisposable
 
     /// <summary>Whether the administrator also pins root blocks alone.</summary>
     public bool HasDirectPins { get; }
+
+    /// <summary>Whether the contents are versions of one folder, which are mostly sent as deltas and have their true sizes.</summary>
+    public bool HasVersions { get; }
 
     /// <summary>Whether the users also publish a site.</summary>
     public bool HasSite { get; }
@@ -139,8 +150,28 @@ internal sealed class SimCluster : IDisposable
 
     public Content FindContent(ByteString cid) => AllContents.First(content => content.Cid == cid);
 
+    /// <summary>Finds a block by its hash, as an IPFS daemon does.</summary>
+    public SimBlock FindBlock(Cid cid) =>
+        AllContents.SelectMany(content => content.Blocks).First(block => block.Cid.Multihash.Digest.SequenceEqual(cid.Multihash.Digest));
+
+    /// <summary>Returns the content of an upload. A root that is new is that of a piece, which has one leaf and then its root.</summary>
+    public Content FindOrAddPiece(ByteString root, IReadOnlyList<Contracts.V1.Block> blocks)
+    {
+        if (_allContents.Find(content => content.Cid == root) is { } known)
+            return known;
+        var node = new SimBlock(root.ToCid(), blocks[1].Data) { Size = blocks[1].Data.Length };
+        var piece = new Content($"piece{Pieces.Count}", node, FindBlock(blocks[0].Cid.ToCid()));
+        Pieces.Add(piece);
+        _allContents.Add(piece);
+        Oracle.Add(piece);
+
+        // Like purged content, pieces have no grace.
+        Graces.OnPurging([piece]);
+        return piece;
+    }
+
     /// <summary>Returns the peer through which a user or an operator makes a call, or null if all are down.</summary>
-    public PeerProcess? PickPeer() => Random.PickOrNull(Machines.Select(machine => machine.Process).OfType<PeerProcess>());
+    public PeerProcess? PickPeer() => Random.PickOrNull(Members.Select(machine => machine.Process).OfType<PeerProcess>());
 
     /// <summary>Adds a line to the history and counts its kind.</summary>
     public void Note(string kind, string text, Content? subject = null)
@@ -179,8 +210,7 @@ internal sealed class SimCluster : IDisposable
     private static Identity[] CreateIdentities(int count) =>
         [.. Enumerable.Range(1, count).Select(number => new Identity(PrivateKey.FromEd25519Seed([.. new byte[31], (byte)number])))];
 
-    private SimBlock CreateLeaf(string text) =>
-        new(text) { Size = (HasSmallDisks ? Random.Pick([1L, 1, 2, 3, 4, 6, 9, 12]) : 1) * Content.BlockBytes };
+    private long ChooseLeafSize() => (HasSmallDisks ? Random.Pick([1L, 1, 2, 3, 4, 6, 9, 12]) : 1) * Content.BlockBytes;
 
     private string Stamp(string text) => $"{Scheduler.Now.TotalSeconds,9:0.000} {text}";
 }

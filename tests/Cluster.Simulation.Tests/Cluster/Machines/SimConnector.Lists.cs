@@ -22,24 +22,15 @@ internal sealed partial class SimConnector
         return new() { Cid = request.Cid, Data = OpenRepo().HasWhole(content.Root) ? content.Root.Bytes : ByteString.CopyFromUtf8("rot") };
     }
 
-    public override async Task PutBlocks(
-        IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream,
-        ServerCallContext context)
+    private void StoreList(Block block)
     {
-        await foreach (var request in requestStream.ReadAllAsync(context.CancellationToken))
-        {
-            foreach (var block in request.Blocks)
-            {
-                var (content, repo) = (_cluster.FindContent(block.Cid), OpenRepo());
-                if (block.Data != content.Root.Bytes)
-                    _cluster.Fail($"{_machine} has stored wrong bytes as {content}", content);
-                repo.Put(content.Root);
-                if (repo.Pins.Add(content))
-                    repo.Uploads.Add(content);
-                _cluster.Oracle.OnBlocksChanged();
-                _cluster.Note("lists of shards stored again", $"  {_machine} stores {content} again", content);
-                await responseStream.WriteAsync(new PutBlocksResponse { Written = 1 });
-            }
-        }
+        var (content, repo) = (_cluster.FindContent(block.Cid), OpenRepo());
+        if (block.Data != content.Root.Bytes)
+            _cluster.Fail($"{_machine} has stored wrong bytes as {content}", content);
+        repo.Put(content.Root);
+        if (repo.Pins.Add(content))
+            repo.Uploads.Add(content);
+        _cluster.Oracle.OnBlocksChanged();
+        _cluster.Note("lists of shards stored again", $"  {_machine} stores {content} again", content);
     }
 }

@@ -30,14 +30,13 @@ internal sealed partial class SimConnector : IKuboRepository
     public Task<RepoStat> GetStatAsync() => Room.GetStatAsync(CancellationToken.None);
 
     /// <summary>Imports the blocks of an upload. The caller keeps them from garbage collection.</summary>
-    /// <param name="content">The content.</param>
-    /// <param name="getDelay">Returns the time until the sender has the next block.</param>
-    public async Task ImportAsync(Content content, Func<TimeSpan> getDelay)
+    private async Task ImportAsync(SimBlock[] blocks)
     {
+        var maxDelay = !_cluster.HasSmallDisks ? 0 : _cluster.Random.OneIn(6) ? 15 : 0.5;
         using var upload = await Admission.BeginAsync(process.Killed);
-        foreach (var block in content.Blocks)
+        foreach (var block in blocks)
         {
-            for (var delay = getDelay(); delay > TimeSpan.Zero; delay -= Second)
+            for (var delay = _cluster.Random.Seconds(0, maxDelay); delay > TimeSpan.Zero; delay -= Second)
             {
                 await Task.Delay(delay < Second ? delay : Second, process.Clock, process.Killed);
                 await PauseIfDueAsync(upload, isLast: false);
@@ -108,7 +107,7 @@ internal sealed partial class SimConnector : IKuboRepository
     {
         var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
         var (blocks, fetched) = (request.MaxDepth == 0 ? [content.Root] : content.Blocks, new List<SimBlock>());
-        while (Array.Find(blocks, block => !ReachRepo().Has(block)) is { } missing)
+        while (Array.Find(blocks, block => !ReachRepo().Has(block) && !(_machine.IsLying && block.IsLeaf)) is { } missing)
         {
             if (request.IsBatchOnly)
                 throw new NotBatchedException();
@@ -132,7 +131,9 @@ internal sealed partial class SimConnector : IKuboRepository
         progress?.Report(new KuboPinProgress(content.Blocks.Length, content.Bytes));
         ReachRepo().Uploads.Remove(content);
         ReachRepo().DirectPins.Remove(content);
+        ReachRepo().Leftovers.Remove(content);
         ReachRepo().Pins.Add(content);
+        ReachRepo().Journal.FindAll(entry => entry.Root == content).ForEach(Sweep);
         _cluster.Oracle.OnPinned(_machine, content);
         return KuboPinOutcome.Added;
     }
@@ -174,7 +175,8 @@ internal sealed partial class SimConnector : IKuboRepository
         var repo = ReachRepo();
         if (!repo.Has(block) && repo.Bytes + block.Size > _machine.Disk.Capacity)
             throw new InvalidKuboResponseException("write /blocks/temp: no space left on device");
-        repo.Put(block);
+        if (!(_machine.IsLying && block.IsLeaf))
+            repo.Put(block);
     }
 
     private async Task<bool> PauseIfDueAsync(UploadAdmission.Upload upload, bool isLast)

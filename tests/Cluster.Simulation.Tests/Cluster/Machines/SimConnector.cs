@@ -2,7 +2,6 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Batching;
 using Cluster.Hosting.Workers;
-using Google.Protobuf;
 using Grpc.Core;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -22,7 +21,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     private ulong _unpins;
 
     /// <summary>Returns the services of the connector.</summary>
-    public object[] CreateServices() => [this, new Verifier(this), new Healer(this), new Lister(this)];
+    public object[] CreateServices() => [this, new Verifier(this), new Healer(this), new Lister(this), new BlockReader(this)];
 
     /// <summary>Reports that the IPFS daemon has stopped or started.</summary>
     public void OnHealthChanged()
@@ -78,7 +77,9 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
                 Unpin(_cluster.FindContent(call.Unpin.Cid), call.Unpin.DirectOnly);
                 return new() { Done = new() };
             default:
-                return new() { Status = new() { Pin = GetPin(_cluster.FindContent(call.Status.Cid)) } };
+                var content = _cluster.FindContent(call.Status.Cid);
+                var hasUpload = OpenRepo().Journal.Exists(entry => entry.Root == content && !entry.IsAbandoned);
+                return new() { Status = new() { Pin = GetPin(content), HasUpload = hasUpload } };
         }
     }
 
@@ -119,9 +120,11 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         var wasKept = repo.Keeps(content);
         _unpins++;
         _cluster.Graces.OnUnpinning(_machine, content);
+        _cluster.Uploads.OnUnpinning(_machine, content);
         repo.Uploads.Remove(content);
         if (repo.Pins.Remove(content))
             _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
+        Abandon(entry => entry.Root == content);
 
         // Kubo may also collect by itself, and at the worst moment.
         if (_cluster.Random.OneIn(2))
@@ -132,6 +135,8 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
     {
         await Task.Delay(_cluster.Random.Seconds(0.01, 0.5), process.Clock, cancellationToken);
         var repo = OpenRepo();
+        if (_machine.IsLying)
+            return new() { Bytes = (ulong)content.Bytes, Unpinned = GetPin(content) == DaemonPin.Unpinned };
 
         // Only leaves rot, so a root that is there is whole.
         if (isDirect && content.HasMoreThanRoot)
@@ -162,18 +167,12 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
                 return new() { Obstacle = $"no reachable peer has a good copy of block {block.Cid}" };
             if (response.Data != block.Bytes)
                 _cluster.Fail($"{_machine} was given a rotten block to heal {content} with", content);
-            OpenRepo().Replace(block);
+            if (!_machine.IsLying)
+                OpenRepo().Replace(block);
             _cluster.Oracle.OnHealed(_machine, content);
         }
 
         return new();
-    }
-
-    private ReadBlockResponse Read(ReadBlockRequest request)
-    {
-        var repo = OpenRepo();
-        var block = _cluster.FindContent(request.Pin).Blocks.Single(each => each.Cid == request.Cid.ToCid());
-        return repo.Has(block) ? new() { Data = repo.HasWhole(block) ? block.Bytes : ByteString.CopyFromUtf8("rot") } : new();
     }
 
     private sealed class Verifier(SimConnector connector) : ContentService.ContentServiceBase
@@ -200,6 +199,6 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
             connector.HealAsync(connector._cluster.FindContent(request.Cid), request.Direct, context.CancellationToken);
 
         public override Task<ReadBlockResponse> ReadBlock(ReadBlockRequest request, ServerCallContext context) =>
-            Task.FromResult(connector.Read(request));
+            Task.FromResult(connector.Read(request.Cid) is { } data ? new ReadBlockResponse { Data = data } : new());
     }
 }

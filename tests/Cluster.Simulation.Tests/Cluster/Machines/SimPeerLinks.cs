@@ -91,7 +91,7 @@ internal sealed class SimPeerLinks(PeerProcess process) : IPeerTransport, IRemot
         static () => TimeSpan.Zero);
 
     /// <summary>Sends a request, runs its handler at the other peer, and waits for the response to come back.</summary>
-    private async Task CallAsync(PeerId peer, Func<PeerProcess, Task> serve, CancellationToken cancellationToken)
+    public async Task CallAsync(PeerId peer, Func<PeerProcess, Task> serve, CancellationToken cancellationToken)
     {
         var server = await _network.RequestAsync(process, peer, cancellationToken);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, server.Killed);

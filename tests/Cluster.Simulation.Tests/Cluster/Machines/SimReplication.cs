@@ -52,7 +52,8 @@ internal sealed class SimReplication(PeerProcess process) : ICrdtNetwork, IState
         }
     }
 
-    public PeerId[] GetSources() => [.. _network.GetNeighbors(process).Select(other => other.Machine.Id)];
+    public PeerId[] GetSources() =>
+        [.. _network.GetNeighbors(process).Select(other => other.Machine.Id).Where(process.Consensus.IsTrusted)];
 
     public async Task<BlockAvailability[]> ProbeAsync(PeerId peer, MissingLink[] links, CancellationToken cancellationToken) =>
         await TryReachAsync(peer, cancellationToken) is { } other

@@ -17,8 +17,17 @@ internal sealed class SimRepo
     /// <summary>Whether the last hashing of a content found it whole. Content that was never hashed here is missing.</summary>
     public Dictionary<Content, bool> LastChecks { get; } = [];
 
-    /// <summary>The contents of the uploads that are running, once for each. Their blocks are kept as if they were pinned.</summary>
-    public List<Content> Importing { get; } = [];
+    /// <summary>The blocks of each upload that is running. They are kept as if they were pinned.</summary>
+    public List<SimBlock[]> Importing { get; } = [];
+
+    /// <summary>The pins and anchors of finished uploads.</summary>
+    public List<UploadEntry> Journal { get; } = [];
+
+    /// <summary>The pins that were on this disk while it was absent, and that the tracker has not made again since.</summary>
+    public HashSet<Content> Leftovers { get; } = [];
+
+    private IEnumerable<SimBlock> Anchored =>
+        Importing.Concat(Journal.Where(entry => entry.IsAnchor).Select(entry => entry.Blocks)).SelectMany(blocks => blocks);
 
     public long Bytes => _isWhole.Keys.Sum(block => block.Size);
 
@@ -26,7 +35,7 @@ internal sealed class SimRepo
 
     /// <summary>Returns the bytes that a collection would free only because some pins were removed.</summary>
     public long GetBytesKeptOnlyBy(IReadOnlyCollection<Content> pins) => pins.SelectMany(content => content.Blocks)
-        .Except(Pins.Except(pins).Concat(Importing).SelectMany(content => content.Blocks)).Where(Has).Sum(block => block.Size);
+        .Except(Pins.Except(pins).SelectMany(content => content.Blocks).Concat(Anchored)).Where(Has).Sum(block => block.Size);
 
     public bool Has(SimBlock block) => _isWhole.ContainsKey(block);
 
@@ -34,6 +43,10 @@ internal sealed class SimRepo
 
     /// <summary>Returns whether a content could be read here after a garbage collection.</summary>
     public bool Keeps(Content content) => Pins.Contains(content) && content.Blocks.All(HasWhole);
+
+    /// <summary>Returns whether a content is whole here, and either pinned or under the anchor of an upload.</summary>
+    public bool Secures(Content content) =>
+        content.Blocks.All(HasWhole) && (Pins.Contains(content) || !content.Blocks.Except(Anchored).Any());
 
     /// <summary>Returns whether the root block of a content could be read here after a garbage collection.</summary>
     public bool KeepsRoot(Content content) => (Pins.Contains(content) || DirectPins.Contains(content)) && HasWhole(content.Root);
@@ -44,10 +57,18 @@ internal sealed class SimRepo
 
     public void Rot(SimBlock block) => _isWhole[block] = false;
 
+    /// <summary>Deletes all leaves and leaves the pins as they are.</summary>
+    public void DeleteLeaves()
+    {
+        LastChecks.Clear();
+        foreach (var leaf in _isWhole.Keys.Where(block => block.IsLeaf).ToList())
+            _isWhole.Remove(leaf);
+    }
+
     /// <summary>Deletes the blocks that belong to no pin, no upload and none of the given fetches.</summary>
     public void CollectGarbage(IEnumerable<Content> fetching)
     {
-        var kept = Pins.Concat(Importing).Concat(fetching).SelectMany(content => content.Blocks);
+        var kept = Pins.Concat(fetching).SelectMany(content => content.Blocks).Concat(Anchored);
         foreach (var block in _isWhole.Keys.Except(kept).Except(DirectPins.Select(content => content.Root)).ToList())
             _isWhole.Remove(block);
     }

@@ -4,13 +4,13 @@ using Crdt;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>
-/// Checks that no party harms another, by comparing the wishes in the ledgers with the pins that the peers show. It does not read the
-/// requests or the writes behind a pin.
+/// Checks that no party harms another, by comparing the wishes in the ledgers with the pins that the peers show. It only counts the
+/// requests behind a pin, and does not read its writes.
 /// </summary>
 internal sealed class ClaimOracle(SimCluster cluster)
 {
     /// <summary>A replica includes this position unless it is in the middle of a merge.</summary>
-    public static readonly byte[] Beginning = ReplicaPosition.FromHeads([]);
+    private static readonly byte[] Beginning = ReplicaPosition.FromHeads([]);
 
     /// <summary>Checks that no peer shows less than a wish that it knows, and that no expiry has overlooked a newer wish.</summary>
     public void CheckKept()
@@ -75,9 +75,13 @@ internal sealed class ClaimOracle(SimCluster cluster)
             return $"check 7: {machine} still lists {content}, which no party wants";
         if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies)
             return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which no party wants";
+        if (machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count is var requests && requests > ledger.MaxRequests)
+            return $"check 7: {machine} has {requests} requests for {content}, which is more than were ever made";
         var free = ledger.Standing.FirstOrDefault(wish => wish.Payer is { } payer
             && machine.Replica!.State.Owners.GetCharge(payer, content.Root.Cid).Bytes == 0);
-        return free is not null && cluster.Oracle.CountCopies(content) > 0
+
+        // A follower accepts no pins, so it keeps no accounts.
+        return free is not null && !machine.IsFollower && cluster.Oracle.CountCopies(content) > 0
             ? $"check 8: {machine} does not charge {free.Payer} for {content}"
             : null;
     }

@@ -29,6 +29,12 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>Grows with every call and every expiry.</summary>
     public int Version { get; private set; }
 
+    /// <summary>Whether a wish has been removed or has begun to expire.</summary>
+    public bool HasHadRemoval => _hasHadRemoval;
+
+    /// <summary>The most requests that the content can have. However often a backup is restored, it brings each back only once.</summary>
+    public int MaxRequests => _wishes.Count(wish => wish is { IsRestored: false, Party: not Wish.Administrator }) + Successors.Count;
+
     public bool IsUnused => _wishes.Count == 0 && !IsUncertain;
 
     public bool IsAdministratorsAlone => _wishes.TrueForAll(wish => wish.Party == Wish.Administrator);
@@ -180,12 +186,39 @@ internal sealed class Ledger(SimCluster cluster)
             wish.State = WishState.Doubtful;
     }
 
+    /// <summary>Notes the restore of a backup. It may write any wish again, and must bring back the saved ones that had ended.</summary>
+    /// <param name="saved">The wishes that the backup certainly has; none if the peer did not know all calls.</param>
+    /// <param name="known">The wishes that the peer knew. It replaces none of those.</param>
+    /// <param name="acknowledgement">The restore.</param>
+    public void RestoreBackup(Wish[] saved, HashSet<Wish> known, Acknowledgement acknowledgement)
+    {
+        var returning = Array.FindAll(saved, wish => wish is { IsReplaced: false, HasBegunToExpire: false }
+            && GetWishes(wish.Party).All(each => each.State == WishState.Ended && !each.HasBegunToExpire));
+        foreach (var wish in Standing.Except(known))
+            wish.State = WishState.Doubtful;
+        _wishes.AddRange(_wishes.FindAll(wish => !wish.IsRestored).ConvertAll(wish => new Wish(wish.Party, acknowledgement)
+        {
+            IsRestored = true,
+            State = returning.Contains(wish) ? WishState.Standing : WishState.Doubtful,
+            IsDirect = wish.IsDirect,
+            MayBeDirect = wish.MayBeDirect,
+            MinCopies = wish.MinCopies,
+            MaxCopies = wish.MaxCopies,
+            Payer = wish.Payer,
+            WantedUntil = wish.WantedUntil,
+            Expiry = wish.Expiry,
+        }));
+        _hasHadRestore = true;
+        Record(acknowledgement);
+        Expire();
+    }
+
     /// <summary>Applies the expiries that are due by the true time.</summary>
     public void Expire()
     {
         var now = cluster.Scheduler.Now;
         if (_renewal is { IsKnownToMajority: false } renewal && Array.TrueForAll(renewal.Earlier, IsFarFromExpiry))
-            renewal.IsKnownToMajority = 2 * cluster.Machines.Count(renewal.Wish.Acknowledgement.IsKnownTo) > cluster.Settings.Peers;
+            renewal.IsKnownToMajority = 2 * cluster.Members.Count(renewal.Wish.Acknowledgement.IsKnownTo) > cluster.Settings.Peers;
         foreach (var wish in _wishes)
         {
             if (!wish.HasBegunToExpire && now + ExpiryMargin >= wish.WantedUntil)
@@ -206,7 +239,7 @@ internal sealed class Ledger(SimCluster cluster)
     /// <summary>Notes that a replica is gone. In CRDT mode, a call is lost with it if no other peer has fetched it.</summary>
     public void OnReplicaLost()
     {
-        IsUncertain |= !_calls.TrueForAll(call => cluster.Machines.Exists(call.IsKnownTo));
+        IsUncertain |= !_calls.TrueForAll(call => cluster.Members.Any(call.IsKnownTo));
         _renewal = null;
     }
 

@@ -1,3 +1,5 @@
+using Cluster.Consensus.Copies;
+
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>Checks the promises of the cluster by comparing the users' wishes with the blocks on the disks.</summary>
@@ -13,6 +15,8 @@ internal sealed class Oracle(SimCluster cluster)
     private readonly HashSet<Machine> _drained = [];
 
     private TimeSpan Now => cluster.Scheduler.Now;
+
+    public void Add(Content piece) => _facts.Add(piece, new(new(cluster)));
 
     public Ledger GetLedger(Content content) => _facts[content].Ledger;
 
@@ -72,7 +76,7 @@ internal sealed class Oracle(SimCluster cluster)
         if (!facts.Ledger.IsProtected)
             return;
         cluster.Count("releases of wanted content");
-        if (wasKept && IsLost(content))
+        if (wasKept && !machine.ReleasesAtOnce && IsLost(content))
             cluster.Fail($"check 1: {machine} has unpinned the last good copy of {content}, which is still wanted", content);
         if (facts.SettledHolders.Contains(machine) && !_disturbed.Contains(machine))
             cluster.Fail($"check 1: {machine} has given up {content}, although it was well and with the majority all the time", content);
@@ -109,6 +113,8 @@ internal sealed class Oracle(SimCluster cluster)
     /// <summary>Called before a fault destroys the disk of an IPFS daemon.</summary>
     public void OnIpfsDiskFailing(Machine machine)
     {
+        cluster.Uploads.OnFailing(machine);
+        machine.HasLostBlocks = true;
         OnBlocksChanged();
         foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins))
             Excuse(content);
@@ -135,6 +141,7 @@ internal sealed class Oracle(SimCluster cluster)
         foreach (var content in machine.Repo.Pins.Concat(machine.Repo.DirectPins).Except(held))
             Excuse(content);
         OnBlocksChanged();
+        cluster.Uploads.OnFailing(machine);
         destroy();
         foreach (var content in held.Where(IsLost))
             cluster.Fail($"check 2: {machine} was called safe to stop, but it had the last good copy of {content}", content);
@@ -167,15 +174,15 @@ internal sealed class Oracle(SimCluster cluster)
     /// <summary>Returns a content that lacks copies or still takes space, with the reason. Null if the cluster has done its work.</summary>
     public (Content Content, string Reason)? FindUnfinished()
     {
-        foreach (var (content, ledger) in _facts.Select(each => (each.Key, each.Value.Ledger)))
+        foreach (var (content, ledger) in cluster.AllContents.Except(cluster.Pieces).Select(content => (content, GetLedger(content))))
         {
             var copies = ledger.IsWantedAsRoot ? CountRoots(content) : ledger.IsWantedWhole ? CountCopies(content) : 0;
-            if (ledger.IsWanted && Math.Min(ledger.MinCopies, cluster.Machines.Count) is var needed && copies > 0 && copies < needed)
+            if (ledger.IsWanted && CountPossibleCopies(ledger.MinCopies) is var needed && copies > 0 && copies < needed)
                 return (content, $"{content} has {copies} of {needed} copies");
 
             // The real connector removes the pin of an upload whose record never arrives.
-            var holder = cluster.Machines.Find(machine => machine.Repo.DirectPins.Contains(content)
-                || (machine.Repo.Pins.Contains(content) && !machine.Repo.Uploads.Contains(content)));
+            var holder = cluster.Machines.Find(machine => machine.Repo is var repo && !repo.Leftovers.Contains(content)
+                && (repo.DirectPins.Contains(content) || (repo.Pins.Contains(content) && !repo.Uploads.Contains(content))));
             if (ledger.IsUnwanted && holder is not null && !WaitsForUpdate(ledger))
                 return (content, $"{holder} still pins {content}, which no party wants");
         }
@@ -195,6 +202,17 @@ internal sealed class Oracle(SimCluster cluster)
 
         return later.Exists(version => CountCopies(version) == 0
             && (ledger.Successors.Contains(version) || !GetLedger(version).IsUnwanted));
+    }
+
+    /// <summary>Returns how many of the wanted copies have a machine. A follower that has failed a sample gets none for a day.</summary>
+    private int CountPossibleCopies(int wanted)
+    {
+        var honest = cluster.Machines.Where(machine => !machine.IsLying);
+        return wanted == Wish.AllPeers ? honest.Count() : Math.Min(wanted, honest.Count(MayReceive));
+
+        bool MayReceive(Machine machine) => machine.IsFollower
+            ? !(machine.HasLostBlocks && cluster.Members.Any(member => member.Process!.Get<SampleMisses>().IsFailing(machine.Id)))
+            : !cluster.Settings.Cluster.PinOnlyOnUntrustedPeers;
     }
 
     private int CountRoots(Content content) => cluster.Machines.Count(machine => machine.Repo.KeepsRoot(content));

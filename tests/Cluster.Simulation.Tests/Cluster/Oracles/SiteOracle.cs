@@ -1,5 +1,4 @@
 using Cluster.Pinset.SystemRecords;
-using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -22,14 +21,6 @@ internal sealed class SiteOracle(SimCluster cluster)
     private readonly HashSet<string> _previews = [];
     private readonly HashSet<long> _rejected = [];
     private bool _isExcused;
-
-    /// <summary>Creates the root of a site. Every third content has its leaf as <c>_redirects</c>, where that text is no rule.</summary>
-    public static SimBlock CreateRoot(int number, SimBlock leaf)
-    {
-        DagPbLink[] links = [new(leaf.Cid, number % 3 == 0 ? "_redirects" : "index.html", 0), new(leaf.Cid, $"file{number}", 0)];
-        var bytes = DagPbNode.Encode(links, new UnixFsNode { Type = UnixFsType.Directory }.Encode());
-        return new(CidPrefix.V1.Sum(Multicodec.DagPb, bytes), ByteString.CopyFrom(bytes));
-    }
 
     /// <summary>Notes that a publisher sends a content. If it skips unusable rules, the content may be served with them.</summary>
     public void OnPublishing(Content content, bool skipsBadRules)

@@ -63,6 +63,9 @@ internal sealed class Wish(string party, Acknowledgement acknowledgement)
     /// <summary>The expiry that the peer has acknowledged. An upload can get a later one than it asks for.</summary>
     public TimeSpan Expiry { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>Whether it is an earlier wish that the restore of a backup has written again, or may have.</summary>
+    public bool IsRestored { get; init; }
+
     public bool HasBegunToExpire { get; set; }
 
     /// <summary>

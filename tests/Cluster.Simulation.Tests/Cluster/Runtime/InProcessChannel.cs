@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Cluster.Contracts;
 using Grpc.Core;
 
 namespace Cluster.Simulation.Tests.Clusters;
@@ -12,6 +13,9 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
 
     /// <summary>Returns the time for which a response is held back.</summary>
     public Func<TimeSpan> GetLatency { get; init; } = static () => TimeSpan.Zero;
+
+    /// <summary>The clock by which the callers state their deadlines. Most use the real one, as gRPC expects.</summary>
+    public TimeProvider DeadlineClock { get; init; } = TimeProvider.System;
 
     private Func<IMethod, CallHandler> Route => route;
 
@@ -49,11 +53,9 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
         return new(call, call, Task.FromResult(Metadata.Empty), call.GetStatus, static () => [], call.Dispose);
     }
 
-    /// <summary>
-    /// Converts a deadline, which gRPC states in real time. It is rounded up so that the time since it was set does not count.
-    /// </summary>
-    private static TimeSpan ToTimeout(DateTime deadline) =>
-        TimeSpan.FromSeconds(5 * Math.Max(1, Math.Ceiling((deadline - DateTime.UtcNow).TotalSeconds / 5)));
+    /// <summary>Converts a deadline. It is rounded up so that the real time since it was set does not count.</summary>
+    private TimeSpan ToTimeout(DateTime deadline) =>
+        TimeSpan.FromSeconds(5 * Math.Max(1, Math.Ceiling((deadline - DeadlineClock.GetUtcNow().UtcDateTime).TotalSeconds / 5)));
 
     /// <summary>One call. It is the context of the handler and the two streams of the client.</summary>
     private sealed class Call<TIn, TOut> : ServerCallContext, IAsyncStreamReader<TOut>, IClientStreamWriter<TIn>, IDisposable
@@ -70,6 +72,7 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
         private readonly CancellationTokenRegistration _onClose;
         private readonly ITimer? _deadline;
         private Status? _outcome;
+        private ErrorCause _cause;
 
         public Call(InProcessChannel channel, Method<TIn, TOut> method, CallOptions options, TIn? request)
         {
@@ -83,7 +86,7 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
             if (options.Deadline is { } deadline)
             {
                 _deadline = channel.Time.CreateTimer(
-                    _ => Abort(StatusCode.DeadlineExceeded), null, ToTimeout(deadline), Timeout.InfiniteTimeSpan);
+                    _ => Abort(StatusCode.DeadlineExceeded), null, channel.ToTimeout(deadline), Timeout.InfiniteTimeSpan);
             }
 
             _ = ServeAsync();
@@ -129,7 +132,7 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
                 return true;
             }
 
-            return GetStatus().StatusCode == StatusCode.OK ? false : throw new RpcException(GetStatus());
+            return GetStatus().StatusCode == StatusCode.OK ? false : throw GetStatus().ToException(_cause);
         }
 
         public Task WriteAsync(TIn message) => _requests.Writer.TryWrite(_method.RequestMarshaller.Encode(message))
@@ -159,6 +162,8 @@ internal sealed class InProcessChannel(Func<IMethod, CallHandler> route, Func<Ex
             }
             catch (Exception error)
             {
+                if (_outcome is null)
+                    _cause = error.GetCause();
                 End(_outcome ?? _channel.GetStatus(error));
             }
         }

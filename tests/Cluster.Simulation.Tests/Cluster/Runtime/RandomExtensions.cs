@@ -6,6 +6,8 @@ internal static class RandomExtensions
     /// <summary>Returns true once in so many times.</summary>
     public static bool OneIn(this Random random, int times) => random.Next(times) == 0;
 
+    public static Guid NextGuid(this Random random) => new(random.Next(), 0, 0, BitConverter.GetBytes(random.NextInt64()));
+
     public static T Pick<T>(this Random random, IReadOnlyList<T> items) => items[random.Next(items.Count)];
 
     /// <summary>Returns one of some items, or null if there is none.</summary>

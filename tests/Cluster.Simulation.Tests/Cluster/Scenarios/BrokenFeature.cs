@@ -1,6 +1,8 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.Census;
+using Cluster.Consensus.Copies;
+using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts.V1;
@@ -11,8 +13,6 @@ using Grpc.Core;
 using Libp2p;
 using Microsoft.Extensions.DependencyInjection;
 using Pin = Cluster.Model.Pin;
-using PinningRequest = Cluster.Model.PinningService.PinningRequest;
-using PinningRequestId = Cluster.Model.PinningService.PinningRequestId;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -57,8 +57,17 @@ public enum BrokenFeature
     /// <summary>An upload that fills a peer fails, however much removed content the peer keeps.</summary>
     UploadsGetNoRoom,
 
-    /// <summary>The commit of a delta pins only the root, so an unpin of the base takes blocks that the root still needs.</summary>
-    DeltasForgetBase,
+    /// <summary>An upload of content that is pinned already leaves the pin with its old holders, even with dead ones.</summary>
+    UploadsKeepOldHolders,
+
+    /// <summary>A delta is acknowledged as soon as its root is pinned, although no holder has hashed the blocks of its base.</summary>
+    DeltasTrustBase,
+
+    /// <summary>No sample ever counts against a follower.</summary>
+    BelievesFollowers,
+
+    /// <summary>A peer keeps no record of its stores, and so takes a missing disk for a first start.</summary>
+    ForgetsItsStores,
 }
 
 /// <summary>Breaks a feature by replacing one of its dependencies in the container, so that the product needs no switch for it.</summary>
@@ -82,7 +91,9 @@ internal static class BrokenFeatureRegistration
                 .Wrap<ICopyCensus>(inner => new BrokenShards.RootlessCensus(inner)),
             BrokenFeature.EndsGraceInVain =>
                 services.Wrap<GraceService.GraceServiceClient>(inner => new OptimisticGraceClient(inner)),
-            BrokenFeature.DeltasForgetBase => services.ChangeConsensusOf<PinOperations>(ForgetBases),
+            BrokenFeature.UploadsKeepOldHolders => services.AddSingleton<IUploadPlacement, UnchangedPlacement>(),
+            BrokenFeature.DeltasTrustBase => services.AddSingleton<ICopyProver, CredulousProver>(),
+            BrokenFeature.BelievesFollowers => services.AddTransient<SampleMisses>(),
             _ => services,
         };
     }
@@ -92,20 +103,6 @@ internal static class BrokenFeatureRegistration
         if (arguments is [IReadOnlyList<StateOperation> operations, ..])
             arguments[0] = operations.Select(each => each.Kind == StateOperationKind.Hold ? StateOperation.Put(each.Pin!) : each).ToArray();
         return method.Invoke(inner, arguments);
-    }
-
-    private static object? ForgetBases(IConsensus inner, MethodInfo method, object?[]? arguments)
-    {
-        if (arguments is [IReadOnlyList<StateOperation> operations, ..])
-        {
-            arguments[0] = operations.Where(each => each.Pin is null || !KeepsBase(each.Pin)).Select(each =>
-                each.Pin is { } pin ? each with { Pin = pin with { Options = pin.Options with { PinUpdate = default } } } : each).ToArray();
-        }
-
-        return method.Invoke(inner, arguments);
-
-        static bool KeepsBase(Pin entry) =>
-            PinningRequest.TryFromPin(entry, out var request) && PinningRequestId.IsEntry(request!.Parent.Bytes);
     }
 
     // Without holds the product falls back to the rule that it has beside an older Raft member.
@@ -164,6 +161,17 @@ internal static class BrokenFeatureRegistration
 
         public override AsyncUnaryCall<EndGraceResponse> EndGraceAsync(EndGraceRequest request, CallOptions options) =>
             inner.EndGraceAsync(request, options);
+    }
+
+    private sealed class UnchangedPlacement : IUploadPlacement
+    {
+        public Pin Include(Pin planned, Pin? existing, IReadOnlyList<PeerId> receivers) => planned;
+    }
+
+    private sealed class CredulousProver : ICopyProver
+    {
+        public Task<CopyProof> CheckAsync(PeerCopy copy, Ipld.Cid root, CopyProof? earlier, CancellationToken cancellationToken) =>
+            Task.FromResult(new CopyProof(ProofStage.Proven));
     }
 
     private sealed class LocalExpiryClock(TimeProvider timeProvider) : IExpiryClock

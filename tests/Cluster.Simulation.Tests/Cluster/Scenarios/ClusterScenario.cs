@@ -16,6 +16,9 @@ internal sealed class ClusterScenario
     /// <summary>Longer than the longest life of a wish.</summary>
     private static readonly TimeSpan LeapPastExpiries = TimeSpan.FromMinutes(62);
 
+    /// <summary>Longer than the life of an unfinished upload.</summary>
+    private static readonly TimeSpan LeapPastPieces = TimeSpan.FromDays(8);
+
     /// <summary>Longer than the longest pause between two attempts to measure a content.</summary>
     private static readonly TimeSpan MaxSettling = TimeSpan.FromSeconds(90);
 
@@ -75,6 +78,9 @@ internal sealed class ClusterScenario
         Func<Task>[] versions = [_users.PublishAsync, _users.PublishAsync, _users.RollBackAsync, _users.PreviewAsync, _users.PromoteAsync];
         Func<Task>[] fetches = [_users.PinAsOwnerAsync, _users.PinAsOwnerAsync, PinAndPartitionAsync];
         Func<Task>[] directPins = [_users.PinDirectlyAsync, _users.PinDirectlyAsync, _users.PinAsync, _users.UnpinAsync];
+        Func<Task>[] backups = _random.OneIn(4) ? [_users.BackUpAsync, _users.RestoreBackupAsync, _users.RestoreBackupAsync] : [];
+        Func<Task>[] deltas = [_users.AddDeltaAsync, .. Enumerable.Repeat<Func<Task>>(
+            _cluster.HasSite ? _users.PublishFolderAsync : _users.AddDeltaAsync, 3)];
         Func<Task>[] calls =
         [
             _users.AddAsync,
@@ -83,6 +89,8 @@ internal sealed class ClusterScenario
             .. _cluster.HasSite ? versions : [],
             .. _cluster.HasLimits ? fetches : [],
             .. _cluster.HasDirectPins ? directPins : [],
+            .. _cluster.HasVersions ? deltas : Choose(_users.AddDeltaAsync),
+            .. backups,
         ];
         Func<Task>[] commands =
         [
@@ -93,9 +101,13 @@ internal sealed class ClusterScenario
         Func<Task>[] kinds =
         [
             _faults.PartitionAsync, _faults.PartitionAsync, _faults.KillAsync, _faults.StopIpfsAsync, _faults.LoseDiskAsync,
-            _faults.RotAsync, _faults.SkewClockAsync, _faults.SlowDownAsync,
+            _faults.RotAsync, _faults.SkewClockAsync, _faults.SlowDownAsync, _faults.UnmountDiskAsync,
         ];
         var faults = _random.Sample(kinds, _random.Next(1, 5));
+        if (_cluster.Files.Count == 0 && (_cluster.HasVersions || _random.OneIn(4)))
+            faults = [.. faults, StrikeAndUploadAsync];
+        if (_cluster.Settings.Followers > 0)
+            faults = [.. faults.Take(2), _faults.LieAsync, _faults.LieAsync];
         if (_cluster.HasOnlyPartitions)
             (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
         if (_cluster.HasSmallDisks)
@@ -114,6 +126,8 @@ internal sealed class ClusterScenario
         }
 
         await ActAsync([_cluster.Files.Count > 0 ? _users.AddShardedAsync : _users.AddAsync], 2, TimeSpan.FromSeconds(12));
+        if (calls.Contains(_users.BackUpAsync))
+            _actions.Add(GuardAsync(_users.BackUpAsync));
         if (_cluster.HasLimits)
             _actions.Add(GuardAsync(PinAndPartitionAsync));
         var userCalls = ActAsync(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), FaultsEnd);
@@ -129,6 +143,8 @@ internal sealed class ClusterScenario
         _cluster.IsRecovering = true;
         await CheckRecoveryAsync();
         await _operators.CheckHealthAsync();
+        if (_cluster.Settings.Followers > 0)
+            await new FollowerOracle(_cluster).CheckAsync();
         await CheckSettledAsync();
 
         // Much damage to a claim shows only when the other claims for its content have gone.
@@ -137,6 +153,23 @@ internal sealed class ClusterScenario
         await _users.RemoveAllRequestsAsync();
         await _users.RemoveSiteAsync();
         await CheckSettledAsync();
+        if (_cluster.Machines.TrueForAll(machine => _cluster.Uploads.FindPiece(machine) is null))
+            return;
+        _cluster.Count("runs with abandoned pieces");
+        Leap(LeapPastPieces);
+        _cluster.Uploads.HavePiecesExpired = true;
+        await CheckSettledAsync();
+    }
+
+    /// <summary>Uploads or restores a content while its holders are dead or damaged. By chance that is rare.</summary>
+    private async Task StrikeAndUploadAsync()
+    {
+        var content = _users.PickContent(isUnused: false);
+        var fault = _faults.StrikeHoldersAsync(content);
+        await _scheduler.DelayAsync(_random.Seconds(0, 20));
+        if (_random.OneIn(2))
+            await _users.RestoreBackupAsync(content);
+        await Task.WhenAll(fault, _users.AddAgainAsync(content));
     }
 
     /// <summary>Splits the network while a fetch is running, so that only some peers get the content. By chance that is rare.</summary>
@@ -259,14 +292,19 @@ internal sealed class ClusterScenario
 
             for (var end = _scheduler.Now + MaxSettling; _scheduler.Now < end; await _scheduler.DelayAsync(Tick))
             {
-                if ((_cluster.Claims.FindUnsettled() ?? _cluster.Shards.FindUnsettled()) is null && _cluster.Sites.FindUnsettled() is null)
+                if (FindUnsettled() is null)
                     return;
             }
         }
 
-        if ((_cluster.Claims.FindUnsettled() ?? _cluster.Shards.FindUnsettled()) is var (content, reason))
+        if (FindUnsettled() is var (content, reason))
             _cluster.Fail(reason, content);
-        else if (_cluster.Sites.FindUnsettled() is { } siteReason)
-            _cluster.Fail(siteReason);
+    }
+
+    private (Content? Content, string Reason)? FindUnsettled()
+    {
+        if ((_cluster.Claims.FindUnsettled() ?? _cluster.Shards.FindUnsettled()) is var (content, reason))
+            return (content, reason);
+        return (_cluster.Sites.FindUnsettled() ?? _cluster.Uploads.FindUnsettled()) is { } other ? (null, other) : null;
     }
 }

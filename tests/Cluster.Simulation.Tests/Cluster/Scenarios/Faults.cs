@@ -1,7 +1,7 @@
 namespace Cluster.Simulation.Tests.Clusters;
 
-/// <summary>The things that go wrong. Each fault ends by itself, except that lost and rotten data stay so.</summary>
-internal sealed class Faults(SimCluster cluster)
+/// <summary>The things that go wrong. Each fault ends by itself, except for lost and rotten data and a lying follower.</summary>
+internal sealed partial class Faults(SimCluster cluster)
 {
     private readonly Random _random = cluster.Random;
     private readonly Oracle _oracle = cluster.Oracle;
@@ -16,7 +16,7 @@ internal sealed class Faults(SimCluster cluster)
         if (_isPartitioned)
             return;
         var cut = _random.Sample(cluster.Machines, _random.OneIn(2) ? 1 : _random.Next(1, (cluster.Machines.Count / 2) + 1));
-        _oracle.OnDisturbed(2 * (cluster.Machines.Count - cut.Length) > cluster.Settings.Peers ? cut : cluster.Machines);
+        _oracle.OnDisturbed(2 * cluster.Members.Except(cut).Count() > cluster.Settings.Peers ? cut : cluster.Machines);
         _isPartitioned = true;
         Array.ForEach(cut, machine => machine.Side = 1);
         cluster.Note("partitions", $"the network cuts off {string.Join(' ', cut.AsEnumerable())}");
@@ -40,38 +40,6 @@ internal sealed class Faults(SimCluster cluster)
     {
         var machine = PickMachine();
         return StopAsync(machine, "outages of IPFS daemons", "loses its IPFS daemon", () => machine.SetIpfs(false));
-    }
-
-    /// <summary>Replaces the disk of an IPFS daemon by a blank one, and at times that of the peer too.</summary>
-    public Task LoseDiskAsync()
-    {
-        var (machine, isWhole) = (PickMachine(), _random.OneIn(2));
-        return StopAsync(machine, "lost disks", isWhole ? "loses all its disks" : "loses the disk of its IPFS daemon", () =>
-        {
-            _oracle.OnIpfsDiskFailing(machine);
-            machine.SetIpfs(false);
-            machine.EraseIpfsDisk();
-            if (isWhole)
-                ErasePeer(machine);
-        });
-    }
-
-    public Task RotAsync()
-    {
-        var machine = PickMachine();
-        if (_random.PickOrNull(machine.Repo.Pins) is { } content)
-        {
-            // At times a bad batch of disks hits all copies but one.
-            var others = cluster.Machines.FindAll(other => other != machine && other.Repo.Has(content.Leaf));
-            var victims = others.Count > 0 && (cluster.HasOnlyRot || _random.OneIn(3)) ? others : [machine];
-            victims.ForEach(victim => victim.Repo.Rot(content.Leaf));
-            _oracle.OnDisturbed(victims);
-            _oracle.OnBlocksChanged();
-            var files = string.Join(" and ", cluster.AllContents.Where(other => other.Leaf == content.Leaf));
-            cluster.Note("rotten blocks", $"a block of {files} rots on {string.Join(' ', victims)}");
-        }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>Sets the clock of one machine wrong. Nothing is promised for a majority of wrong clocks.</summary>
@@ -116,7 +84,7 @@ internal sealed class Faults(SimCluster cluster)
         machine.SetIpfs(false);
         machine.EraseIpfsDisk();
         ErasePeer(machine);
-        if (2 * (cluster.Machines.Count - 1) > cluster.Settings.Peers && _random.OneIn(2))
+        if (2 * cluster.Members.Count(other => other != machine) > cluster.Settings.Peers && _random.OneIn(2))
         {
             cluster.Machines.Remove(machine);
 
@@ -160,7 +128,11 @@ internal sealed class Faults(SimCluster cluster)
         if (!cluster.Machines.Contains(machine))
             return;
         cluster.Note("ends of faults", $"{machine} is back");
+        Boot(machine);
+    }
 
+    private void Boot(Machine machine)
+    {
         // A blank peer knows only the members that it can reach, and may take its side of a partition for a majority.
         if (_isPartitioned && machine.Replica is null)
             _oracle.OnDisturbed(cluster.Machines);

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Sites;
+using Cluster.Contracts;
 using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
 
@@ -31,6 +32,30 @@ internal sealed partial class Users
     public Task PublishAsync() => PublishAsync("publications", isPreview: false);
 
     public Task PreviewAsync() => PublishAsync("previews", isPreview: true);
+
+    /// <summary>Runs <c>sites publish</c> on a folder: it uploads a delta on the last version, and publishes that upload.</summary>
+    public async Task PublishFolderAsync()
+    {
+        var earlier = _publications.LastOrDefault()?.Content;
+        var content = earlier is null ? PickContent(isUnused: true) : PickRelated(earlier);
+        var party = _site!.Owner.Length > 0 && !_random.OneIn(3) ? _site.Owner : Wish.Administrator;
+        var options = new Contracts.V1.PinOptions
+        {
+            Name = $"site {_site.Name}",
+            ReplicationFactorMin = _site.ReplicationMin,
+            ReplicationFactorMax = _site.ReplicationMax,
+            ExpireAt = SimClock.Start.AddDays(1).ToMessage(),
+        };
+        await AddDeltaAsync(new(content, party, options) { Base = earlier });
+        await AddVersionAsync("publications of uploads", content, (call, client, _) =>
+        {
+            cluster.Sites.OnPublishing(content, skipsBadRules: true);
+            call.Ledger.BeginRemoval(party, call.Known);
+            var cid = content.Root.Cid.ToString();
+            var request = new Api.PublishSiteRequest { Name = _site.Name, Cid = cid, SkipBadRules = true, EndUpload = true };
+            return client.PublishSiteAsync(request, CreateHeaders(party));
+        });
+    }
 
     public Task PromoteAsync() => _random.PickOrNull(_publications.Where(each => each.Version.Preview).TakeLast(2)) is { } preview
         ? AddVersionAsync("promotions", preview.Content, (_, client, headers) =>

@@ -9,7 +9,7 @@ using ClusterClient = Cluster.Contracts.V1.Cluster.ClusterClient;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>
-/// The administrator and three users. They make the calls that the gateway would, and write the answers into the ledgers.
+/// The administrator and three users. They make their calls through any peer, and write the answers into the ledgers.
 /// </summary>
 internal sealed partial class Users(SimCluster cluster)
 {
@@ -29,30 +29,6 @@ internal sealed partial class Users(SimCluster cluster)
             await users.CreateUserAsync(new Api.CreateUserRequest { Name = name, Limits = ChooseLimits(name) });
     }
 
-    /// <summary>Uploads a file as the gateway's adder does: to the allocated IPFS daemons first, and then into the pinset.</summary>
-    public Task AddAsync() => CallAsync("adds", PickContent(isUnused: !_random.OneIn(4)), async call =>
-    {
-        var (content, party, options) = (call.Content, PickParty(), PickOptions());
-        var (client, isFirst) = (new ClusterClient(call.Peer.Channel), call.Ledger.IsUnused);
-        call.Text = $"{party} adds {content} with {Describe(options)}";
-        var allocation = await client.BlockAllocateAsync(new BlockAllocateRequest { Options = options }, CreateHeaders(party));
-        var holders = FindDestinations(call.Peer, allocation)
-            ?? throw new RpcException(new Status(StatusCode.FailedPrecondition, "a destination of the blocks is away"));
-        await ImportAsync(holders, content);
-
-        var isOnAllPeers = GetMinCopies(options) == Wish.AllPeers;
-        var preset = new Pin { Type = PinType.Data, MaxDepth = -1, Allocations = { isOnAllPeers ? [] : allocation.Peers } };
-        var size = cluster.HasLimits ? content.Bytes : 0;
-        var pin = await client.PinAsync(new() { Cid = content.Cid, Options = options, Preset = preset, Size = size }, CreateHeaders(party));
-        var wish = call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
-
-        // An upload never weakens the claim that its sender has already.
-        wish.MaxCopies = call.Ledger.GetWishes(party).Max(each => each.MaxCopies);
-        call.Text += $" to {string.Join(' ', holders)}";
-        if (isFirst)
-            _oracle.SetSettledHolders(content, holders.Where(machine => machine.Repo.Keeps(content)));
-    });
-
     /// <summary>Pins a CID that the cluster or another node has, or that no node has.</summary>
     public Task PinAsync() => PinAsync(PickContent(isUnused: _random.OneIn(4)), PickParty(), PickOptions());
 
@@ -67,8 +43,7 @@ internal sealed partial class Users(SimCluster cluster)
     public Task UnpinAsync()
     {
         var content = PickContent(isUnused: false);
-        var parties = _oracle.GetLedger(content).Standing.Select(wish => wish.Party).Intersect([Wish.Administrator, .. Owners]);
-        return UnpinAsync(content, _random.PickOrNull(parties) ?? Wish.Administrator);
+        return UnpinAsync(content, PickKeeper(content));
     }
 
     /// <summary>Pins a content as the new version of another, which may also be a rollback to an earlier one.</summary>
@@ -152,13 +127,14 @@ internal sealed partial class Users(SimCluster cluster)
         await removal.RunAsync(
             () => removal.RemoveAsync(old.Id, () => client.ReplaceAsync(replacement, CreateHeaders(old.User)).ResponseAsync));
 
-        removal.Ledger.GetWishes(old.Id).Single().IsReplaced = true;
+        removal.Ledger.GetWishes(old.Id).ToList().ForEach(wish => wish.IsReplaced = true);
         _requests.Remove(old);
         Record(call, request);
     });
 
-    private static Metadata CreateHeaders(string party) =>
-        party == Wish.Administrator ? [] : [CallerHeader.Create(new Caller { User = party, Role = Role.Pin })];
+    private static Caller? CreateCaller(string party) => party == Wish.Administrator ? null : new() { User = party, Role = Role.Pin };
+
+    private static Metadata CreateHeaders(string party) => CreateCaller(party) is { } caller ? [CallerHeader.Create(caller)] : [];
 
     private static TimeSpan ToRunTime(Time? time) => time is null ? TimeSpan.MaxValue : time.ToDateTimeOffset() - SimClock.Start;
 
@@ -215,9 +191,10 @@ internal sealed partial class Users(SimCluster cluster)
         options.ReplicationFactorMin == 0 ? cluster.Settings.Cluster.DefaultReplication.Minimum : options.ReplicationFactorMin);
 
     // The upload of a user is hashed at once to measure it, and the checks excuse a block that rots after that.
-    private string PickParty() => !cluster.HasOnlyRot && _random.OneIn(3) ? _random.Pick(Owners) : Wish.Administrator;
+    private string PickParty() =>
+        !cluster.HasOnlyRot && _random.OneIn(cluster.HasVersions ? 2 : 3) ? _random.Pick(Owners) : Wish.Administrator;
 
-    private Content PickContent(bool isUnused, bool isWanted = true) =>
+    public Content PickContent(bool isUnused, bool isWanted = true) =>
         _random.PickOrNull(cluster.Contents.Where(content => _oracle.GetLedger(content) is var ledger
             && (isUnused ? ledger.IsUnused : !ledger.IsUnused && ledger.IsWanted == isWanted))) ?? _random.Pick(cluster.Contents);
 
@@ -252,11 +229,15 @@ internal sealed partial class Users(SimCluster cluster)
     }
 
     /// <summary>Makes a call about a content through any running peer, unless another one for that content is in progress.</summary>
-    private async Task CallAsync(string kind, Content content, Func<UserCall, Task> make)
+    private async Task CallAsync(string kind, Content content, Func<UserCall, Task> make) => await TryCallAsync(kind, content, make);
+
+    /// <summary>Makes such a call, and returns its error, or null.</summary>
+    private async Task<RpcException?> TryCallAsync(string kind, Content content, Func<UserCall, Task> make)
     {
         if (_oracle.GetLedger(content).IsBusy || cluster.PickPeer() is not { } peer)
-            return;
+            return null;
         var call = Begin(peer, content);
+        RpcException? failure = null;
         try
         {
             await call.RunAsync(() => make(call));
@@ -265,9 +246,11 @@ internal sealed partial class Users(SimCluster cluster)
         catch (RpcException error)
         {
             cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, in vain: {error.Status.Detail}", content);
+            failure = error;
         }
 
         cluster.Claims.CheckKept();
+        return failure;
     }
 
     private UserCall Begin(PeerProcess peer, Content content)
@@ -278,7 +261,7 @@ internal sealed partial class Users(SimCluster cluster)
     }
 
     /// <summary>Returns whether an error says that the call has changed nothing.</summary>
-    private static bool IsRejection(RpcException error) => error.StatusCode is StatusCode.InvalidArgument or StatusCode.NotFound
+    public static bool IsRejection(RpcException error) => error.StatusCode is StatusCode.InvalidArgument or StatusCode.NotFound
         or StatusCode.FailedPrecondition or StatusCode.ResourceExhausted or StatusCode.PermissionDenied or StatusCode.Unauthenticated;
 
     private sealed record Request(string Id, Content Content, string User)
@@ -366,6 +349,11 @@ internal sealed partial class Users(SimCluster cluster)
             }
         }
 
-        private Acknowledgement Acknowledge() => new(Peer.Consensus.GetPosition());
+        /// <summary>Notes that the call has taken effect, even if it then fails to get its copies.</summary>
+        public Acknowledgement Acknowledge()
+        {
+            _undoNarrowing = null;
+            return new(Peer.Consensus.GetPosition());
+        }
     }
 }

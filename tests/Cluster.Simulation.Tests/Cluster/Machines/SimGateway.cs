@@ -1,0 +1,131 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Gateway.Adder;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.PublicApi.Backup;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Ipld;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// Runs one request through the adder of the real gateway, which decides when an upload or a restore is acknowledged. Only HTTP and the
+/// cutting of files into blocks are left out.
+/// </summary>
+/// <remarks>A request fails with <c>UNKNOWN</c> if the outcome of its commit is unknown, and otherwise as a rejection.</remarks>
+internal sealed class SimGateway : Interceptor, IBatchedClusterClient
+{
+    private readonly PeerProcess _process;
+    private readonly SimCluster _cluster;
+    private readonly Caller? _caller;
+    private readonly SimLogger _logger;
+    private readonly ServiceClients _clients;
+    private bool _isCommitOpen;
+
+    public SimGateway(PeerProcess process, Caller? caller)
+    {
+        (_process, _cluster, _caller, _logger) = (process, process.Machine.Cluster, caller, new(process));
+        var channel = process.CreateGatewayChannel().Intercept(this);
+        _clients = new(_ => channel, _ => channel, this, process.Clock, _logger) { CreateId = _cluster.Random.NextGuid };
+    }
+
+    /// <summary>Is called with the response to the commit, which stands even if the request then lacks its copies.</summary>
+    public Action<IMessage>? Committed { get; init; }
+
+    /// <summary>Sends blocks as a file, a piece or a delta, and returns when the gateway acknowledges them.</summary>
+    public Task AddAsync(AddParameters parameters, Content content, IEnumerable<SimBlock> blocks) => RunAsync(async cancellationToken =>
+    {
+        await using ClusterDagService session = parameters.Delta switch
+        {
+            DeltaPart.Root => new DeltaDagService(_clients, parameters, _logger),
+            DeltaPart.Piece => new PieceDagService(_clients, parameters, _logger),
+            _ => new SingleDagService(_clients, parameters, _logger),
+        };
+
+        // A CAR file names its root first, but the root of a file is known only at its end.
+        session.Roots = parameters.Car ? [content.Root.Cid] : [];
+        foreach (var block in blocks)
+            await session.WriteAsync(new IpldBlock(block.Cid, block.Bytes.Memory, 0), cancellationToken);
+        session.Roots = [content.Root.Cid];
+        await session.FinishAsync(cancellationToken);
+        return true;
+    });
+
+    /// <summary>Returns each block that a delta may leave out, with the base or the piece that has it.</summary>
+    public Task<ILookup<Cid, ByteString>> ListKnownBlocksAsync(AddParameters parameters) => RunAsync(async cancellationToken =>
+    {
+        var sources = new DeltaSources(_clients, _logger);
+        var request = new PlanDeltaRequest { Base = parameters.Base.ToByteString(), Upload = parameters.UploadKey };
+        var plan = await sources.PlanAsync(request, cancellationToken);
+        var pages = await sources.ListAsync(plan, cancellationToken).ToListAsync(cancellationToken);
+        return pages.SelectMany(page => page.Blocks, (page, cid) => (page.Source, cid)).ToLookup(each => each.cid, each => each.Source);
+    });
+
+    /// <summary>Restores a saved pin with its blocks. A failure is thrown.</summary>
+    public Task<Api.RestoreResult> RestoreAsync(Api.RestoreContentRequest request) => RunAsync(async cancellationToken =>
+    {
+        var upload = new PinUpload(_clients, new(_clients.Consensus), new(), request.Lines, _logger);
+        await upload.AddAsync(request, cancellationToken);
+        var result = await upload.FinishAsync(cancellationToken);
+        return result.Outcome == Api.RestoreOutcome.Failed ? throw new AddException(result.Reason) : result;
+    });
+
+    /// <summary>Sends a call without batching, because the product's client reconnects its stream in real time.</summary>
+    public async ValueTask<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
+    {
+        // The gateway counts the few real bytes of a block, but most runs pretend that it is large.
+        if (call.Pin is { Size: > 0 } upload)
+            upload.Size = _cluster.FindContent(upload.Cid).Bytes;
+        var (client, options) = (_clients.Cluster, new CallOptions(cancellationToken: cancellationToken));
+        return call.CallCase switch
+        {
+            Call.CallOneofCase.BlockAllocate => new() { BlockAllocate = await client.BlockAllocateAsync(call.BlockAllocate, options) },
+            Call.CallOneofCase.Pin => new() { Pin = await client.PinAsync(call.Pin, options) },
+            Call.CallOneofCase.Status => new() { Status = await client.StatusAsync(call.Status, options) },
+            _ => throw new NotSupportedException($"the simulated gateway does not send {call.CallCase}"),
+        };
+    }
+
+    public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(
+        TIn request, ClientInterceptorContext<TIn, TOut> context, AsyncUnaryCallContinuation<TIn, TOut> continuation)
+    {
+        var call = continuation(request, context);
+        return request is PinRequest or CommitDeltaRequest or CommitRestoreRequest
+            ? new(WatchCommitAsync(call.ResponseAsync), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)
+            : call;
+    }
+
+    private async Task<T> WatchCommitAsync<T>(Task<T> commit)
+    {
+        _isCommitOpen = true;
+        try
+        {
+            var response = await commit;
+            Committed?.Invoke((IMessage)response!);
+            _isCommitOpen = false;
+            return response;
+        }
+        catch (RpcException error) when (Users.IsRejection(error))
+        {
+            _isCommitOpen = false;
+            throw;
+        }
+    }
+
+    private async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> handle)
+    {
+        CurrentCaller.Value = _caller;
+        try
+        {
+            return await handle(_process.Killed).WaitAsync(_process.Killed);
+        }
+        catch (Exception error) when (error is AddException or RpcException || !_process.IsAlive)
+        {
+            var text = error is RpcException failure ? failure.Status.Detail : error.Message;
+            throw new Status(_isCommitOpen ? StatusCode.Unknown : StatusCode.FailedPrecondition, text).ToException(error.GetCause());
+        }
+    }
+}

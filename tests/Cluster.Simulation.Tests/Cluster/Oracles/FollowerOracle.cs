@@ -1,0 +1,42 @@
+using Cluster.Contracts.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Checks what <c>health copies</c> says about the followers of a cluster that has come to rest.</summary>
+internal sealed class FollowerOracle(SimCluster cluster)
+{
+    /// <summary>Several rounds of samples.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+
+    public async Task CheckAsync()
+    {
+        var (peer, end) = (cluster.PickPeer()!, cluster.Scheduler.Now + Patience);
+        var census = new CensusService.CensusServiceClient(peer.Channel);
+        while ((await census.CountCopiesAsync(new())).Peers.Select(FindError).OfType<string>().FirstOrDefault() is { } error)
+        {
+            if (cluster.Scheduler.Now > end)
+                cluster.Fail($"check 19: {peer.Machine} {error}");
+            await cluster.Scheduler.DelayAsync(PollInterval);
+        }
+    }
+
+    private string? FindError(CountCopiesResponse.Types.Holder counted)
+    {
+        if (cluster.Machines.Find(machine => machine.Peer == counted.Peer.Id) is not { IsFollower: true } follower)
+            return null;
+        var good = counted.Copies.GetValueOrDefault((int)CopyState.Good);
+        if (counted.Presence == PeerPresence.FailedSample)
+        {
+            cluster.Count("followers that failed a sample");
+            return follower.HasLostBlocks ? null : $"does not count {follower}, which has never lost a block";
+        }
+
+        if (follower.IsLying && good > 0)
+            return $"counts {good} copies on {follower}, which has none";
+        if (counted.Sampled > 0)
+            cluster.Count("followers that passed their samples");
+        return counted.Sampled == good ? null : $"has sampled {counted.Sampled} of the {good} copies on {follower}";
+    }
+}

@@ -1,0 +1,103 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>
+/// Checks that the bytes of an acknowledged upload or restore are whole on as many disks as it promised, that users pay for the blocks
+/// that they keep, and that abandoned pieces go.
+/// </summary>
+internal sealed class UploadOracle(SimCluster cluster)
+{
+    private readonly Dictionary<Content, Attempt> _attempts = [];
+    private readonly HashSet<UploadEntry> _acknowledged = [];
+
+    /// <summary>Whether all pieces have had the time to expire.</summary>
+    public bool HavePiecesExpired { get; set; }
+
+    /// <summary>Notes the start of the request that commits a content. Damage from before it excuses nothing.</summary>
+    public void Begin(Content content) => _attempts[content] = new([], [], [.. ListEntries(content)]);
+
+    /// <summary>Notes the holders that a peer has recorded. A later move may replace them, once others confirm their copies.</summary>
+    public void OnCommitted(PeerProcess peer, Content content)
+    {
+        var pin = peer.Consensus.State.Find(content.Root.Cid);
+        _attempts[content].Recorded.UnionWith(cluster.Machines.Where(machine => pin?.IsRemoteFor(machine.Id) != true));
+    }
+
+    /// <summary>Called before a fault takes one block or all blocks of a machine, which may have just vouched for its copy.</summary>
+    public void OnFailing(Machine machine, SimBlock? block = null)
+    {
+        foreach (var (content, attempt) in _attempts)
+        {
+            if ((block is null || content.Blocks.Contains(block)) && machine.Repo.Secures(content))
+                attempt.Excused.Add(machine);
+        }
+    }
+
+    /// <summary>An unpin that arrives out of order still takes effect, and a short life may end during the upload.</summary>
+    public void OnUnpinning(Machine machine, Content content)
+    {
+        if (cluster.Oracle.GetLedger(content).HasHadRemoval && machine.Repo.Secures(content))
+            _attempts.GetValueOrDefault(content)?.Excused.Add(machine);
+    }
+
+    /// <summary>Checks an acknowledgement. A copy counts only on a recorded holder, because no other peer would keep it.</summary>
+    public void CheckAcknowledged(PeerProcess peer, Content content, int minCopies)
+    {
+        OnCommitted(peer, content);
+        var attempt = _attempts[content];
+        _attempts.Remove(content);
+        _acknowledged.UnionWith(ListEntries(content).Except(attempt.Earlier));
+
+        // A follower that has received the blocks can delete them at any moment. Only samples find that out.
+        var whole = cluster.Machines.Where(machine => machine.Repo.Secures(content) || machine.IsLying).Union(attempt.Excused).ToList();
+        var recorded = whole.Count(machine => attempt.Recorded.Contains(machine) || attempt.Excused.Contains(machine));
+        var promised = minCopies == Wish.AllPeers ? 1 : minCopies;
+        if (recorded >= promised)
+            return;
+        cluster.Fail(
+            $"check 16: {peer.Machine} has acknowledged {promised} copies of {content}, but it is whole on [{string.Join(' ', whole)}] "
+            + $"and allocated to [{string.Join(' ', attempt.Recorded)}]",
+            content);
+    }
+
+    /// <summary>Checks that the connector does not take the last good copy of an acknowledged upload for an unfinished one.</summary>
+    public void OnSwept(Machine machine, UploadEntry entry, bool wasKept)
+    {
+        cluster.Note("uploads swept", $"  {machine} sweeps its upload of {entry.Root}", entry.Root);
+        cluster.Oracle.OnBlocksChanged();
+        if (_acknowledged.Contains(entry) && cluster.Oracle.GetLedger(entry.Root).IsKnownTo(machine))
+            cluster.Oracle.OnUnpinned(machine, entry.Root, wasKept);
+    }
+
+    /// <summary>Returns a charge that is too low or a piece that is left; null if there is none.</summary>
+    public string? FindUnsettled()
+    {
+        foreach (var machine in cluster.Machines)
+        {
+            var state = machine.Replica!.State;
+            foreach (var owner in cluster.HasVersions ? Users.Owners : [])
+            {
+                if (state.Owners.GetUsage(owner).Bytes is var charged && charged < GetKeptBytes(owner))
+                    return $"check 17: {machine} charges {owner} {charged} bytes for {GetKeptBytes(owner)}";
+            }
+
+            if (HavePiecesExpired && FindPiece(machine) is { } piece)
+                return $"check 18: {machine} still has {piece}";
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns a piece that a machine lists or pins. A peer that has lost its pinset keeps what was unpinned meanwhile.</summary>
+    public Content? FindPiece(Machine machine) => cluster.Pieces.Find(piece => machine.Replica!.State.Contains(piece.Root.Cid)
+        || (machine.Repo.Pins.Contains(piece) && !machine.Repo.Leftovers.Contains(piece)));
+
+    private IEnumerable<UploadEntry> ListEntries(Content content) =>
+        cluster.Machines.SelectMany(machine => machine.Repo.Journal).Where(entry => entry.Root == content);
+
+    private long GetKeptBytes(string owner) => cluster.Contents
+        .Where(content => cluster.Oracle.GetLedger(content) is { IsUncertain: false } ledger
+            && ledger.Standing.Any(wish => wish.Payer == owner) && cluster.Oracle.CountCopies(content) > 0)
+        .SelectMany(content => content.Blocks).Distinct().Sum(block => block.Size);
+
+    private sealed record Attempt(HashSet<Machine> Recorded, HashSet<Machine> Excused, UploadEntry[] Earlier);
+}

@@ -1,0 +1,123 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The faults that take blocks away.
+internal sealed partial class Faults
+{
+    /// <summary>Replaces the disk of an IPFS daemon by a blank one, and at times that of the peer too.</summary>
+    public Task LoseDiskAsync() => LoseDiskAsync(PickMachine());
+
+    /// <summary>Boots a machine without the disk of its IPFS daemon, and later with it again.</summary>
+    /// <remarks>
+    /// A peer that runs its own Kubo must refuse to start. A Kubo of the operator's makes a new repository in the mount point, and the peer
+    /// goes on with it. To the cluster, each of the two changes is then a lost disk.
+    /// </remarks>
+    public async Task UnmountDiskAsync()
+    {
+        var (machine, isOperatorsKubo) = (PickMachine(), _random.OneIn(2));
+        if (machine.IsClaimed)
+            return;
+        machine.IsClaimed = true;
+        _oracle.OnDisturbed([machine]);
+        cluster.Note("absent disks", $"{machine} boots without the disk of {(isOperatorsKubo ? "the operator's" : "its own")} Kubo");
+        PowerOff(machine);
+        await cluster.Scheduler.DelayAsync(_random.Seconds(0.5, 2));
+
+        var (disk, mountPoint) = (machine.Repo, new SimRepo());
+        if (cluster.Machines.Contains(machine) && (isOperatorsKubo || machine.StartsWithoutDisk))
+        {
+            _oracle.OnIpfsDiskFailing(machine);
+            machine.Mount(mountPoint);
+            Boot(machine);
+        }
+
+        await LastAsync();
+
+        // An operator may have destroyed the machine meanwhile, and its disk with it.
+        if (machine.Repo == mountPoint)
+        {
+            PowerOff(machine);
+            if (!isOperatorsKubo && mountPoint.Pins.FirstOrDefault(content => !disk.Keeps(content)) is { } hidden)
+                cluster.Fail($"check 20: {machine} has stored {hidden} in the mount point, where its disk now hides it", hidden);
+            _oracle.OnIpfsDiskFailing(machine);
+            disk.Leftovers.UnionWith(disk.Pins.Concat(disk.DirectPins));
+            machine.Mount(disk);
+            await cluster.Scheduler.DelayAsync(_random.Seconds(0.5, 2));
+        }
+
+        Restart(machine);
+    }
+
+    public Task RotAsync()
+    {
+        var machine = PickMachine();
+        if (_random.PickOrNull(machine.Repo.Pins) is { } content)
+        {
+            // At times a bad batch of disks hits all copies but one.
+            var leaf = PickLeaf(content);
+            var others = cluster.Machines.FindAll(other => other != machine && other.Repo.Has(leaf));
+            Rot(leaf, others.Count > 0 && (cluster.HasOnlyRot || _random.OneIn(3)) ? others : [machine]);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Damages all copies of a content, or takes up to two of its holders down, with or without their disks.</summary>
+    public Task StrikeHoldersAsync(Content content)
+    {
+        var holders = cluster.Machines.FindAll(machine => machine.Repo.Pins.Contains(content));
+        if (holders.Count <= 2 && !_random.OneIn(3))
+            return Task.WhenAll(holders.Select(holder => _random.OneIn(2) ? RebootAsync(holder) : LoseDiskAsync(holder)));
+        Rot(PickLeaf(content), holders);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Makes one follower keep only root blocks from now on, while it reports and confirms whole copies.</summary>
+    public Task LieAsync()
+    {
+        var followers = cluster.Machines.FindAll(machine => machine.IsFollower);
+        if (followers.Exists(follower => follower.IsLying) || _random.PickOrNull(followers) is not { } liar)
+            return Task.CompletedTask;
+        cluster.Note("lying followers", $"{liar} deletes its leaves, and lies about them from now on");
+        _oracle.OnDisturbed([liar]);
+        _oracle.OnIpfsDiskFailing(liar);
+        liar.IsLying = true;
+        liar.Repo.DeleteLeaves();
+        return Task.CompletedTask;
+    }
+
+    private static void PowerOff(Machine machine)
+    {
+        machine.KillPeer();
+        machine.SetIpfs(false);
+    }
+
+    private Task LoseDiskAsync(Machine machine)
+    {
+        var isWhole = _random.OneIn(2);
+        return StopAsync(machine, "lost disks", isWhole ? "loses all its disks" : "loses the disk of its IPFS daemon", () =>
+        {
+            _oracle.OnIpfsDiskFailing(machine);
+            machine.SetIpfs(false);
+            machine.EraseIpfsDisk();
+            if (isWhole)
+                ErasePeer(machine);
+        });
+    }
+
+    private SimBlock PickLeaf(Content content) => content.HasMoreThanRoot ? _random.Pick(content.Blocks[1..]) : content.Leaf;
+
+    private void Rot(SimBlock leaf, List<Machine> victims)
+    {
+        foreach (var victim in victims.Where(victim => victim.Repo.Has(leaf)))
+        {
+            cluster.Uploads.OnFailing(victim, leaf);
+            victim.HasLostBlocks = true;
+            victim.Repo.Rot(leaf);
+        }
+
+        _oracle.OnDisturbed(victims);
+        _oracle.OnBlocksChanged();
+        var files = string.Join(" and ", cluster.AllContents.Where(other => other.Blocks.Contains(leaf)));
+        cluster.Note("rotten blocks", $"a block of {files} rots on {string.Join(' ', victims)}");
+    }
+}

@@ -1,0 +1,120 @@
+using System.Text;
+using Cluster.Contracts;
+using Cluster.Pinset.SystemRecords;
+using Cluster.Pinset.Transfer;
+using Google.Protobuf;
+using Grpc.Core;
+using Api = Cluster.Contracts.Api.V1;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+// The administrator's backups. They hold the lines and the blocks that the cluster has really sent.
+internal sealed partial class Users
+{
+    private readonly Dictionary<Content, SavedPin> _backup = [];
+
+    /// <summary>Saves each pin whose blocks can all be read.</summary>
+    public Task BackUpAsync() => TryAsync($"{Wish.Administrator} takes a backup", null, async () =>
+    {
+        var peer = PickPeerOrThrow();
+        var client = new Api.BackupService.BackupServiceClient(peer.Channel);
+        var known = cluster.Contents.Select(_oracle.GetLedger).Where(ledger => ledger.IsKnownTo(peer.Machine))
+            .ToDictionary(ledger => ledger, ledger => ledger.Version);
+        foreach (var (pin, lines) in await ExportAsync(client))
+        {
+            var content = cluster.FindContent(pin.Cid.ToByteString());
+            var ledger = _oracle.GetLedger(content);
+            Wish[] certain = !ledger.IsBusy && known.GetValueOrDefault(ledger, -1) == ledger.Version ? [.. ledger.Standing] : [];
+            if (cluster.Pieces.Contains(content))
+                cluster.Fail($"check 18: the backup of {peer.Machine} has {content}");
+            if (await ReadBlocksAsync(client, content, pin.MaxDepth == 0 ? [content.Root] : content.Blocks) is not { } blocks)
+                continue;
+            _backup[content] = new(pin, new() { Lines = ByteString.CopyFromUtf8(lines.ToString()), Blocks = { blocks } }, certain);
+            cluster.Note("pins saved", $"{content} is saved through {peer.Machine}", content);
+        }
+    });
+
+    /// <summary>Restores a pin that was removed or has lost its copies, or else one that is removed for the purpose.</summary>
+    public async Task RestoreBackupAsync()
+    {
+        var missed = _random.PickOrNull(_backup.Keys.Where(each => !_oracle.GetLedger(each).IsWanted || _oracle.CountCopies(each) == 0));
+        if ((missed ?? _random.PickOrNull(_backup.Keys)) is not { } content)
+            return;
+        if (missed is null)
+        {
+            await UnpinAsync(content, PickKeeper(content));
+            await cluster.Scheduler.DelayAsync(_random.Seconds(0, 10));
+        }
+
+        // The second restore may be on the other side of a partition.
+        await RestoreBackupAsync(content);
+        if (_random.OneIn(2))
+            await RestoreBackupAsync(content);
+    }
+
+    public Task RestoreBackupAsync(Content content) => _backup.TryGetValue(content, out var saved)
+        ? CallAsync("restores of backups", content, call => RestoreBackupAsync(call, saved))
+        : Task.CompletedTask;
+
+    /// <summary>Returns each pin with its line and the lines of its records.</summary>
+    private static async Task<List<(Model.Pin Pin, StringBuilder Lines)>> ExportAsync(Api.BackupService.BackupServiceClient client)
+    {
+        using var call = client.ExportPinset(new());
+        var parts = await call.ResponseStream.ReadAllAsync().Select(part => part.Lines.ToStringUtf8()).ToListAsync();
+        var pins = new List<(Model.Pin Pin, StringBuilder Lines)>();
+        foreach (var line in string.Concat(parts).Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var entry = BackupLines.Read(Encoding.UTF8.GetBytes(line))[0];
+            if (!SystemRecordKinds.IsRecord(entry.Cid.Bytes))
+                pins.Add((entry, new(line)));
+            else if (pins.Count > 0)
+                pins[^1].Lines.Append('\n').Append(line);
+        }
+
+        return pins;
+    }
+
+    /// <summary>Returns the blocks as the cluster sends them; null if one cannot be read.</summary>
+    private async Task<List<Api.RestoredBlock>?> ReadBlocksAsync(
+        Api.BackupService.BackupServiceClient client, Content content, SimBlock[] blocks)
+    {
+        var wanted = Array.ConvertAll(blocks, block => new Api.WantedBlock { Pin = content.Cid, Cid = block.Cid.ToByteString() });
+        using var call = client.ReadBlocks(new() { Blocks = { wanted } });
+        var read = await call.ResponseStream.ReadAllAsync().SelectMany(page => page.Blocks)
+            .Where(result => result.Failure == Api.BlockFailure.Unspecified).ToListAsync();
+        if (read.Exists(result => result.Data != blocks[result.Index].Bytes))
+            cluster.Fail($"a backup was given a rotten block of {content}", content);
+        return read.Count < blocks.Length
+            ? null
+            : read.ConvertAll(each => new Api.RestoredBlock { Cid = wanted[each.Index].Cid, Data = each.Data });
+    }
+
+    private async Task RestoreBackupAsync(UserCall call, SavedPin saved)
+    {
+        var (content, state) = (call.Content, call.Peer.Consensus.State);
+        call.Text = $"{Wish.Administrator} restores {content} from the backup";
+        if (call.Ledger.MayHaveBeenDirect)
+            call.BeginDirect(isCertain: false);
+        cluster.Uploads.Begin(content);
+        var result = await new SimGateway(call.Peer, caller: null) { Committed = _ => Record() }.RestoreAsync(saved.Request);
+        if (result.Outcome != Api.RestoreOutcome.Restored)
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, $"{result.Outcome} {result.Reason}"));
+
+        // A restore replaces no claim, so the pin may ask for fewer copies than the saved one.
+        if (saved.Pin.MaxDepth != 0 && state.Find(content.Root.Cid) is { MaxDepth: not 0 } shown)
+        {
+            var factor = Math.Min(saved.Pin.Options.Replication.Minimum, shown.Options.Replication.Minimum);
+            cluster.Uploads.CheckAcknowledged(call.Peer, content, Wish.ToCopies(factor));
+        }
+
+        void Record()
+        {
+            cluster.Uploads.OnCommitted(call.Peer, content);
+            cluster.Note("commits of restores", $"{call.Text}, which {call.Peer.Machine} commits", content);
+            call.Ledger.RestoreBackup(call.KnowsAllCalls ? saved.Wishes : [], call.Known, call.Acknowledge());
+        }
+    }
+
+    /// <summary>A pin in the backup, with the wishes that it certainly contains.</summary>
+    private sealed record SavedPin(Model.Pin Pin, Api.RestoreContentRequest Request, Wish[] Wishes);
+}
