@@ -60,7 +60,10 @@ public enum CallErrorKind
 /// <param name="Kind">Kind of the error.</param>
 public readonly record struct ResponseHeader(ServiceId Service, string Error, CallErrorKind Kind)
 {
-    private static readonly string[] Fields = ["Service", "Error", "ErrType"];
+    private static readonly string[] Fields = ["Service", "Error", "ErrType", "Cause"];
+
+    /// <summary>A name for the error by which programs can decide; null if it has none. Go's library skips this field.</summary>
+    public string? Cause { get; init; }
 
     /// <summary>Writes it.</summary>
     public void Write(MsgpackWriter output)
@@ -69,6 +72,7 @@ public readonly record struct ResponseHeader(ServiceId Service, string Error, Ca
         if (!string.IsNullOrEmpty(Service.Name) || !string.IsNullOrEmpty(Service.Method)) Service.Write(map.Field("Service"));
         map.Text("Error", Error ?? "");
         map.Signed("ErrType", (long)Kind);
+        if (!string.IsNullOrEmpty(Cause)) map.Text("Cause", Cause);
         map.Flush(output);
     }
 
@@ -85,6 +89,7 @@ public readonly record struct ResponseHeader(ServiceId Service, string Error, Ca
                 case 0: header = header with { Service = ServiceId.Read(ref reader) }; break;
                 case 1: header = header with { Error = reader.Text() }; break;
                 case 2: header = header with { Kind = (CallErrorKind)reader.Int32() }; break;
+                case 3: header = header with { Cause = reader.Text() }; break;
                 default: reader.Skip(); break;
             }
         }

@@ -5,4 +5,7 @@ public sealed class PeerCallException(string message, CallErrorKind kind) : Exce
 {
     /// <summary>Origin of the error. Combined responses omit a peer that does not trust this one.</summary>
     public CallErrorKind Kind { get; } = kind;
+
+    /// <inheritdoc cref="ResponseHeader.Cause"/>
+    public string? Cause { get; init; }
 }

@@ -65,7 +65,7 @@ public static class RpcClient
                     if (!asked.Task.IsCompleted) throw new EndOfStreamException($"{id}: the peer ended its answer before it had all arguments");
                     break;
                 }
-                if (header.Error.Length > 0) throw new PeerCallException(header.Error, header.Kind);
+                if (header.Error.Length > 0) throw new PeerCallException(header.Error, header.Kind) { Cause = header.Cause };
                 (has, var reply) = await ReadAsync(values.TryReadAsync(decode, stop.Token)).ConfigureAwait(false);
                 if (!has) throw new EndOfStreamException($"{id}: the peer closed the stream before the response was complete");
                 yield return reply;
@@ -128,6 +128,6 @@ public static class RpcClient
     {
         var (has, header) = await values.TryReadAsync(ResponseHeader.Read, cancellation).ConfigureAwait(false);
         if (!has) throw new EndOfStreamException("the peer closed the stream without a response");
-        if (header.Error.Length > 0) throw new PeerCallException(header.Error, header.Kind);
+        if (header.Error.Length > 0) throw new PeerCallException(header.Error, header.Kind) { Cause = header.Cause };
     }
 }

@@ -108,6 +108,9 @@ public sealed class DuplexStreamingMethod<TArgument, TReply>(
     ServiceId id, RpcPolicy policy, Decode<TArgument> decode, Action<MsgpackWriter, TReply> write,
     Func<PeerId, IAsyncEnumerable<TArgument>, CancellationToken, IAsyncEnumerable<TReply>> run) : RpcMethod(id, policy)
 {
+    /// <summary>Returns the <see cref="ResponseHeader.Cause"/> of an exception of the method.</summary>
+    public Func<Exception, string>? GetCause { get; init; }
+
     internal override async Task ServeAsync(PeerId caller, MsgpackStream values, RpcServerOptions limits, CancellationToken cancellation)
     {
         try
@@ -121,7 +124,7 @@ public sealed class DuplexStreamingMethod<TArgument, TReply>(
         }
         catch (Exception failure) when (failure is not OperationCanceledException and not IOException && !cancellation.IsCancellationRequested)
         {
-            RpcServer.WriteError(values, Id, failure.Message, CallErrorKind.Application, null);
+            RpcServer.WriteError(values, Id, failure.Message, CallErrorKind.Application, null, GetCause?.Invoke(failure));
         }
     }
 

@@ -59,9 +59,10 @@ public sealed class RpcServer
 
     internal static void WriteHeader(MsgpackStream values, ServiceId id) => new ResponseHeader(id, "", CallErrorKind.Application).Write(values.Writer);
 
-    internal static void WriteError(MsgpackStream values, ServiceId id, string error, CallErrorKind kind, Action<MsgpackWriter>? zero)
+    internal static void WriteError(
+        MsgpackStream values, ServiceId id, string error, CallErrorKind kind, Action<MsgpackWriter>? zero, string? cause = null)
     {
-        new ResponseHeader(id, error, kind).Write(values.Writer);
+        new ResponseHeader(id, error, kind) { Cause = cause }.Write(values.Writer);
         if (zero is null) values.Writer.Nil();
         else zero(values.Writer);
     }

@@ -59,6 +59,12 @@ public static partial class OlderPeerErrors
         ("should be pinned but it is not", ErrorCause.CopyLost),
     ];
 
+    private static readonly string[] FullDisk = ["no space left on device", "disk quota exceeded", "not enough space", "ENOSPC"];
+
+    /// <summary>Returns the cause for which a destination has failed an upload. Releases up to 2.1 send none for that.</summary>
+    public static ErrorCause RecognizeUpload(string error) =>
+        Array.Exists(FullDisk, part => error.Contains(part, StringComparison.OrdinalIgnoreCase)) ? ErrorCause.DiskFull : Recognize(error);
+
     /// <summary>Returns the cause of the error of a request.</summary>
     public static ErrorCause Recognize(string message)
     {

@@ -31,7 +31,7 @@ public sealed class UploadHealer(
         return null;
     }
 
-    /// <remarks>Only the text reaches the sender of the upload, where <see cref="OlderPeerErrors"/> recognizes it.</remarks>
+    /// <remarks>An older sender ignores the cause, and recognizes the text.</remarks>
     private static RpcException CreateError(Cid root, string obstacle) => new Status(
         StatusCode.DataLoss,
         $"the stored copy of {root} is damaged, and is not fully healed: {obstacle}. "

@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.IpfsUploads;
 using Grpc.Core;
 using KuboRpc;
 
@@ -23,14 +24,7 @@ internal static class GrpcErrors
     };
 
     /// <summary>Returns the cause that clients get for an error of the IPFS daemon.</summary>
-    public static ErrorCause GetCause(Exception failure) => failure switch
-    {
-        KuboUnreachableException => ErrorCause.IpfsUnreachable,
-        KuboException { Cause: KuboErrorCause.PathNotFound } => ErrorCause.PathNotFound,
-        KuboException { Cause: KuboErrorCause.IsDirectory } => ErrorCause.IsDirectory,
-        KuboException { Cause: KuboErrorCause.DiskFull } => ErrorCause.DiskFull,
-        _ => ErrorCause.Unspecified,
-    };
+    public static ErrorCause GetCause(Exception failure) => KuboCauses.Get(failure);
 
     /// <summary>Returns the status for an error of <c>resolve</c>; null if the path is not its cause.</summary>
     public static StatusCode? GetPathCode(KuboErrorCause cause) => cause switch

@@ -99,7 +99,7 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         _ => 400,
     };
 
-    private static ErrorCause GetCause(Exception error) => error switch
+    internal static ErrorCause GetCause(Exception error) => error switch
     {
         ImportException { Kind: ImportErrorKind.InvalidOption } => ErrorCause.InvalidAddOption,
         ImportException { Kind: ImportErrorKind.NotACarFile } => ErrorCause.NotACarFile,

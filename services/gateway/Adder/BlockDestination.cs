@@ -9,13 +9,13 @@ namespace Cluster.Gateway.Adder;
 /// </summary>
 internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<ByteString, string> _failures = new();
+    private readonly ConcurrentDictionary<ByteString, DestinationError> _failures = new();
     private readonly ConcurrentQueue<ByteString> _pinned = new();
     private readonly CancellationTokenSource _stopping = new();
     private Task _sendTask = Task.CompletedTask;
 
     /// <summary>Peers that have failed, with the reason.</summary>
-    public IEnumerable<(ByteString Peer, string Reason)> Failures => _failures.Select(failure => (failure.Key, failure.Value));
+    public IEnumerable<(ByteString Peer, DestinationError Error)> Failures => _failures.Select(failure => (failure.Key, failure.Value));
 
     /// <summary>Peers that have pinned the blocks.</summary>
     public IEnumerable<ByteString> PinnedPeers => _pinned;
@@ -43,7 +43,7 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     /// <summary>Gives up all peers that have not failed yet.</summary>
     public async ValueTask AbandonAsync(string reason)
     {
-        FailAll(reason);
+        FailAll(new(reason));
         await _stopping.CancelAsync().ConfigureAwait(false);
     }
 
@@ -56,8 +56,8 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     }
 
     /// <summary>Sends the queued blocks until <see cref="CompleteAsync"/> was called.</summary>
-    /// <returns>The error text, or null.</returns>
-    protected abstract Task<string?> SendAllAsync(CancellationToken cancellationToken);
+    /// <returns>The error, or null.</returns>
+    protected abstract Task<DestinationError?> SendAllAsync(CancellationToken cancellationToken);
 
     /// <summary>Marks the end of the blocks.</summary>
     protected abstract ValueTask CompleteAsync(UploadEnd end, CancellationToken cancellationToken);
@@ -69,12 +69,12 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
     protected virtual bool HasStoredAll(ByteString peer) => false;
 
     /// <summary>Records that a peer has failed. The first reason counts.</summary>
-    protected void Failed(ByteString peer, string reason) => _failures.TryAdd(peer, reason);
+    protected void Failed(ByteString peer, DestinationError reason) => _failures.TryAdd(peer, reason);
 
     /// <summary>Records that a peer has pinned the blocks.</summary>
     protected void MarkPinned(ByteString peer) => _pinned.Enqueue(peer);
 
-    private void FailAll(string reason)
+    private void FailAll(DestinationError reason)
     {
         foreach (ByteString peer in peers)
             if (!HasStoredAll(peer)) Failed(peer, reason);
@@ -90,7 +90,7 @@ internal abstract class BlockDestination(IReadOnlyList<ByteString> peers) : IAsy
         }
         catch (OperationCanceledException)
         {
-            FailAll("cancelled");
+            FailAll(new("cancelled"));
         }
         finally
         {

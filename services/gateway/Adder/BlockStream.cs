@@ -75,7 +75,7 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
     protected void AddStored(ByteString peer, uint count) => _stored.AddOrUpdate(peer, count, (_, before) => before + count);
 
     /// <inheritdoc/>
-    protected override async Task<string?> SendAllAsync(CancellationToken cancellationToken)
+    protected override async Task<DestinationError?> SendAllAsync(CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
@@ -84,14 +84,14 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
             foreach (ByteString peer in Peers)
             {
                 long count = _stored.GetValueOrDefault(peer);
-                if (count < _sent) Failed(peer, $"{count} of {_sent} blocks stored");
+                if (count < _sent) Failed(peer, new($"{count} of {_sent} blocks stored"));
             }
 
             return null;
         }
         catch (Exception error) when (error is RpcException or InvalidOperationException)
         {
-            return error is RpcException failure ? failure.Status.Detail : error.Message;
+            return DestinationError.FromException(error);
         }
     }
 
@@ -209,7 +209,7 @@ internal sealed class RemoteBlockStream(ServiceClients client, IReadOnlyList<Byt
                 {
                     AddStored(destination.Peer, destination.Written);
                     if (destination.Pinned) MarkPinned(destination.Peer);
-                    if (destination.Error is { } error) Failed(destination.Peer, error.Message);
+                    if (destination.Error is { } error) Failed(destination.Peer, DestinationError.FromMessage(error));
                 }
             },
             ending).ConfigureAwait(false);

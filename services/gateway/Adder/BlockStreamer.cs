@@ -56,7 +56,10 @@ internal sealed class BlockStreamer : IAsyncDisposable
     public IReadOnlyList<ByteString> PinnedPeers => [.. _destinations.SelectMany(stream => stream.PinnedPeers).Except(Failures.Select(failure => failure.Peer))];
 
     /// <summary>Peers that have failed, with the reason.</summary>
-    public IReadOnlyList<(ByteString Peer, string Reason)> Failures => [.. _destinations.SelectMany(stream => stream.Failures)];
+    public IReadOnlyList<(ByteString Peer, DestinationError Error)> Failures => [.. _destinations.SelectMany(stream => stream.Failures)];
+
+    /// <summary>The cause of an add that fails for these failures.</summary>
+    public ErrorCause FailureCause => DestinationError.ChooseCause(Failures.Select(failure => failure.Error));
 
     /// <summary>Opens one stream to the local IPFS daemon and one for all other peers.</summary>
     /// <param name="peer">Clients of the services.</param>
@@ -118,8 +121,8 @@ internal sealed class BlockStreamer : IAsyncDisposable
         TimeSpan limit = LagTimeout + KuboClient.GetPinningTime(_sentBytes, roots.Count);
         foreach ((BlockDestination destination, Task task) in finishing)
             await WaitAsync(destination, task, limit, other => finishing.Any(f => f.Destination == other && f.Task.IsCompletedSuccessfully) && other.HasActivePeer, cancellationToken).ConfigureAwait(false);
-        foreach ((ByteString failed, string reason) in Failures)
-            GatewayLog.DestinationFailed(_logger, System.Text.Encoding.ASCII.GetString(PeerIdTextCache.GetText(failed.Span)), reason);
+        foreach ((ByteString failed, DestinationError error) in Failures)
+            GatewayLog.DestinationFailed(_logger, System.Text.Encoding.ASCII.GetString(PeerIdTextCache.GetText(failed.Span)), error.Reason);
         ThrowIfAllFailed();
     }
 
@@ -174,14 +177,15 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private void ThrowIfAllFailed()
     {
         if (_destinations.Exists(destination => destination.HasActivePeer)) return;
-        // Damage and a lack of space are the reasons that the user can do something about.
-        if (Failures.FirstOrDefault(failure => OlderPeerErrors.Recognize(failure.Reason) == ErrorCause.CopyNotHealed).Reason is { } damage)
-            throw new AddException($"{AllFailed}: {damage}") { Cause = ErrorCause.CopyNotHealed };
-        string[] fullPeers = [.. Failures.Select(failure => failure.Reason).Where(reason => OlderPeerErrors.Recognize(reason) == ErrorCause.PeerFull).Take(MaxNamedPeers)];
-        if (fullPeers.Length > 0) throw new AddException($"{AllFailed}: {string.Join("; ", fullPeers)}") { Cause = ErrorCause.PeerFull };
-        string? full = Failures.Select(failure => failure.Reason).FirstOrDefault(IsDiskFull);
-        throw new AddException(full is null ? AllFailed : $"{AllFailed}: the disk of the IPFS daemon is full: {full}");
+        ErrorCause cause = FailureCause;
+        string[] reasons = [.. Failures.Where(failure => failure.Error.Cause == cause).Select(failure => failure.Error.Reason)];
+        string text = cause switch
+        {
+            ErrorCause.CopyNotHealed => $"{AllFailed}: {reasons[0]}",
+            ErrorCause.PeerFull => $"{AllFailed}: {string.Join("; ", reasons.Take(MaxNamedPeers))}",
+            ErrorCause.DiskFull => $"{AllFailed}: the disk of the IPFS daemon is full: {reasons[0]}",
+            _ => AllFailed,
+        };
+        throw new AddException(text) { Cause = cause };
     }
-
-    private static bool IsDiskFull(string reason) => KuboErrorClassifier.Classify(reason) == KuboErrorCause.DiskFull;
 }

@@ -41,7 +41,7 @@ internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer)
     }
 
     /// <inheritdoc/>
-    protected override async Task<string?> SendAllAsync(CancellationToken cancellationToken)
+    protected override async Task<DestinationError?> SendAllAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -51,7 +51,7 @@ internal sealed class ImportStream(LocalIpfsDaemon daemon, ByteString localPeer)
         }
         catch (Exception error) when (error is KuboException or RpcException)
         {
-            return error is RpcException failure ? failure.Status.Detail : error.Message;
+            return DestinationError.FromException(error);
         }
     }
 

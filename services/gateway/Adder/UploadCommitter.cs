@@ -144,5 +144,8 @@ internal sealed class UploadCommitter(ServiceClients peer, BlockStreamer upload,
 
     private AddException CreateError(Cid root) => new(
         goal.Describe(upload.Peers.Count - upload.Failures.Count, root)
-        + string.Concat(upload.Failures.Select(static failed => $"; {failed.Peer.ToPeerId()}: {failed.Reason.ReplaceLineEndings(" ")}")));
+        + string.Concat(upload.Failures.Select(static each => $"; {each.Peer.ToPeerId()}: {each.Error.Reason.ReplaceLineEndings(" ")}")))
+    {
+        Cause = upload.FailureCause,
+    };
 }

@@ -69,6 +69,17 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_piece_on_a_dead_peer_is_neither_counted_nor_a_last_copy()
+    {
+        Consensus.Trusted.Add(TestPeer.Id(7));
+        await _peer.Get<Cluster.Consensus.Deltas.UploadStore>().AddPieceAsync(PinScope.All, "key", CreatePin(1, 1, 7), 10, default);
+
+        var summary = await Census.TakeAsync(new() { Leaving = [TestPeer.Id(7)] }, null, default);
+
+        Assert.Equal((0, 0), (summary.Pins.Values.Sum(), summary.LastCopies));
+    }
+
+    [Fact]
     public async Task The_copies_of_a_departed_peer_are_absent()
     {
         await _peer.ForceAsync(CreatePin(1, 1, 7), CreatePin(2, 2, 0, 7), CreatePin(3, 2, 0, 1), CreatePin(4, -1));

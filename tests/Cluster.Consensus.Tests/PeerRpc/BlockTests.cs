@@ -49,6 +49,19 @@ public sealed class BlockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_cause_of_a_rejection_arrives_whatever_its_text_is()
+    {
+        _cluster[1].Core.Daemon.BeforeEachBlock =
+            _ => throw new ClusterException(ClusterErrorKind.ResourceExhausted, Contracts.ErrorCause.PeerFull, "reworded");
+        var daemon = _cluster[0].Remote.DaemonOf(_cluster[1].Id);
+
+        var error = await Assert.ThrowsAsync<ClusterException>(
+            () => daemon.PutBlocksAsync(AsyncOf([BlockOf(1, 9)]), () => null, _ => { }, CancellationToken.None));
+
+        Assert.Equal((Contracts.ErrorCause.PeerFull, "reworded"), (error.Cause, error.Message));
+    }
+
+    [Fact]
     public async Task A_slow_daemon_holds_the_sender_back()
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

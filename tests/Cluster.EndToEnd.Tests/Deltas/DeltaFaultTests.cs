@@ -59,7 +59,7 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
     {
         var bytes = peers.Write("older", CreateFile());
         var earlier = await peers.RunAsync(peers.AdminKey, $"{Add} older");
-        await ReplaceAsync(released.Service);
+        await ReplaceAsync(await ReleasedProgramsFixture.BuildServiceAsync("f8e59f9c"));
         foreach (var port in Members.Select(member => member.Peer.RestPort).Append(peers.Port))
         {
             bytes = peers.Write("older", [.. bytes, 1]);
@@ -69,13 +69,31 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
         }
 
         await ReplaceAsync(PublishedPrograms.Service);
+    }
 
-        async Task ReplaceAsync(string program)
-        {
-            await Members[2].Peer.StopDaemonAsync();
-            Members[2].Peer.Program = program;
-            await RestartAsync();
-        }
+    [NginxFact]
+    public async Task A_holder_of_the_last_release_proves_its_copy_of_a_delta()
+    {
+        const string Resume = "add -Q --resume --rmin 3 --rmax 3 --cid-version 1 -s size-512 mixed";
+        await ReplaceAsync(released.Service);
+        var key = await peers.AddUserAsync("mixed");
+        var bytes = peers.Write("mixed", CreateFile(100 * 512));
+        var earlier = ReadCid(await peers.RunAsync(key, Resume, Members[2].Peer.RestPort));
+
+        bytes = peers.Write("mixed", [.. bytes, 1]);
+        var output = await peers.RunAsync(key, Resume.Replace("--resume", $"--base {earlier}"), Members[0].Peer.RestPort);
+
+        Assert.True(ReadSent(output) < 10_000, output);
+        Assert.Equal(3, await peers.CountCopiesAsync(ReadCid(output), bytes));
+        await ReplaceAsync(PublishedPrograms.Service);
+    }
+
+    [NginxFact]
+    public async Task A_version_on_a_damaged_base_is_whole_whether_or_not_the_damage_is_known()
+    {
+        await peers.PublishOverDamageAsync("unnoticed", isChanged: true, isScrubbed: false);
+        await peers.PublishOverDamageAsync("noticed", isChanged: true, isScrubbed: true);
+        await peers.PublishOverDamageAsync("same", isChanged: false, isScrubbed: true);
     }
 
     [NginxFact]
@@ -159,6 +177,13 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
 
     private async Task<bool> IsCommittedAsync(string name) =>
         (await Members[0].Peer.LinesAsync("allocations")).Any(pin => (string?)pin["name"] == name);
+
+    private async Task ReplaceAsync(string program)
+    {
+        await Members[2].Peer.StopDaemonAsync();
+        Members[2].Peer.Program = program;
+        await RestartAsync();
+    }
 
     private async Task RestartAsync()
     {

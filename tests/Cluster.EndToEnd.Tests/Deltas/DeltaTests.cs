@@ -32,6 +32,9 @@ public sealed class DeltaTests(BalancedCluster peers) : IClassFixture<BalancedCl
     }
 
     [NginxFact]
+    public Task Publishing_a_broken_site_again_heals_it() => peers.PublishOverDamageAsync("broken", isChanged: false, isScrubbed: false);
+
+    [NginxFact]
     public async Task A_delta_prints_what_a_full_add_prints_for_every_import_option()
     {
         var large = peers.Write("options/a b+%41/grüße", CreateFile());
@@ -64,7 +67,7 @@ public sealed class DeltaTests(BalancedCluster peers) : IClassFixture<BalancedCl
     }
 
     [NginxFact]
-    public async Task A_killed_add_continues_and_its_pieces_show_nowhere()
+    public async Task A_killed_add_continues_and_its_pieces_are_no_pins()
     {
         const string Add = "add -Q --resume --rmin 1 --rmax 1 --cid-version 1 -s size-512 image";
         var key = await peers.AddUserAsync("--max-bytes 6MB --max-pins 1 resumer");
@@ -74,6 +77,7 @@ public sealed class DeltaTests(BalancedCluster peers) : IClassFixture<BalancedCl
         await peers.ExpectUsageAsync("resumer", 8192 * 512, 5_000_000);
         foreach (var list in (string[])["allocations?filter=all", "pins", "pins?local=true", "api/v1/pins", "api/v1/changes"])
             Assert.DoesNotContain("piece", await peers.Cluster.Members[0].Peer.Http.GetStringAsync(new Uri(list, UriKind.Relative)));
+        Assert.Matches("resumer +1 ", await peers.RunAsync(peers.AdminKey, "uploads ls"));
         await Task.WhenAll(peers.Cluster.Members.Select(member => member.Ipfs.CallAsync("repo/gc")));
         var output = await peers.RunAsync(key, Add);
 

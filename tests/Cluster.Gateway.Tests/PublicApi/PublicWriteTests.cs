@@ -97,6 +97,15 @@ public sealed class PublicWriteTests : IAsyncLifetime
         Assert.Equal(expected, AddResponse.Parser.ParseJson(await PostAsync(parts)).Roots);
     }
 
+    [Fact]
+    public async Task An_add_tells_a_full_disk_from_a_bad_option()
+    {
+        _peer.Connector.MaxMessages = 0;
+
+        Assert.Contains("INVALID_ADD_OPTION", await PostAsync([new() { Options = new() { Chunker = "wrong" } }, Part("a")]));
+        Assert.Contains("DISK_FULL", await PostAsync([new() { Options = new() }, Part("a")]));
+    }
+
     [Theory]
     [InlineData("d/a/1 d/b d/a/2", "\"d/a\" came before")]
     [InlineData("d/a d/a/b", "\"d/a\" came before")]

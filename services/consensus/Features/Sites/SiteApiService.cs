@@ -51,7 +51,12 @@ internal sealed class SiteApiService(
             SkipsBadRules = request.SkipBadRules,
             EndsUpload = request.EndUpload,
         };
-        return await DescribeAsync(publisher.PublishAsync(context.GetScope(), request.Name, draft, context.CancellationToken), context);
+        var publishing = publisher.PublishAsync(context.GetScope(), request.Name, draft, context.CancellationToken);
+
+        // People publish a site again when it is broken. An upload has had its copies hashed already, but a bare CID has not.
+        if (await publishing is { IsUnchanged: true } same && !request.EndUpload)
+            await copies.StartChecksAsync(same.Version, context.CancellationToken);
+        return await DescribeAsync(publishing, context);
     }
 
     public override Task<SiteVersion> RollBackSite(RollBackSiteRequest request, ServerCallContext context) =>

@@ -45,6 +45,7 @@ internal sealed class DirectBlockUpload(LocalIpfsDaemon daemon)
                     EmptyBlockStreamException => ClusterErrorKind.InvalidArgument,
                     _ => ClusterErrorKind.Internal,
                 },
+                KuboCauses.Get(e),
                 e.Message,
                 e);
         }

@@ -20,7 +20,10 @@ internal static class IpfsConnectorRpcApi
     [
         new DuplexStreamingMethod<NodeWithMeta, bool>(
             Id("BlockStream"), RpcPolicy.Trusted, ReadBlock, static (output, _) => EmptyCodec.Write(output),
-            (_, blocks, token) => StoreAsync(parts, blocks, token)),
+            (_, blocks, token) => StoreAsync(parts, blocks, token))
+        {
+            GetCause = static error => error.GetCause().ToName(),
+        },
         new UnaryMethod<ByteString, bool>(
             Id("AbortUpload"), RpcPolicy.Trusted, static (ref MsgpackReader reader) => ByteString.CopyFrom(reader.Raw()),
             static (output, _) => EmptyCodec.Write(output), EmptyCodec.Write,

@@ -16,7 +16,7 @@ internal static class PeerRpcErrors
             when OlderPeerErrors.Recognize(unknown.Message) == ErrorCause.UnknownMethod =>
             new(ClusterErrorKind.Unimplemented, unknown.Message, unknown),
         PeerCallException answered =>
-            new(ClusterErrorKind.Internal, OlderPeerErrors.Recognize(answered.Message), answered.Message, answered),
+            new(ClusterErrorKind.Internal, ErrorCauses.Resolve(answered.Cause, answered.Message), answered.Message, answered),
         DialException dial => new(ClusterErrorKind.Unavailable, ErrorCause.PeerUnreachable, DialErrorMessages.GetMessage(dial), dial),
         OperationCanceledException or TimeoutException => new(ClusterErrorKind.Unavailable, "context deadline exceeded", failure),
         MsgpackException damaged => new(ClusterErrorKind.Internal, damaged.Message, damaged),

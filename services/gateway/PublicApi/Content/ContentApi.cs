@@ -136,7 +136,8 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         catch (Exception error) when (error is not RpcException && AddEndpoint.GetErrorMessage(error) is { } message)
         {
             GatewayLog.AddFailed(logger, message);
-            throw ApiStatus.Create(error is AddException ? StatusCode.Aborted : StatusCode.InvalidArgument, ErrorCause.AddFailed, message);
+            var cause = AddEndpoint.GetCause(error) is not ErrorCause.Unspecified and var known ? known : ErrorCause.AddFailed;
+            throw ApiStatus.Create(error is AddException ? StatusCode.Aborted : StatusCode.InvalidArgument, cause, message);
         }
 
         foreach (var root in session.Roots)
