@@ -39,7 +39,6 @@ public sealed class DeltaTests(BalancedCluster peers) : IClassFixture<BalancedCl
     {
         var large = peers.Write("options/a b+%41/grüße", CreateFile());
         peers.Write("options/small", CreateFile(20_000));
-        peers.Write("options/.hidden", CreateFile(10));
         Directory.CreateDirectory(Path.Combine(peers.Folder, "options/empty"));
         File.CreateSymbolicLink(Path.Combine(peers.Folder, "options/link"), "small");
 
@@ -49,10 +48,13 @@ public sealed class DeltaTests(BalancedCluster peers) : IClassFixture<BalancedCl
         string[] variants =
         [
             "", "--cid-version 1", "--raw-leaves", "--layout trickle -s size-8192", "-s rabin-4096-16384-65536", "-s buzhash", "-w",
-            "--hash blake2b-256", "--hash sha2-512", "--hidden", "--nocopy", "wide",
+            "--hash blake2b-256", "--hash sha2-512", "--nocopy", "wide", "--hidden",
         ];
         foreach (var variant in variants)
         {
+            // The other variants would mix a note about this file into their output.
+            if (variant == "--hidden")
+                peers.Write("options/.hidden", CreateFile(10));
             var earlier = await peers.RunAsync(peers.AdminKey, $"add -r -Q --rmin 1 --rmax 1 {variant} options");
             peers.Write("options/changed", CreateFile(50));
             peers.Write("wide/changed", CreateFile(50));
