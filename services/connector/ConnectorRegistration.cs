@@ -4,6 +4,7 @@ using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Services;
 using Cluster.Connector.Space;
+using Cluster.Connector.Stalls;
 using Cluster.Connector.Uploads;
 using Cluster.Hosting;
 using KuboRpc;
@@ -36,7 +37,8 @@ internal static class ConnectorRegistration
             parts.GetRequiredService<UploadJournal>(),
             new PinsetClient(channels.For(ServiceName.Consensus), parts.GetRequiredService<TimeProvider>()),
             parts.GetRequiredService<TimeProvider>(),
-            logger)
+            logger,
+            parts.GetRequiredService<StallGuard>())
         {
             Suspended = parts.GetRequiredService<PinSuspender>(),
             Fetches = parts.GetRequiredService<FetchGate>(),
@@ -48,6 +50,7 @@ internal static class ConnectorRegistration
             new InformerTrigger(parts.GetRequiredService<ConnectorObserver>(), new MonitorClient(channels.For(ServiceName.Monitor)), logger),
             logger));
         service.AddHealing(logger);
+        service.AddStallGuard(options.PinTimeout, logger);
         service.MapGrpc<FileApiService>();
         service.MapGrpc<BlockListApiService>();
         service.MapGrpc<IpnsApiService>();

@@ -22,15 +22,17 @@ public sealed class PinKeeper
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
 
-    /// <summary>Continues with the pins in a journal.</summary>
-    public PinKeeper(KuboClient client, UploadJournal journal, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
+    /// <summary>Continues with the pins in a journal. A <paramref name="fetcher"/> takes the place of the client for pins.</summary>
+    public PinKeeper(
+        KuboClient client, UploadJournal journal, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger,
+        IKuboRepository? fetcher = null)
     {
         _client = client;
         _journal = journal;
         _timeProvider = timeProvider;
         _logger = logger;
         _sweeper = new UploadPinSweeper(client, journal, _gate, pinset, timeProvider, logger);
-        Room = new RoomGuard(client, timeProvider, logger);
+        Room = new RoomGuard(fetcher ?? client, timeProvider, logger);
     }
 
     /// <summary>The pins that healing would restore after their unpin; null without healing.</summary>

@@ -94,6 +94,8 @@ public sealed class ReleaseTests : IAsyncLifetime
         await PostAsync(new Uri(Source.Peer.PinningService, $"pins/{request["requestid"]}"), JsonContent.Create(new { cid = service.New }));
 
         await AssertKeptAsync();
+        foreach (var (_, shared, _) in _files)
+            await LinkAsync(Target.Ipfs, pin: false, shared, shared);
         await LetFetchAsync();
         foreach (var (old, latest) in new[] { rest, proxy, service })
             await UntilAsync(async () => await Source.Ipfs.HasPinAsync(latest) && !await Source.Ipfs.HasPinAsync(old));
@@ -144,11 +146,13 @@ public sealed class ReleaseTests : IAsyncLifetime
         return JsonNode.Parse(response)!["Cid"]!["/"]!.GetValue<string>();
     }
 
-    /// <summary>Creates an old version on the source, and a new one that shares a file with it and whose root is on the target.</summary>
+    /// <summary>Creates an old version on the source, and a new one that shares a file with it and whose root no peer has.</summary>
     private async Task<(string Old, string New)> CreateVersionsAsync(string way)
     {
         var shared = await AddByHandAsync(way, "pin=false");
-        return (await LinkAsync(Source.Ipfs, pin: true, shared), await LinkAsync(Target.Ipfs, pin: false, shared, shared));
+        var latest = await LinkAsync(Target.Ipfs, pin: false, shared, shared);
+        await Target.Ipfs.CallAsync($"block/rm?arg={latest}");
+        return (await LinkAsync(Source.Ipfs, pin: true, shared), latest);
     }
 
     private async Task<string> AddByHandAsync(string way, string query = "")

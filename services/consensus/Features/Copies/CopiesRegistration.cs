@@ -92,5 +92,6 @@ internal static class CopiesRegistration
         services.AddSingleton<BlockHandler>();
         services.AddPeerHandler(BlockHandler.Method, static provider => provider.GetRequiredService<BlockHandler>().HandleAsync);
         services.AddGrpcService<ClusterScrubApiService>();
+        services.AddGrpcService<HolderApiService>();
     }
 }

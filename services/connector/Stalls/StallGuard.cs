@@ -1,0 +1,130 @@
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Stalls;
+
+/// <summary>
+/// Completes the pins that the IPFS daemon fails to fetch from other peers. It first reconnects the IPFS daemons, and after
+/// <c>pin_timeout</c> it copies the blocks over the cluster's connection. It takes the place of the client below the checks of space and
+/// the pauses for garbage collection, so these apply to both ways. Thread-safe.
+/// </summary>
+public sealed class StallGuard(IKuboRepository kubo, IStallRemedies remedies, TimeSpan pinTimeout, TimeProvider timeProvider)
+    : IKuboRepository
+{
+    // Kubo reports its progress twice a second.
+    private static readonly TimeSpan MinStallTime = TimeSpan.FromMilliseconds(900);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxReconnectDelay = TimeSpan.FromSeconds(10);
+
+    private readonly SwarmOutage _outage = new(pinTimeout, timeProvider);
+    private readonly TimeSpan _reconnectDelay = pinTimeout / 4 < MaxReconnectDelay ? pinTimeout / 4 : MaxReconnectDelay;
+
+    /// <inheritdoc/>
+    public Task<KuboPinOutcome> PinAsync(
+        KuboPinRequest request, IProgress<KuboPinProgress>? progress = null, CancellationToken cancellationToken = default) =>
+        request.IsBatchOnly ? kubo.PinAsync(request, progress, cancellationToken) : FetchAsync(request, progress, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default) => kubo.RepoStatAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<ulong> GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken = default) =>
+        kubo.GetStatedSizeAsync(cid, missingOnly, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken = default) => kubo.IsPinnedAsync(cid, cancellationToken);
+
+    /// <inheritdoc/>
+    public ulong? TakeImportedPin(Cid cid) => kubo.TakeImportedPin(cid);
+
+    private async Task<KuboPinOutcome> FetchAsync(
+        KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+    {
+        var fetch = new WatchedFetch(progress, timeProvider);
+        KuboPinOutcome outcome;
+        try
+        {
+            outcome = await PinAndWatchAsync(request, fetch, cancellationToken);
+        }
+        catch (KuboException error) when (error.Cause == KuboErrorCause.NoProgress)
+        {
+            if (!await CopyAsync(request, fetch, cancellationToken) || fetch.Help != KuboFetchHelp.BlocksSupplied)
+                throw;
+            outcome = await kubo.PinAsync(request, fetch, cancellationToken);
+        }
+
+        fetch.Complete();
+        return outcome;
+    }
+
+    private async Task<KuboPinOutcome> PinAndWatchAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var pinning = kubo.PinAsync(request, fetch, ended.Token);
+        var watching = WatchAsync(request, fetch, ended.Token);
+        await Task.WhenAny(pinning, watching);
+        await ended.CancelAsync();
+        await Task.WhenAll(pinning, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var hadHolder = await watching;
+        var outcome = await pinning;
+        if (hadHolder && fetch.Help != KuboFetchHelp.BlocksSupplied)
+            _outage.End();
+        return outcome;
+    }
+
+    /// <summary>Runs until it is cancelled, and tries each remedy at most once, because both read all stored blocks of the pin.</summary>
+    /// <returns>Whether the fetch has stalled at a block that another peer had.</returns>
+    private async Task<bool> WatchAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
+    {
+        // An update reports no progress while it fetches, and turns into an ordinary pin after pin_timeout.
+        var silentTime = request.UpdateFrom is null ? TimeSpan.Zero : pinTimeout;
+        var start = timeProvider.GetTimestamp();
+        var hasCopied = false;
+        Reconnection? reconnection = null;
+        try
+        {
+            while (await TryWaitAsync(cancellationToken))
+            {
+                if (!hasCopied && fetch.IdleTime >= MinStallTime && _outage.IsEstablished)
+                {
+                    // The running pin takes up each block as soon as it is stored.
+                    hasCopied = true;
+                    await CopyAsync(request, fetch, cancellationToken);
+                }
+                else if (reconnection is null && fetch.IdleTime >= _reconnectDelay
+                    && timeProvider.GetElapsedTime(start) - silentTime >= _reconnectDelay)
+                {
+                    reconnection = await remedies.ReconnectAsync(request, cancellationToken);
+                    if (reconnection != Reconnection.NoHolder)
+                        _outage.Observe(isProven: false);
+                    if (reconnection == Reconnection.Made)
+                        fetch.MarkReconnected();
+                }
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // The pin has ended and has its own result.
+        }
+
+        return reconnection is Reconnection.Made or Reconnection.NotMade;
+    }
+
+    // Nearly all pins end during the first wait, and an exception would cost more than the rest of their work here.
+    private async Task<bool> TryWaitAsync(CancellationToken cancellationToken)
+    {
+        await Task.Delay(CheckInterval, timeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !cancellationToken.IsCancellationRequested;
+    }
+
+    private Task<bool> CopyAsync(KuboPinRequest request, WatchedFetch fetch, CancellationToken cancellationToken)
+    {
+        return remedies.CopyAsync(request, OnReceived, cancellationToken);
+
+        void OnReceived(int bytes)
+        {
+            _outage.Observe(isProven: true);
+            fetch.AddSupplied(bytes);
+        }
+    }
+}

@@ -1,0 +1,28 @@
+using Cluster.Connector.Healing;
+using Cluster.Hosting;
+using Cluster.Model;
+using KuboRpc;
+
+namespace Cluster.Connector.Stalls;
+
+/// <summary>Adds the help for stalled fetches.</summary>
+internal static class StallRegistration
+{
+    public static void AddStallGuard(this ServiceBuilder service, TimeSpan pinTimeout, ILogger logger)
+    {
+        var consensus = service.Context.Channels.For(ServiceName.Consensus);
+        var mayConnect = service.Configuration.IpfsHttp.ConnectSwarmsDelay > GoDuration.Zero;
+        service.Services.AddSingleton<IStallRemedies>(parts =>
+        {
+            var (kubo, timeProvider) = (parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<TimeProvider>());
+            var stopping = parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+            var reconnector = mayConnect ? new SwarmReconnector(kubo, timeProvider, logger, stopping) : null;
+            return new StallRemedies(parts.GetRequiredService<IBlockRepository>(), consensus, reconnector, timeProvider, logger);
+        });
+        service.Services.AddSingleton(parts => new StallGuard(
+            parts.GetRequiredService<KuboClient>(),
+            parts.GetRequiredService<IStallRemedies>(),
+            pinTimeout,
+            parts.GetRequiredService<TimeProvider>()));
+    }
+}

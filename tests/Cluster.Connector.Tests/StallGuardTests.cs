@@ -1,0 +1,155 @@
+using System.Collections.Concurrent;
+using Cluster.Connector.Stalls;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Connector.Tests;
+
+/// <summary>The moments at which a stalled fetch gets each remedy.</summary>
+public sealed class StallGuardTests
+{
+    private static readonly KuboPinRequest Request = new() { Cid = CidPrefix.V1.Sum(Multicodec.Raw, "stalled"u8) };
+
+    private readonly RecordingTimeProvider _time = new();
+    private readonly FakeFetch _fetch = new();
+    private readonly StallGuard _guard;
+
+    public StallGuardTests() => _guard = new(_fetch, _fetch, TimeSpan.FromSeconds(60), _time);
+
+    [Fact]
+    public async Task A_fetch_is_reconnected_once_after_ten_seconds_without_progress()
+    {
+        var pin = _guard.PinAsync(Request, _fetch);
+        await PassAsync(9);
+        _fetch.Progress!.Report(new(1, 100));
+        await PassAsync(9);
+        Assert.Equal(["pin"], _fetch.Calls);
+
+        await PassAsync(30);
+        _fetch.End.SetResult(KuboPinOutcome.Added);
+        await pin;
+
+        Assert.Equal(["pin", "reconnect"], _fetch.Calls);
+        Assert.Equal(new KuboPinProgress(1, 100) { Help = KuboFetchHelp.Reconnected }, _fetch.Last);
+    }
+
+    [Fact]
+    public async Task An_update_keeps_its_connection_while_it_cannot_report_progress()
+    {
+        _ = _guard.PinAsync(Request with { UpdateFrom = Request.Cid });
+        await PassAsync(69);
+        Assert.Equal(["pin"], _fetch.Calls);
+        await PassAsync(1);
+        Assert.Equal(["pin", "reconnect"], _fetch.Calls);
+    }
+
+    [Theory]
+    [InlineData(9, "pin copy pin pin copy")]
+    [InlineData(11, "pin copy pin pin")]
+    public async Task After_a_timeout_the_next_pins_are_copied_at_once_for_a_while(int minutes, string calls)
+    {
+        await TimeOutAsync();
+
+        // The supplied bytes may be only a part of the copy, so they must not pass for its size.
+        Assert.Equal(new KuboPinProgress(0, 0) { Help = KuboFetchHelp.BlocksSupplied }, _fetch.Last);
+        _time.Advance(TimeSpan.FromMinutes(minutes));
+        _fetch.End = new();
+        _ = _guard.PinAsync(Request);
+        await PassAsync(2);
+        Assert.Equal(calls.Split(' '), _fetch.Calls);
+    }
+
+    [Fact]
+    public async Task Content_that_no_peer_has_keeps_the_error_of_the_IPFS_daemon()
+    {
+        _fetch.HasHolder = false;
+
+        await Assert.ThrowsAsync<KuboTimeoutException>(TimeOutAsync);
+
+        Assert.Equal(["pin", "copy"], _fetch.Calls);
+        Assert.Null(_fetch.Last);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Pins_that_are_ended_before_their_timeout_add_up_if_a_peer_has_them(bool hasHolder)
+    {
+        _fetch.HasHolder = hasHolder;
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            Assert.DoesNotContain("copy", _fetch.Calls);
+            using var evicted = new CancellationTokenSource();
+            var pin = _guard.PinAsync(Request, null, evicted.Token);
+            await PassAsync(30);
+            await evicted.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => pin);
+        }
+
+        Assert.Equal(hasHolder, _fetch.Calls.Contains("copy"));
+    }
+
+    private async Task TimeOutAsync()
+    {
+        var pin = _guard.PinAsync(Request, _fetch);
+        (var first, _fetch.End) = (_fetch.End, new());
+        _fetch.End.SetResult(KuboPinOutcome.Added);
+        first.SetException(new KuboTimeoutException("context canceled", KuboErrorCause.NoProgress));
+        await pin;
+    }
+
+    private async Task PassAsync(int seconds)
+    {
+        for (var second = 0; second < seconds; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await _time.SleeperAsync();
+        }
+    }
+
+    private sealed class FakeFetch : IKuboRepository, IStallRemedies, IProgress<KuboPinProgress>
+    {
+        public ConcurrentQueue<string> Calls { get; } = [];
+
+        public bool HasHolder { get; set; } = true;
+
+        public TaskCompletionSource<KuboPinOutcome> End { get; set; } = new();
+
+        public IProgress<KuboPinProgress>? Progress { get; private set; }
+
+        public KuboPinProgress? Last { get; private set; }
+
+        public void Report(KuboPinProgress value) => Last = value;
+
+        public Task<KuboPinOutcome> PinAsync(
+            KuboPinRequest request, IProgress<KuboPinProgress>? progress, CancellationToken cancellationToken)
+        {
+            Calls.Enqueue("pin");
+            Progress = progress;
+            return End.Task.WaitAsync(cancellationToken);
+        }
+
+        public Task<Reconnection> ReconnectAsync(KuboPinRequest request, CancellationToken cancellationToken)
+        {
+            Calls.Enqueue("reconnect");
+            return Task.FromResult(HasHolder ? Reconnection.Made : Reconnection.NoHolder);
+        }
+
+        public Task<bool> CopyAsync(KuboPinRequest request, Action<int> onReceived, CancellationToken cancellationToken)
+        {
+            Calls.Enqueue("copy");
+            if (HasHolder)
+                onReceived(7);
+            return Task.FromResult(HasHolder);
+        }
+
+        public Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<ulong> GetStatedSizeAsync(Cid cid, bool missingOnly, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public Task<bool> IsPinnedAsync(Cid cid, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public ulong? TakeImportedPin(Cid cid) => throw new NotSupportedException();
+    }
+}
