@@ -93,6 +93,9 @@ public sealed class PinStore
     /// <summary>The record of the last backup; null if there is none.</summary>
     public BackupRecord? LastBackup { get; internal set; }
 
+    /// <summary>The cluster's ID for backups, and their locations.</summary>
+    public BackupHistoryRecord BackupHistory { get; internal set; } = BackupHistoryRecord.Empty;
+
     /// <summary>Whether there are neither pins nor system records.</summary>
     public bool IsEmpty
     {

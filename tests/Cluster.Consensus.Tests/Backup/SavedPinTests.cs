@@ -216,7 +216,12 @@ public sealed class SavedPinTests : IAsyncLifetime
     public async Task A_failed_request_is_saved_but_neither_a_job_nor_the_record_of_a_backup()
     {
         var failed = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Owner = "anna", Failure = "over quota" };
-        var backup = new BackupRecord("first", DateTimeOffset.UnixEpoch + Hour, 2, null, Hour);
+        var backup = new BackupRecord("first", DateTimeOffset.UnixEpoch + Hour, 2, null, Hour) { IsPartial = true };
+        var history = Enumerable.Range(0, 20).Aggregate(
+            new BackupHistoryRecord("one", []), (each, i) => each.Remember(new($"/mnt/{i}", "first", i % 2 == 0 ? backup.Started : null)));
+        await _old.ForceAsync(history.ToPin(GoTime.Now(_old.Clock)));
+        Assert.Equivalent(history, _old.State.BackupHistory, strict: true);
+        Assert.Equal((8, 0), (history.CountMissing(backup.Started + Hour), history.CountMissing(backup.Started.AddDays(7))));
         await _old.ForceAsync(failed.ToPin(), new ClusterJob(ClusterJobType.Rebalance).ToPin(), backup.ToPin());
         Assert.Equal((backup, 1, 0UL), (_old.State.LastBackup, _old.State.Jobs.All.Count, _old.State.Totals.Count));
 

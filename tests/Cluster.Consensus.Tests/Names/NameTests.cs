@@ -68,6 +68,36 @@ public sealed class NameTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restored_name_outranks_the_records_that_came_after_its_backup()
+    {
+        await SetAsync(new() { Ipns = true });
+        await _peer.PublishLiveAsync(1);
+        await StepAsync();
+        var saved = new Backup.SavedCluster(_peer);
+        await StepAsync(TimeSpan.FromSeconds(1));
+        await _peer.PublishLiveAsync(2);
+        await StepAsync(TimeSpan.FromSeconds(1));
+        await using var fresh = new TestPeer(new ClusterOptions { AllocateBy = ["freespace"], NamesSecretPath = _secretFile });
+        fresh.Clock.SetUtcNow(_peer.Clock.GetUtcNow());
+        fresh.Readiness.SetReady();
+
+        await saved.RestoreRecordsAsync(fresh, new());
+        Assert.Equal(PathOf(1), (await SignAsync()).Value);
+        await saved.RestorePinsAsync(fresh, new() { MinCopies = -1 });
+        var restored = await SignAsync();
+
+        Assert.Equal((PathOf(2), PathOf(1)), (Own.Value, restored.Value));
+        Assert.True(restored.Sequence > Own.Sequence);
+        Assert.Same(restored, await SignAsync());
+
+        async Task<IpnsRecord> SignAsync()
+        {
+            await fresh.Get<NameSigner>().StepAsync(default);
+            return fresh.State.Names.FindRecord(Site.Id, NameUse.Own)!;
+        }
+    }
+
+    [Fact]
     public async Task When_the_served_version_is_unpinned_the_older_one_gets_a_higher_sequence()
     {
         await SetAsync(new() { Ipns = true });

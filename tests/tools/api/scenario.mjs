@@ -106,6 +106,8 @@ async function callBackups(call) {
   await call('ReadBlocks', { blocks: [{ pin: binary, cid: binary }] });
   await call('RestoreRecords', { lines: btoa(line) });
   await call('RestoreContent', { options: { validateOnly: true }, lines: btoa(line) });
+  await call('UpdateBackupHistory', { clusterId: 'one', location: { name: '/mnt/backup', backupId: 'first' } });
+  await call('GetBackupHistory');
   await call('RecordBackup', { id: 'first', startTime: new Date().toISOString(), unsavedCount: '1' });
   await call('GetOverview');
   await call('DeletePin', { cid });

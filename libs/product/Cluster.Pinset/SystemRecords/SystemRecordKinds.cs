@@ -31,6 +31,8 @@ public static class SystemRecordKinds
     private static void LoadJobs(PinStore store, IReadOnlyList<Model.Pin> records)
     {
         store.LastBackup = records.Select(BackupRecord.FromPin).OfType<BackupRecord>().FirstOrDefault();
+        store.BackupHistory =
+            records.Select(BackupHistoryRecord.FromPin).OfType<BackupHistoryRecord>().FirstOrDefault(BackupHistoryRecord.Empty);
         store.Jobs.Load(records);
     }
 }

@@ -25,8 +25,10 @@ internal sealed class BackupApiService(
     ILogger logger) : Api.BackupService.BackupServiceBase
 {
     private const int MaxIdLength = 100;
+    private const int MaxLocationLength = 1000;
 
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan HistoryTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan DefaultWarnAfter = TimeSpan.FromHours(36);
 
     public override Task ExportPinset(
@@ -35,7 +37,8 @@ internal sealed class BackupApiService(
         {
             // The other peers send a follower neither blocks nor counts.
             planner.ThrowIfFollower();
-            await ThrowIfOutdatedAsync(cancellationToken);
+            if (!await TryCatchUpAsync(CatchUpTimeout, cancellationToken))
+                await responseStream.WriteAsync(request.AllowPartial ? new() { Partial = true } : throw Outdated(), cancellationToken);
             using var snapshot = consensus.State.CreateSnapshot();
             foreach (var lines in BackupLines.Write(snapshot))
             {
@@ -73,22 +76,77 @@ internal sealed class BackupApiService(
     public override async Task<Api.RecordBackupResponse> RecordBackup(Api.RecordBackupRequest request, ServerCallContext context)
     {
         planner.ThrowIfFollower();
-        if (request.Id.Length is 0 or > MaxIdLength || request.Id.Any(char.IsControl))
-            throw Invalid($"the ID of a backup has 1 to {MaxIdLength} characters, and no control characters");
+        CheckText(request.Id, "the ID of a backup", MaxIdLength);
         if (request is not { StartTime.Seconds: > 0, UnsavedCount: >= 0, WarnAfter: null or { Seconds: >= 0 and <= int.MaxValue } })
             throw Invalid("a backup needs its start time, and neither its count nor its duration can be negative");
 
         // A client whose clock is ahead must not keep the backup looking fresh.
         var started = DateTimeOffset.FromUnixTimeSeconds(Math.Min(request.StartTime.Seconds, timeProvider.GetUtcNow().ToUnixTimeSeconds()));
         await sites.CatchUpAsync(context.CancellationToken);
-        var completed = request.UnsavedCount == 0 ? started : consensus.State.LastBackup?.Completed;
+        var completed = request is { UnsavedCount: 0, Partial: false } ? started : consensus.State.LastBackup?.Completed;
         var warnAfter = request.WarnAfter is { } given ? TimeSpan.FromSeconds(given.Seconds) : DefaultWarnAfter;
-        var record = new BackupRecord(request.Id, started, request.UnsavedCount, completed, warnAfter).ToPin();
+        var backup = new BackupRecord(request.Id, started, request.UnsavedCount, completed, warnAfter) { IsPartial = request.Partial };
+        var record = backup.ToPin();
         await pins.WriteAsync(context.GetScope(), record.Cid, [StateOperation.Put(record)], context.CancellationToken);
         return new();
     }
 
+    public override async Task<Api.BackupHistory> GetBackupHistory(Api.GetBackupHistoryRequest request, ServerCallContext context)
+    {
+        // A backup matters most when the others are down, so the local record has to do then.
+        await TryCatchUpAsync(HistoryTimeout, context.CancellationToken);
+        return ToMessage(consensus.State.BackupHistory);
+    }
+
+    public override Task<Api.BackupHistory> UpdateBackupHistory(Api.UpdateBackupHistoryRequest request, ServerCallContext context)
+    {
+        if (request.ClusterId.Length > 0)
+            CheckText(request.ClusterId, "the ID of a cluster", MaxIdLength);
+        if (request.Location is not null)
+        {
+            CheckText(request.Location.Name, "the name of a location", MaxLocationLength);
+            CheckText(request.Location.BackupId, "the ID of a backup", MaxIdLength);
+        }
+
+        // The lock keeps two runs for different locations from overwriting each other's change.
+        return sites.ChangeAsync(UpdateAsync, context.CancellationToken);
+
+        async Task<Api.BackupHistory> UpdateAsync()
+        {
+            var history = consensus.State.BackupHistory;
+            if (request.ClusterId.Length > 0 && (request.Replace || history.ClusterId.Length == 0))
+                history = history with { ClusterId = request.ClusterId };
+            if (request.Location is { } location)
+                history = history.Remember(new(location.Name, location.BackupId, location.Missing ? timeProvider.GetUtcNow() : null));
+            var record = history.ToPin(GoTime.Now(timeProvider));
+            await pins.WriteAsync(context.GetScope(), record.Cid, [StateOperation.Put(record)], context.CancellationToken);
+            return ToMessage(history);
+        }
+    }
+
+    private static void CheckText(string text, string what, int maxLength)
+    {
+        if (text.Length == 0 || text.Length > maxLength || text.Any(char.IsControl))
+            throw Invalid($"{what} has 1 to {maxLength} characters, and no control characters");
+    }
+
+    private static ClusterException Outdated() => new(
+        ClusterErrorKind.Unavailable,
+        "this peer has not caught up with its cluster, so a backup might lack pins. Start another peer, or use --host with one that "
+        + "reaches the others. If they are gone for good, say so with 'peers drain NAME...'");
+
     private static ClusterException Invalid(string text) => new(ClusterErrorKind.InvalidArgument, text);
+
+    private Api.BackupHistory ToMessage(BackupHistoryRecord history) => new()
+    {
+        ClusterId = history.ClusterId,
+        LastBackupId = consensus.State.LastBackup?.Id ?? string.Empty,
+        Locations =
+        {
+            history.Locations.Select(static location =>
+                new Api.BackupLocation { Name = location.Name, BackupId = location.BackupId, Missing = location.MissedAt is not null }),
+        },
+    };
 
     private async Task<Api.RestoreRecordsResponse> RestoreAsync(PinScope scope, List<Pin> records, Api.RestoreOptions options)
     {
@@ -104,27 +162,20 @@ internal sealed class BackupApiService(
         return response;
     }
 
-    /// <summary>Fails unless the pinset has the changes of the other peers. A peer that is the only member needs none.</summary>
-    private async Task ThrowIfOutdatedAsync(CancellationToken cancellationToken)
+    /// <summary>Returns whether the pinset has the changes of the other peers. A peer that is the only member needs none.</summary>
+    private async Task<bool> TryCatchUpAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(CatchUpTimeout, timeProvider, cancellationToken);
+        using var deadline = new Deadline(timeout, timeProvider, cancellationToken);
         try
         {
             await consensus.CaughtUpAsync(deadline.Token);
-            if (await consensus.CatchUpWithPeersAsync(deadline.Token) == PeerContact.Current
-                || (await known.GetQuorumAsync(deadline.Token)).Members.Count <= 1)
-            {
-                return;
-            }
+            return await consensus.CatchUpWithPeersAsync(deadline.Token) == PeerContact.Current
+                || (await known.GetQuorumAsync(deadline.Token)).Members.Count <= 1;
         }
-        catch (OperationCanceledException) when (deadline.HasExpired)
+        catch (Exception error) when (error is ClusterException || (error is OperationCanceledException && deadline.HasExpired))
         {
-            // The error below says it.
+            // In Raft mode, the lack of a leader is an error.
+            return false;
         }
-
-        throw new ClusterException(
-            ClusterErrorKind.Unavailable,
-            "this peer has not caught up with its cluster, so a backup might lack pins. Start another peer, or use --host with one that "
-            + "reaches the others. If they are gone for good, say so with 'peers drain NAME...'");
     }
 }

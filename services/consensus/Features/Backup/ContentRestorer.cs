@@ -68,7 +68,7 @@ internal sealed class ContentRestorer(
             ? await PlanRenewalAsync(existing, cancellationToken)
             : null;
         if (claims.ToOperations(Place, renewal) is [_, ..] operations)
-            await pins.WriteAsync(scope, combined.Cid, operations, cancellationToken);
+            await pins.WriteAsync(scope, pins.KeepReceivers(new(combined, operations), holders), cancellationToken);
         return claims.Result;
 
         Pin Place(Pin pin)

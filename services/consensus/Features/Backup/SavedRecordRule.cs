@@ -52,6 +52,14 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
         if (NameEntryCodec.Read(record) is { } entry)
         {
             var exists = state.Names.All.Any(each => each.RecordCid == entry.RecordCid);
+
+            // If the site has come in an earlier batch, this cluster has signed its name already, knowing nothing of earlier sequences.
+            if (entry is SignedName { Use: NameUse.Own } signed)
+            {
+                exists = state.Names.FindRecord(entry.SiteId, NameUse.Own)?.Sequence >= signed.Record.Sequence;
+                record = (signed with { IsRestored = true }).ToPin(now);
+            }
+
             return ("name", entry.SiteId.ToString("N"), DecideOfSite(each => each.Id == entry.SiteId, exists, record));
         }
 

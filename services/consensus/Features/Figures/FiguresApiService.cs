@@ -40,6 +40,8 @@ public sealed class FiguresApiService(
                 UnsavedPins = backup.UnsavedPins,
                 Completed = backup.Completed?.ToMessage(),
                 WarnAfterSeconds = (long)backup.WarnAfter.TotalSeconds,
+                Partial = backup.IsPartial,
+                MissingLocations = consensus.State.BackupHistory.CountMissing(backup.Started),
             };
         }
 

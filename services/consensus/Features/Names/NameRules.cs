@@ -37,6 +37,18 @@ public static class NameRules
         return IpnsRecord.Create(key, value, sequence, now + Lifetime, TimeToLive);
     }
 
+    /// <summary>
+    /// Returns the record that replaces one from a backup; null while the restore has yet to bring back a version. A sequence is the time
+    /// of a version in milliseconds, so the present time outranks whatever the lost cluster has published after its backup.
+    /// </summary>
+    public static IpnsRecord? SignRestored(PrivateKey key, IpnsRecord restored, SiteVersion? served, DateTimeOffset now)
+    {
+        if (served is null && restored.Value != EmptyFolder)
+            return null;
+        var sequence = Math.Max(restored.Sequence + 1, (ulong)Math.Max(served?.Number ?? 0, now.ToUnixTimeMilliseconds()));
+        return IpnsRecord.Create(key, GetValue(served), sequence, now + Lifetime, TimeToLive);
+    }
+
     /// <summary>Returns what is wrong with the record of a site's own name; null if it is current and was renewed in time.</summary>
     public static string? FindDefect(IpnsRecord? record, SiteVersion? served, DateTimeOffset now)
     {

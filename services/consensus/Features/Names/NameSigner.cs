@@ -51,7 +51,10 @@ internal sealed class NameSigner(IConsensus consensus, NameWriter writer, Cluste
             var signed = new List<SignedName>();
             foreach (var (site, key, current) in named.Except(foreign))
             {
-                if (NameRules.Sign(key, current, sites.GetServed(site.Id), time.GetUtcNow()) is { } record)
+                var record = current is not null && Names.IsRestored(site.Id)
+                    ? NameRules.SignRestored(key, current, sites.GetServed(site.Id), time.GetUtcNow())
+                    : NameRules.Sign(key, current, sites.GetServed(site.Id), time.GetUtcNow());
+                if (record is not null)
                     signed.Add(new SignedName(site.Id, NameUse.Own, record));
             }
 

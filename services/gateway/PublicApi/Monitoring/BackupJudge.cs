@@ -15,6 +15,8 @@ internal static class BackupJudge
         UnsavedCount = figures.UnsavedPins,
         CompleteTime = figures.Completed?.ToDateTimeOffset().ToTimestamp(),
         WarnAfter = new Duration { Seconds = figures.WarnAfterSeconds },
+        Partial = figures.Partial,
+        MissingLocationCount = figures.MissingLocations,
     };
 
     public static IEnumerable<Problem> FindProblems(BackupStatus backup, DateTimeOffset now)
@@ -25,6 +27,21 @@ internal static class BackupJudge
         {
             var advice = "Check the job that runs \"ipfs-cluster-ctl backup create\".";
             yield return Create(ProblemType.BackupOverdue, 0, $"The last complete backup is {Describe(age)} old. {advice}");
+        }
+
+        if (backup.MissingLocationCount > 0)
+        {
+            yield return Create(
+                ProblemType.BackupIncomplete,
+                0,
+                $"The earlier backups are missing from {Count(backup.MissingLocationCount, "backup location")}. Check that its disk is "
+                + "mounted. If they are gone for good, run \"ipfs-cluster-ctl backup create --if-missing accept LOCATION\".");
+        }
+
+        if (backup.Partial)
+        {
+            var advice = "Create another one when they are back.";
+            yield return Create(ProblemType.BackupIncomplete, 0, $"The last backup is partial, because other peers were down. {advice}");
         }
 
         if (backup.UnsavedCount is > 0 and var count)

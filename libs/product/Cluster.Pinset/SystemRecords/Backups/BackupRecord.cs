@@ -18,11 +18,17 @@ public sealed record BackupRecord(string Id, DateTimeOffset Started, long Unsave
 {
     private static readonly Cid RecordCid = Cid.FromBytes([.. ClusterJob.CidPrefix, .. "the latest backup"u8]);
 
+    /// <summary>Whether the last backup may lack recent pins.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>Returns null if the pin is no valid record of a backup.</summary>
     public static BackupRecord? FromPin(Pin pin) =>
         pin.Cid == RecordCid && ReadTime(pin, "started") is { } started && ReadNumber(pin, "unsaved") is { } unsaved
         && ReadNumber(pin, "warn", max: int.MaxValue) is { } seconds
             ? new(ReadText(pin, "id"), started, unsaved, ReadTime(pin, "completed"), TimeSpan.FromSeconds(seconds))
+            {
+                IsPartial = ReadNumber(pin, "partial") == 1,
+            }
             : null;
 
     public Pin ToPin() => Create(
@@ -32,6 +38,7 @@ public sealed record BackupRecord(string Id, DateTimeOffset Started, long Unsave
         ("id", Id),
         ("started", Started.ToUnixTimeMilliseconds()),
         ("unsaved", UnsavedPins),
+        ("partial", IsPartial ? 1 : 0),
         ("completed", Completed?.ToUnixTimeMilliseconds() ?? -1),
         ("warn", (long)WarnAfter.TotalSeconds));
 }

@@ -23,6 +23,9 @@ public abstract record NameEntry(Guid SiteId, NameUse Use)
 public sealed record SignedName(Guid SiteId, NameUse Use, IpnsRecord Record) : NameEntry(SiteId, Use)
 {
     public override Cid RecordCid => NameEntryCodec.GetSignedCid(SiteId, Use);
+
+    /// <summary>Whether the record comes from a backup, so that the network may know later ones.</summary>
+    public bool IsRestored { get; init; }
 }
 
 /// <summary>

@@ -21,8 +21,11 @@ public static class NameEntryCodec
         signed.RecordCid,
         PinName,
         now,
-        ("name", signed.Record.Name.ToCidBase36()),
-        ("record", Convert.ToBase64String(signed.Record.Bytes.Span)));
+        [
+            ("name", signed.Record.Name.ToCidBase36()),
+            ("record", Convert.ToBase64String(signed.Record.Bytes.Span)),
+            .. signed.IsRestored ? [("restored", 1)] : Array.Empty<(string, IConvertible)>(),
+        ]);
 
     public static Pin ToPin(this NameReport report, GoTime now) => Create(report.RecordCid, PinName, now, ("text", report.Text));
 
@@ -37,10 +40,12 @@ public static class NameEntryCodec
         {
             _ when !Enum.IsDefined(use) => null,
             ReportType => new NameReport(site, use, ReadText(pin, "text")),
-            SignedType when ReadRecord(pin) is { } record => new SignedName(site, use, record),
+            SignedType when ReadRecord(pin) is { } record => new SignedName(site, use, record) { IsRestored = IsRestored(pin) },
             _ => null,
         };
     }
+
+    internal static bool IsRestored(Pin pin) => ReadNumber(pin, "restored") == 1;
 
     internal static Cid GetSignedCid(Guid site, NameUse use) => GetCid(SignedType, site, use);
 

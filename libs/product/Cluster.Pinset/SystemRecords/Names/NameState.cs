@@ -21,6 +21,10 @@ public sealed class NameState
     public IpnsRecord? FindRecord(Guid site, NameUse use) =>
         (_entries.GetValueOrDefault(NameEntryCodec.GetSignedCid(site, use)) as SignedName)?.Record;
 
+    /// <summary>Returns whether the record of a site's own name comes from a backup, and has not been signed anew.</summary>
+    public bool IsRestored(Guid site) =>
+        _entries.GetValueOrDefault(NameEntryCodec.GetSignedCid(site, NameUse.Own)) is SignedName { IsRestored: true };
+
     public string? FindReport(Guid site, NameUse use) =>
         (_entries.GetValueOrDefault(NameEntryCodec.GetReportCid(site, use)) as NameReport)?.Text;
 
@@ -37,5 +41,6 @@ public sealed class NameState
 
     /// <summary>Saves verifying the signatures of all sites when one of them changes.</summary>
     private SignedName? FindUnchanged(Pin pin) => _entries.GetValueOrDefault(pin.Cid) is SignedName known
+        && known.IsRestored == NameEntryCodec.IsRestored(pin)
         && Convert.ToBase64String(known.Record.Bytes.Span) == SystemRecordCodec.ReadText(pin, "record") ? known : null;
 }
