@@ -1,7 +1,7 @@
 # A daily backup and a monthly verification. To turn them on, add this file to the resources in kustomization.yaml.
 #
 # They read the optional secret ipfs-cluster-backup as variables. For S3, put BACKUP_LOCATION=s3://BUCKET/PREFIX and the AWS_... variables
-# into it.
+# into it. To encrypt, mount a secret with a key from age-keygen in all three containers, and set CLUSTER_BACKUP_KEY_FILE to its path.
 #
 # The backup logs in with the password in the secret ipfs-cluster. If that has none or several, put an administrator's CLUSTER_API_KEY into
 # the secret ipfs-cluster-backup, and delete the "env" of the container "create", because the command rejects a key beside a password.
@@ -40,7 +40,9 @@ spec:
             - name: create
               image: localhost/cluster-micro
               imagePullPolicy: IfNotPresent
-              command: [ipfs-cluster-ctl, --host, /dns4/ipfs-cluster/tcp/9094, --force-http, backup, create, $(BACKUP_LOCATION)]
+              command:
+                [ipfs-cluster-ctl, --host, /dns4/ipfs-cluster/tcp/9094, --force-http, backup, create, --if-missing=refuse,
+                 $(BACKUP_LOCATION)]
               env:
                 - name: CLUSTER_CREDENTIALS
                   valueFrom: {secretKeyRef: {name: ipfs-cluster, key: credentials, optional: true}}

@@ -96,7 +96,7 @@ public sealed class CreateTests : IDisposable
         var restored = await _location.RestoreAsync(target);
         Assert.Equal((1, 1, 1, 1), (restored.Restored, restored.Failed, restored.Pending, restored.Skipped));
         Assert.Equal([lost, pending, good], target.Entries.Select(pin => pin.Cid));
-        Assert.Empty(target.Received[lost]);
+        Assert.Equal(3, target.Received[lost].Count);
     }
 
     [Fact]

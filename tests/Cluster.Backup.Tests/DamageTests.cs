@@ -156,6 +156,50 @@ public sealed class DamageTests : IDisposable
         await Assert.ThrowsAsync<BackupException>(() => _location.VerifyAsync());
     }
 
+    [Theory]
+    [InlineData("@eaDir/file/SYNOINDEX")]
+    [InlineData("packs/.bzEmpty")]
+    [InlineData("#recycle/old.txt")]
+    [InlineData(".Trash-1000/files/a")]
+    [InlineData("packs_$folder$")]
+    public async Task Files_of_a_NAS_or_a_provider_do_not_make_a_location_foreign(string name)
+    {
+        Store[name] = [1];
+        await _location.CreateAsync(_cluster);
+        await _location.AssertRestoresAsync(_cluster);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_archived_pack_fails_a_check_and_is_never_taken_for_damaged(bool readsData)
+    {
+        await _location.CreateAsync(_cluster);
+        Store.Archived.Add(_location.FindPack(_cluster.AddLeaf("file 1")));
+
+        var verified = await _location.VerifyAsync(readsData);
+        Assert.Equal((false, 1, 0), (verified.IsSound, verified.ArchivedFiles, verified.DamagedFiles));
+        Assert.Equal(0, (await _location.RepairAsync()).RepairedFiles);
+        Assert.Equal(0, (await _location.CreateAsync(_cluster)).AddedBlocks);
+        Assert.Contains("archived", Assert.Single(_location.Warnings));
+        Assert.InRange((await _location.RestoreAsync(new())).Failed, 1, 9);
+        await _location.PruneAsync();
+
+        Store.Archived.Clear();
+        await _location.AssertRestoresAsync(_cluster);
+    }
+
+    [Fact]
+    public async Task A_damaged_leaf_is_found_in_exactly_one_subset()
+    {
+        await _location.CreateAsync(_cluster);
+        _location.Damage(_cluster.AddLeaf("file 1"));
+        var results = new List<VerifyResult>();
+        for (var part = 1; part <= 3; part++)
+            results.Add(await BackupVerifier.VerifyAsync(_location.Context, null, PackSubset.Parse($"{part}/3"), default));
+        Assert.Single(results, result => !result.IsSound);
+    }
+
     [Fact]
     public async Task Files_of_others_beside_a_backup_are_left_alone()
     {

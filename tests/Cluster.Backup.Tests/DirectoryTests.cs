@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
 
@@ -52,7 +53,7 @@ public sealed class DirectoryTests : IDisposable
     [InlineData("s3:///prefix")]
     [InlineData("sftp://host/path")]
     public void Anything_but_a_directory_or_a_bucket_is_refused(string location) =>
-        Assert.Throws<BackupException>(() => BackupStores.Open(location));
+        Assert.Throws<BackupException>(() => BackupStores.Open(location, _location.Clock, Assert.Fail));
 
     [Fact]
     public async Task The_sample_of_format_1_verifies_restores_and_can_be_continued()
@@ -69,6 +70,22 @@ public sealed class DirectoryTests : IDisposable
         var index = Directory.GetFiles(Path.Combine(_path, "index"));
         Assert.Equal(0, (await _location.CreateAsync(cluster)).AddedBlocks);
         Assert.Equal(index, Directory.GetFiles(Path.Combine(_path, "index")));
+    }
+
+    [ProgramFact("age")]
+    public async Task Age_turns_the_packs_of_the_sample_of_format_2_into_CAR_files()
+    {
+        var (sample, blocks) = (Path.Combine(Sample, "..", "format-2"), 0);
+        foreach (var pack in Directory.GetFiles(sample, "*.car.age", SearchOption.AllDirectories))
+        {
+            using var age =
+                Process.Start(new ProcessStartInfo("age", ["-d", "-i", sample + ".key", pack]) { RedirectStandardOutput = true });
+            using var car = await CarReader.OpenAsync(age!.StandardOutput.BaseStream, acceptVersion2: false, default);
+            while (await car.ReadBlockAsync(default) is not null)
+                blocks++;
+        }
+
+        Assert.Equal(8, blocks);
     }
 
     [KuboFact]

@@ -17,6 +17,10 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
     /// <summary>The links that Kubo would report for blocks of other codecs.</summary>
     public Dictionary<Cid, Cid[]> ListedLinks { get; } = [];
 
+    public string? Id { get; set; }
+
+    public bool IsPartial { get; set; }
+
     public List<BlockRequest> Requests { get; } = [];
 
     /// <summary>Returns why a block cannot be read; null if it can.</summary>
@@ -58,6 +62,19 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
         ListedLinks[cid] = links;
         return cid;
     }
+
+    /// <summary>Adds a dag-cbor list of open length, which Kubo reads and our decoder rejects.</summary>
+    public Cid AddLoose(params Cid[] links)
+    {
+        var items = new ArrayBufferWriter<byte>();
+        Array.ForEach(links, link => DagCbor.WriteLink(items, link));
+        var cid = Add(Multicodec.DagCbor, [0x9f, .. items.WrittenSpan, 0xff]);
+        ListedLinks[cid] = links;
+        return cid;
+    }
+
+    public Cid AddDirectory(params (string Name, Cid Cid)[] entries) =>
+        Add(Multicodec.DagPb, DagPbNode.Encode([.. entries.Select(entry => new DagPbLink(entry.Cid, entry.Name, 0))], new byte[] { 8, 1 }));
 
     public Cid AddFile(string name, int leaves) => AddNode([.. Enumerable.Range(0, leaves).Select(i => AddLeaf($"{name} {i}"))]);
 
@@ -113,8 +130,8 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
             cluster.Blocks.Select(block => $"{block.Key} {Convert.ToHexString(block.Value)}").Order();
     }
 
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> ExportPinsetAsync(CancellationToken cancellationToken) =>
-        Entries.SelectMany(ToLine).Chunk(777).Select(piece => (ReadOnlyMemory<byte>)piece).ToAsyncEnumerable();
+    public IAsyncEnumerable<PinsetPiece> ExportPinsetAsync(CancellationToken cancellationToken) =>
+        Entries.SelectMany(ToLine).Chunk(777).Select(piece => new PinsetPiece(piece, IsPartial)).ToAsyncEnumerable();
 
     public async IAsyncEnumerable<FetchedBlock> ReadBlocksAsync(
         IReadOnlyList<BlockRequest> blocks, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -125,9 +142,13 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
         {
             Requests.Add(request);
             var data = Blocks.GetValueOrDefault(request.Cid.Multihash);
+
+            // A cluster does not look for the links of a direct pin.
+            var isListed = ListedLinks.TryGetValue(request.Cid, out var links)
+                && Entries.Find(pin => pin.Cid == request.Pin) is not { MaxDepth: 0 };
             yield return (Fails(request) ?? (data is null ? ProblemKind.Failed : null)) is { } kind
                 ? new(index, default, []) { Failure = (kind, "no holder has it") }
-                : new(index, data, ListedLinks.GetValueOrDefault(request.Cid, []));
+                : new(index, data, isListed ? links! : []) { IsListed = isListed };
         }
     }
 
@@ -138,21 +159,18 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
     public async Task<IReadOnlyList<ItemResult>> RestorePinsAsync(
         IAsyncEnumerable<PinPart> parts, bool validateOnly, CancellationToken cancellationToken)
     {
-        var pins = new List<(Pin[] Entries, List<Cid> Blocks, string? Abandoned)>();
+        var pins = new List<(Pin[] Entries, List<Cid> Blocks)>();
         await foreach (var part in parts)
         {
             switch (part)
             {
                 case PinPart.Start(var lines):
-                    pins.Add((Parse(lines), [], null));
+                    pins.Add((Parse(lines), []));
                     break;
                 case PinPart.Content(var cid, var data):
                     Assert.False(validateOnly);
                     Assert.Equal(cid, Add(cid.Codec, data.ToArray(), cid.Version));
                     pins[^1].Blocks.Add(cid);
-                    break;
-                case PinPart.Abandon(var reason):
-                    pins[^1] = pins[^1] with { Abandoned = reason };
                     break;
             }
         }
@@ -163,7 +181,7 @@ internal sealed class FakeCluster : IBackupSource, IRestoreTarget
         Assert.Single(pins.DistinctBy(pin => pin.Entries[0].Type == PinType.Meta));
         foreach (var pin in validateOnly ? [] : pins)
             Received[pin.Entries[0].Cid] = pin.Blocks;
-        return [.. pins.Select(pin => pin.Abandoned is { } reason ? new(ItemOutcome.Failed, reason) : Commit(pin.Entries, validateOnly))];
+        return [.. pins.Select(pin => Commit(pin.Entries, validateOnly))];
     }
 
     public Task<CopyCheck> CheckCopiesAsync(Cid pin, bool isRestored, CancellationToken cancellationToken) =>

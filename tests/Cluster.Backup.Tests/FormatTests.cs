@@ -50,7 +50,7 @@ public sealed class FormatTests : IDisposable
             Assert.Equal(blocks.Select(Describe), PackFormat.Scan(pack, 0).Select(entry => Describe(entry.Block)));
         }
 
-        static string Describe(Block block) => $"{block.Cid} {FileNames.Hash(block.Data.Span)} {string.Join(' ', block.Links!)}";
+        static string Describe(Block block) => $"{block.Cid} {FileNames.Hash(block.Data.Span)} {string.Join(' ', block.Links ?? [])}";
     }
 
     [Fact]
@@ -93,12 +93,15 @@ public sealed class FormatTests : IDisposable
                 Lists = [new(FileNames.Hash([(byte)round]), random.Next(1, 1000))],
                 Unsaved = [],
                 Webhooks = [new(text, text, [text])],
+                Cluster = round % 2 == 0 ? text : null,
+                Continues = round % 3 == 0 ? round : null,
+                Partial = round % 5 == 0,
             };
 
             var read = Manifest.Parse(written.ToBytes());
 
             Assert.Equivalent(written, read, strict: true);
-            Assert.Equal(FileKind.Manifest, FileNames.Classify(FileNames.Manifest(read.GetId(written.ToBytes()))));
+            Assert.Equal(FileKind.Manifest, FileNames.Classify(FileNames.Manifest(read.GetId(FileNames.Hash(written.ToBytes())))));
         }
     }
 
@@ -110,7 +113,7 @@ public sealed class FormatTests : IDisposable
         var (expected, keys) = (new Dictionary<UInt128, (IndexRow Row, Mark Mark)>(), new List<UInt128>());
         for (var pack = 0; pack < 5000; pack++)
         {
-            var row = CreateRow(random, pack);
+            var row = CreateRow(random, pack) with { Length = 1 };
             Assert.Null(index.Find(row.Key));
             row = pack > 0 && random.Next(10) == 0 ? row with { Key = keys[random.Next(keys.Count)] } : row;
             await index.AddAsync(row, default);
@@ -155,6 +158,8 @@ public sealed class FormatTests : IDisposable
         FuzzRunner.Run(ManifestTarget.Fuzz, Read("backups/"), iterations, seed);
         FuzzRunner.Run(ListTarget.Fuzz, Read("lists/"), iterations, seed);
         FuzzRunner.Run(ListTarget.FuzzLine, [.. Read("lists/").SelectMany(ListReader.Split)], iterations, seed);
+        FuzzRunner.Run(PackTarget.FuzzJson, [.. cluster.ListedLinks.Keys.Select(cid => cluster.Blocks[cid.Multihash])], iterations, seed);
+        FuzzRunner.Run(SettingsTarget.Fuzz, ["[profile a]\ns3 =\n  region = b # c\n"u8.ToArray(), "1/12"u8.ToArray()], iterations, seed);
 
         byte[][] Read(string folder) => [.. _location.Store.GetNames(folder).Select(name => _location.Store[name])];
     }

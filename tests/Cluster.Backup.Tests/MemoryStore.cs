@@ -24,6 +24,13 @@ internal sealed class MemoryStore(TimeProvider clock, ConcurrentDictionary<strin
     /// <summary>Is called after a change has taken effect, where a failure is a lost response.</summary>
     public Func<int, string, Task> After { get; set; } = static (_, _) => Task.CompletedTask;
 
+    /// <summary>The size of the disk. As in a directory, a file that replaces another needs room beside it.</summary>
+    public long Capacity { get; set; } = long.MaxValue;
+
+    public long Size => files.Values.Sum(file => (long)file.Bytes.Length);
+
+    public HashSet<string> Archived { get; } = [];
+
     public ConcurrentQueue<string> Log { get; } = new();
 
     public byte[] this[string name]
@@ -45,12 +52,14 @@ internal sealed class MemoryStore(TimeProvider clock, ConcurrentDictionary<strin
     {
         await BeginAsync($"list {folder}", cancellationToken);
         foreach (var (name, file) in files.ToArray().Where(file => folder == "" || file.Key.StartsWith(folder + "/")))
-            yield return new(name, file.Bytes.Length, file.Modified);
+            yield return new(name, file.Bytes.Length, file.Modified) { MayBeArchived = Archived.Contains(name) };
     }
 
     public async Task<int> ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellationToken)
     {
         await BeginAsync($"read {name}", cancellationToken);
+        if (Archived.Contains(name))
+            throw new ArchivedFileException(name);
         var bytes = files.TryGetValue(name, out var file) ? file.Bytes : throw new FileNotFoundException(name);
         var rest = bytes.AsMemory((int)Math.Min(offset, bytes.Length));
         var length = Math.Min(rest.Length, buffer.Length);
@@ -61,6 +70,8 @@ internal sealed class MemoryStore(TimeProvider clock, ConcurrentDictionary<strin
     public async Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
         var number = await BeginAsync($"write {name}", cancellationToken);
+        if (content.Length > Capacity - Size)
+            throw new IOException("no space left", BackupStores.NoSpace);
         this[name] = content.ToArray();
         await After(number, $"write {name}");
     }
@@ -71,6 +82,8 @@ internal sealed class MemoryStore(TimeProvider clock, ConcurrentDictionary<strin
         files.TryRemove(name, out _);
         await After(number, $"delete {name}");
     }
+
+    public Task<bool> IsArchivedAsync(string name, CancellationToken cancellationToken) => Task.FromResult(Archived.Contains(name));
 
     public void Dispose()
     {

@@ -88,21 +88,31 @@ public sealed class PruneTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public async Task Every_kept_backup_restores_after_any_series_of_changes_and_prunes(int seed)
+    [InlineData(new[] { 8, 9 })]
+    [InlineData(new[] { 0, 2, 4, 6, 8 })]
+    public async Task A_location_that_is_full_to_the_last_byte_is_pruned(int[] staying)
     {
-        var random = new Random(seed);
-        var backups = new List<(string Id, int[] Files)>();
-        for (var round = 0; round < 12; round++)
-        {
-            int[] files = [.. Enumerable.Range(0, 12).Where(_ => random.Next(2) == 0)];
-            backups.Add(((await _location.CreateAsync(CreateCluster(files))).Id, files));
-            var removed = (await _location.PruneAsync(keep: random.Next(1, 4))).Removed;
-            backups.RemoveAll(backup => removed.Contains(backup.Id));
-            foreach (var backup in backups)
-                await _location.AssertRestoresAsync(CreateCluster(backup.Files), backup.Id);
-        }
+        await _location.CreateAsync(CreateCluster([.. Enumerable.Range(0, 10)]));
+        await _location.CreateAsync(CreateCluster(staying));
+        _location.Store.Capacity = _location.Store.Size;
+
+        Assert.False((await _location.PruneAsync()).LacksRoom);
+
+        var blocks = _location.Store.GetNames("packs/").SelectMany(name => PackFormat.Scan(_location.Store[name], 0));
+        Assert.Equal(CreateCluster(staying).Blocks.Count, blocks.Count());
+        await _location.AssertRestoresAsync(CreateCluster(staying));
+    }
+
+    [Fact]
+    public async Task A_dry_run_changes_nothing_and_foretells_the_result()
+    {
+        await _location.CreateAsync(CreateCluster(0, 1, 2, 3));
+        await _location.CreateAsync(CreateCluster(0, 1));
+        _location.Store.Log.Clear();
+
+        var planned = await BackupPruner.PlanAsync(_location.Context, new() { Last = 1 }, default);
+
+        Assert.All(_location.Store.Log, operation => Assert.Matches("^(list|read) ", operation));
+        Assert.Equivalent(planned, await _location.PruneAsync(), strict: true);
     }
 }

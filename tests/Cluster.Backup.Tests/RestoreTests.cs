@@ -1,3 +1,5 @@
+using Ipld;
+
 namespace Cluster.Backup.Tests;
 
 public sealed class RestoreTests : IDisposable
@@ -106,7 +108,48 @@ public sealed class RestoreTests : IDisposable
 
         Assert.Equal((9, 1), (summary.Restored, summary.Failed));
         Assert.Contains("is damaged", Assert.Single(_location.Problems).Reason);
-        Assert.DoesNotContain(_target.Entries, pin => pin.Options.Name == "directory");
+        Assert.Equal(_cluster.Blocks.Count - 1, _target.Blocks.Count);
+    }
+
+    [Fact]
+    public async Task The_lost_files_of_a_directory_are_named_and_the_others_are_sent()
+    {
+        var inner = _cluster.AddDirectory(("big", _cluster.AddFile("big", 3)), ("good", _cluster.AddLeaf("good")));
+        var absent = CidPrefix.V1.Sum(Multicodec.Raw, "absent"u8);
+        _cluster.Pin(_cluster.AddDirectory(("absent", absent), ("inner", inner), ("last", _cluster.AddLeaf("last"))));
+        await _location.CreateAsync(_cluster);
+        _location.Damage(_cluster.AddLeaf("big 1"));
+
+        Assert.Equal(1, (await _location.RestoreAsync(_target)).Failed);
+
+        Assert.Equal(["/absent", "/inner/big"], _location.LostFiles);
+        Assert.Equal(_cluster.Blocks.Count - 1, _target.Blocks.Count);
+    }
+
+    [Fact]
+    public async Task A_sharded_file_fails_together_with_its_damaged_shard()
+    {
+        await _location.CreateAsync(_cluster);
+        _location.Damage(_cluster.AddLeaf("sharded 0"));
+
+        Assert.Equal(2, (await _location.RestoreAsync(_target)).Failed);
+        Assert.Equal(_cluster.Entries[^1].Cid, _location.Problems[^1].Cid);
+    }
+
+    [Fact]
+    public async Task A_dry_run_counts_the_pins_and_neither_writes_nor_scrubs()
+    {
+        var created = await _location.CreateAsync(_cluster);
+        var backup = (await Catalog.ReadAsync(_location.Store, default)).Find(null);
+        _target.Checks = (_, _) => throw new InvalidOperationException("scrubbed");
+        var request = new RestoreRequest { IsDryRun = true };
+
+        var all = await BackupRestorer.RunAsync(_location.Context, backup, _target, request, default);
+        request = request with { Named = [_cluster.Entries[1].Cid] };
+        var one = await BackupRestorer.RunAsync(_location.Context, backup, _target, request, default);
+
+        Assert.Equal((10, created.Manifest.Bytes, 1), (all.Restored, all.Bytes, one.Restored));
+        Assert.Equal((0, 0), (_target.Entries.Count, _target.Blocks.Count));
     }
 
     [Fact]

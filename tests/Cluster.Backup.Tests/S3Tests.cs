@@ -9,6 +9,8 @@ public sealed class S3Tests : IDisposable
     private readonly TestLocation _location = new();
     private readonly SeaweedServer _server = new();
 
+    private StoreRetry Retry => new(TimeProvider.System, _location.Warnings.Add);
+
     public void Dispose()
     {
         _server.Dispose();
@@ -21,19 +23,72 @@ public sealed class S3Tests : IDisposable
         await _server.StartAsync(Path.Combine(_location.Folder, "weed"));
         using var client = CreateClient(SeaweedServer.Secret);
         await client.PutObjectAsync(new() { BucketName = "backups", Key = "cluster-of-others", ContentBody = "foreign" });
-        using var store = S3Store.Open("backups/cluster/", CreateClient(SeaweedServer.Secret));
+        using var store = S3Store.Open("backups/cluster/", CreateClient(SeaweedServer.Secret), Retry);
 
         await StoreContract.CheckAsync(store, _location);
 
-        using var whole = S3Store.Open("backups", CreateClient(SeaweedServer.Secret));
+        using var whole = S3Store.Open("backups", CreateClient(SeaweedServer.Secret), Retry);
         await Assert.ThrowsAsync<BackupException>(() => Catalog.ReadAsync(whole, default));
-        using var denied = S3Store.Open("backups/cluster", CreateClient("wrong"));
+        using var denied = S3Store.Open("backups/cluster", CreateClient("wrong"), Retry);
         Assert.Contains("s3://backups/cluster", (await Assert.ThrowsAsync<IOException>(() => Catalog.ReadAsync(denied, default))).Message);
+
+        Assert.False(await store.KeepsDeletedFilesAsync(default));
+        await client.PutBucketVersioningAsync(new() { BucketName = "backups", VersioningConfig = new() { Status = "Enabled" } });
+        Assert.True(await store.KeepsDeletedFilesAsync(default));
+    }
+
+    [Theory]
+    [InlineData("", 1, "first", true)]
+    [InlineData("AWS_PROFILE=nas", 2, "second", false)]
+    [InlineData("AWS_PROFILE=nas AWS_DEFAULT_REGION=given AWS_ENDPOINT_URL=http://127.0.0.1:4", 4, "given", false)]
+    [InlineData("AWS_PROFILE=absent AWS_ENDPOINT_URL_S3=http://127.0.0.1:5", 5, "us-east-1", true)]
+    public void Variables_and_profiles_give_the_endpoint_region_and_addressing(string assignments, int port, string region, bool usesPaths)
+    {
+        var variables = assignments.Split(' ').Select(word => word.Split('=')).ToDictionary(pair => pair[0], pair => pair[^1]);
+        File.WriteAllText(variables["AWS_CONFIG_FILE"] = Path.Combine(_location.Folder, "config"), "\uFEFF" + """
+            [default]
+            region=first
+            endpoint_url = http://127.0.0.1:1
+            [profile nas]
+            s3 =
+              addressing_style = virtual
+            region = second # a comment
+            services = own
+            [services own]
+            s3 =
+              endpoint_url = http://127.0.0.1:2
+            sts =
+              endpoint_url = http://127.0.0.1:3
+            """.ReplaceLineEndings("\r\n"));
+
+        var read = S3Settings.Create(name => variables.GetValueOrDefault(name));
+
+        Assert.Equal((port, region, usesPaths), (new Uri(read.ServiceURL).Port, read.AuthenticationRegion, read.ForcePathStyle));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(6)]
+    public async Task Trouble_at_the_store_is_reported_and_waited_for_up_to_five_minutes(int minutes)
+    {
+        var clock = new RecordingTimeProvider();
+        var end = clock.GetUtcNow().AddMinutes(minutes);
+        var running = new StoreRetry(clock, _location.Warnings.Add)
+            .RunAsync(() => clock.GetUtcNow() < end ? throw new TransientStoreException("busy") : Task.FromResult(1), default);
+        for (var attempt = 1; attempt <= Math.Min(minutes, 5); attempt++)
+        {
+            await Eventually.HoldsAsync(() => clock.TimersIn(TimeSpan.FromSeconds(attempt)) > 0);
+            clock.Advance(TimeSpan.FromMinutes(1));
+        }
+
+        Assert.Equal(minutes > 5 ? "busy" : null, (await Record.ExceptionAsync(() => running))?.Message);
+        Assert.Equal("busy. Trying again for up to 240 s.", _location.Warnings[1]);
     }
 
     private AmazonS3Client CreateClient(string secret)
     {
-        var configuration = S3Store.CreateConfiguration(_server.Url, "us-east-1");
+        var configuration = S3Settings.Create(name => name == "AWS_ENDPOINT_URL" ? _server.Url : null);
+        Assert.StartsWith(_server.Url, configuration.ServiceURL);
         configuration.MaxErrorRetry = 0;
         return new(new BasicAWSCredentials(SeaweedServer.AccessKey, secret), configuration);
     }

@@ -18,6 +18,7 @@ internal sealed class TestLocation : IDisposable
             IndexRows = 8,
             Warn = Warnings.Add,
             ReportProblem = Problems.Add,
+            ReportLostFile = (_, path) => LostFiles.Add(path),
         };
     }
 
@@ -33,14 +34,16 @@ internal sealed class TestLocation : IDisposable
 
     public List<PinProblem> Problems { get; } = [];
 
+    public List<string> LostFiles { get; } = [];
+
     public Task<CreateResult> CreateAsync(FakeCluster cluster, IBackupStore? store = null) =>
-        RunAsync(store, context => BackupCreator.RunAsync(context, cluster, [], default));
+        RunAsync(store, context => BackupCreator.RunAsync(context, cluster, new() { Cluster = cluster.Id }, default));
 
     public Task<PruneResult> PruneAsync(int keep = 1, bool force = true, IBackupStore? store = null) =>
-        RunAsync(store, context => BackupPruner.RunAsync(context, keep, force, default));
+        RunAsync(store, context => BackupPruner.RunAsync(context, new() { Last = keep, Force = force }, default));
 
     public Task<VerifyResult> VerifyAsync(bool readsData = true, IBackupStore? store = null) =>
-        RunAsync(store, context => BackupVerifier.VerifyAsync(context, null, readsData, default));
+        RunAsync(store, context => BackupVerifier.VerifyAsync(context, null, readsData ? PackSubset.All : null, default));
 
     public Task<VerifyResult> RepairAsync(IBackupStore? store = null) =>
         RunAsync(store, context => BackupVerifier.RepairAsync(context, null, default));
@@ -49,7 +52,7 @@ internal sealed class TestLocation : IDisposable
         RunAsync(store, async context =>
         {
             var backup = (await Catalog.ReadAsync(context.Store, default)).Find(id);
-            return await BackupRestorer.RunAsync(context, backup, named ?? [], target, static _ => { }, default);
+            return await BackupRestorer.RunAsync(context, backup, target, new() { Named = named ?? [] }, default);
         });
 
     /// <summary>Checks by the bytes that a backup restores a cluster.</summary>

@@ -7,20 +7,25 @@ namespace Cluster.Ctl.Tests;
 /// </summary>
 public sealed class BackupCommandTests : IDisposable
 {
+    /// <summary>The directory in the second backup of the sample of format 2. Its file <c>late.txt</c> has a pack of its own.</summary>
+    private const string Docs = "bafybeif3tp6tn6bzjs6mwlmdxyadcskahwgvhnmqekn5zleprwxnl7nyim";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("ctl-backup-").FullName;
     private readonly string _location;
 
     public BackupCommandTests()
     {
-        _location = Path.Combine(_folder, "backup");
-        var sample = Path.Combine(RepositoryPaths.Root, "tests", "data", "backups", "format-1");
+        _location = Path.Combine(_folder, "format-1");
+        var sample = Path.Combine(RepositoryPaths.Root, "tests", "data", "backups");
         foreach (var file in Directory.GetFiles(sample, "*", SearchOption.AllDirectories))
         {
-            var copy = Path.Combine(_location, Path.GetRelativePath(sample, file));
+            var copy = Path.Combine(_folder, Path.GetRelativePath(sample, file));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
             File.Copy(file, copy);
         }
     }
+
+    private string Encrypted => Path.Combine(_folder, "format-2");
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -29,7 +34,9 @@ public sealed class BackupCommandTests : IDisposable
     {
         var backup = JsonNode.Parse((await RunAsync("--enc=json", "backup", "ls", _location)).Output)!;
         Assert.Equal((11, 1), ((int)backup["pins"]!, (int)backup["pending"]!));
-        Assert.Matches($"^ID +TIME +PINS +FAILED +PENDING +SIZE\n{backup["id"]} ", (await RunAsync("backup", "ls", _location)).Output);
+        Assert.Matches(
+            $"^ID +TIME +PINS +FAILED +PENDING +SIZE +CLUSTER\n{backup["id"]} ",
+            (await RunAsync("backup", "ls", _location)).Output);
 
         var pins = (await RunAsync("backup", "ls", "--id", (string)backup["id"]!, _location)).Output.TrimEnd().Split('\n');
         Assert.Equal(12, pins.Length);
@@ -64,7 +71,54 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Equal(3, (await RunAsync("backup", "prune", "--keep", "1", _location)).Exit);
     }
 
+    [Fact]
+    public async Task The_sample_of_format_2_is_verified_listed_and_extracted_with_its_key()
+    {
+        Assert.EndsWith("1 pin, all content is intact\n", (await RunWithKeyAsync("verify", "--read-data")).Output);
+        Assert.Contains("\nWould remove 1 backup and keep 1", (await RunWithKeyAsync("prune", "--dry-run", "--keep-daily", "1")).Output);
+        Assert.Matches(@"^\w+ 6 hello.txt\n\w+ 5 late.txt\n\w+ - link@\n\w+ - sub/\n$", (await RunWithKeyAsync("ls", Docs)).Output);
+
+        Assert.Equal(0, (await RunWithKeyAsync("get", Docs, "-o", $"{_folder}/docs")).Exit);
+        Assert.Equal(0, (await RunWithKeyAsync("get", $"{Docs}/sub/long.txt", "-o", _folder)).Exit);
+
+        Assert.Equal("hello\n", await File.ReadAllTextAsync($"{_folder}/docs/link"));
+        Assert.Equal(new string('x', 140_000), await File.ReadAllTextAsync($"{_folder}/long.txt"));
+        Assert.Contains("has no entry", (await RunWithKeyAsync("ls", $"{Docs}/hello.txt/below")).Error);
+    }
+
+    [Fact]
+    public async Task Get_names_a_lost_file_and_saves_the_others()
+    {
+        new DirectoryInfo(Encrypted).GetFiles("*.car.age", SearchOption.AllDirectories).MinBy(file => file.Length)!.Delete();
+
+        var result = await RunWithKeyAsync("get", Docs, "-o", $"{_folder}/docs");
+
+        Assert.Equal(3, result.Exit);
+        Assert.StartsWith($"{Docs}/late.txt lost\n", result.Output);
+        Assert.Equal(["hello.txt", "link", "sub"], Directory.GetFileSystemEntries($"{_folder}/docs").Select(Path.GetFileName).Order());
+        Assert.Equal(3, (await RunWithKeyAsync("get", $"{Docs}/late.txt", "-o", _folder)).Exit);
+    }
+
     [Theory]
+    [InlineData(true, "the key is wrong")]
+    [InlineData(false, "cannot be used")]
+    public async Task A_wrong_key_file_is_named_as_the_cause(bool isKey, string advice)
+    {
+        await File.WriteAllTextAsync(Encrypted + ".key", isKey ? Backup.AgeKey.Generate().ToFileText(default) : "password");
+        Assert.Contains(advice, (await RunWithKeyAsync("ls")).Error);
+    }
+
+    [Theory]
+    [InlineData("ls ENCRYPTED", "is encrypted")]
+    [InlineData("create --encrypt --key-file ENCRYPTED.new ENCRYPTED", "does not exist")]
+    [InlineData("create --encrypt LOCATION.new", "needs --key-file")]
+    [InlineData("create --key-file LOCATION.key LOCATION.new", "there is no key file")]
+    [InlineData("restore --key-file ENCRYPTED.key LOCATION", "is not encrypted")]
+    [InlineData("create --names-secret ENCRYPTED.key LOCATION", "64 hexadecimal digits")]
+    [InlineData("create --if-missing stop LOCATION", "takes warn, refuse or accept")]
+    [InlineData("verify --read-data-subset 13/12 LOCATION", "such as 1/12")]
+    [InlineData("prune --keep 1 --keep-daily -1 LOCATION", "must not be negative")]
+    [InlineData("get LOCATION", "one CID")]
     [InlineData("create", "give one location")]
     [InlineData("verify LOCATION LOCATION", "give one location")]
     [InlineData("ls ftp://host/path", "is not a location")]
@@ -80,7 +134,7 @@ public sealed class BackupCommandTests : IDisposable
     {
         await using var peer = new StubPeer();
 
-        var words = arguments.Split(' ').Select(word => word.Replace("LOCATION", _location));
+        var words = arguments.Split(' ').Select(word => word.Replace("LOCATION", _location).Replace("ENCRYPTED", Encrypted));
         var result = await RunAsync(["--host", peer.Host, "backup", .. words]);
 
         Assert.Equal(1, result.Exit);
@@ -98,6 +152,10 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Equal(1, result.Exit);
         Assert.Contains("has 2 pins already", result.Error);
     }
+
+    private Task<CtlResult> RunWithKeyAsync(string command, params string[] arguments) => CtlResult.OfAsync(
+        ["backup", command, Encrypted, .. arguments],
+        new Dictionary<string, string> { ["XDG_CACHE_HOME"] = _folder, ["CLUSTER_BACKUP_KEY_FILE"] = Encrypted + ".key" });
 
     private Task<CtlResult> RunAsync(params string[] arguments) =>
         CtlResult.OfAsync(arguments, new Dictionary<string, string> { ["XDG_CACHE_HOME"] = _folder });

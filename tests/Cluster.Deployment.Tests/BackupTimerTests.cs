@@ -35,6 +35,10 @@ public sealed class BackupTimerTests(Containers containers) : IAsyncLifetime
         Assert.Empty(await RunAsync("find /mnt/backup -mindepth 1 -perm /077"));
         await ElapseAsync(Verify, exitCode: 0);
 
+        await RunAsync("mv /mnt/backup /mnt/unmounted; install -d -o ipfs-cluster /mnt/backup");
+        await ElapseAsync(Create, exitCode: 1);
+        await RunAsync("rmdir /mnt/backup; mv /mnt/unmounted /mnt/backup");
+
         await RunAsync("sed -i s/saved/rotty/ /mnt/backup/packs/*/*.car");
         await ElapseAsync(Verify, exitCode: 3);
 

@@ -10,8 +10,9 @@ namespace Cluster.Ctl.Backups;
 /// <summary>Reads a cluster through the public API.</summary>
 internal sealed class ApiBackupSource(ClusterClient client) : IBackupSource
 {
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> ExportPinsetAsync(CancellationToken cancellationToken) =>
-        client.ReadFramesAsync<ExportPinsetResponse>(new ExportPinsetRequest(), cancellationToken).Select(static part => part.Lines.Memory);
+    public IAsyncEnumerable<PinsetPiece> ExportPinsetAsync(CancellationToken cancellationToken) =>
+        client.ReadFramesAsync<ExportPinsetResponse>(new ExportPinsetRequest { AllowPartial = true }, cancellationToken)
+            .Select(static part => new PinsetPiece(part.Lines.Memory, part.Partial));
 
     public async IAsyncEnumerable<FetchedBlock> ReadBlocksAsync(
         IReadOnlyList<BlockRequest> blocks, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -32,7 +33,7 @@ internal sealed class ApiBackupSource(ClusterClient client) : IBackupSource
     private static FetchedBlock Convert(BlockResult result)
     {
         var links = new Cid[result.Links.Count];
-        var block = new FetchedBlock(result.Index, result.Data.Memory, links);
+        var block = new FetchedBlock(result.Index, result.Data.Memory, links) { IsListed = result.LinksListed };
         for (var i = 0; i < links.Length; i++)
         {
             if (!Cid.TryFromBytes(result.Links[i].Span, out links[i], out var error))

@@ -65,10 +65,6 @@ internal sealed class ApiRestoreTarget(ClusterClient client, RestoreOptions opti
                     message.Lines = UnsafeByteOperations.UnsafeWrap(lines);
                     size += lines.Length;
                     break;
-                case PinPart.Abandon(var reason):
-                    message.Abandon = reason;
-                    size += reason.Length;
-                    break;
                 case PinPart.Content(var cid, var data):
                     var isLarge = data.Length >= MessageSize;
                     var bytes = isLarge ? UnsafeByteOperations.UnsafeWrap(data) : ByteString.CopyFrom(data.Span);

@@ -11,6 +11,14 @@ internal static class BackupCommands
             Environment = "CLUSTER_BACKUP_CACHE",
         };
 
+    private static readonly Option KeyFile =
+        Option.Text("The `FILE` with the key of an encrypted location, as age-keygen writes it", "key-file") with
+        {
+            Environment = "CLUSTER_BACKUP_KEY_FILE",
+        };
+
+    private static readonly Option DryRun = Option.Boolean("Only say what would happen", "dry-run");
+
     public static Command Group { get; } = new("backup", "Save the whole cluster to a directory or to S3, and restore it")
     {
         Description = """
@@ -27,11 +35,12 @@ internal static class BackupCommands
             {
                 Description = """
                     Reads only the blocks that the location lacks, so an interrupted run continues.
-                    Backups are not encrypted. They hold neither the cluster secret nor the secret
-                    of the IPNS names.
+                    A location is encrypted if its first backup is made with a key file. If the
+                    peer cannot reach the others, the backup is partial and the exit code is 3.
 
-                    Example:
+                    Examples:
                       ipfs-cluster-ctl backup create /mnt/backup
+                      ipfs-cluster-ctl backup create --encrypt --key-file backup.key s3://bucket/cluster
                     """,
                 Arguments = "<location>",
                 Options =
@@ -40,16 +49,40 @@ internal static class BackupCommands
                     {
                         Default = "36h",
                     },
+                    Option.Text("If the location has lost this cluster's last backup: warn, refuse or accept", "if-missing") with
+                    {
+                        Default = "warn",
+                    },
+                    Option.Boolean("Encrypt a new location, and write the key file if it does not exist", "encrypt"),
+                    Option.Text("Put the secret of the IPNS names from this `FILE` into an encrypted backup", "names-secret"),
+                    KeyFile,
                     Cache,
                 ],
-                Action = BackupSession.Command(CreateCommand.RunAsync),
+                Action = BackupSession.Command(CreateCommand.RunAsync, mayEncrypt: true),
             },
-            new("ls", "List the backups in a location, or the pins of one")
+            new("ls", "List the backups in a location, the pins of one, or a saved directory")
             {
-                Description = "Example:\n  ipfs-cluster-ctl backup ls /mnt/backup",
-                Arguments = "<location>",
-                Options = [Option.Text("List the pins of this backup", "id"), Cache with { Hidden = true }],
-                Action = BackupSession.Command(ListCommand.RunAsync),
+                Description = """
+                    Examples:
+                      ipfs-cluster-ctl backup ls /mnt/backup
+                      ipfs-cluster-ctl backup ls /mnt/backup bafy.../2026
+                    """,
+                Arguments = "<location> [CID[/path]]",
+                Options = [Option.Text("List the pins of this backup", "id"), KeyFile, Cache],
+                Action = BackupSession.Command(ListCommand.RunAsync, takesCids: true),
+            },
+            new("get", "Save a file or directory from a backup, without a cluster")
+            {
+                Description = """
+                    Finds the content in any backup of the location, and saves it as "get" does.
+                    If files of a directory are lost, it saves the others and exits with 3.
+
+                    Example:
+                      ipfs-cluster-ctl backup get /mnt/backup bafy.../2026 -o photos
+                    """,
+                Arguments = "<location> <CID>[/path]",
+                Options = [Option.Text("Save under this `PATH`, or in it if it is a directory", "output", "o"), KeyFile, Cache],
+                Action = BackupSession.Command(SavedContentCommands.GetAsync, takesCids: true),
             },
             new("restore", "Put a backup, or some of its pins, into the cluster")
             {
@@ -73,6 +106,9 @@ internal static class BackupCommands
                     Option.Integer("Replace the maximum of copies of all pins; -1: all peers", "replication-max", "rmax"),
                     Option.Boolean("Restore the keys too, including those that were revoked since", "keys"),
                     Option.Boolean("Create the webhooks again on the contacted peer, with new secrets", "webhooks"),
+                    Option.Text("Write the saved secret of the IPNS names to this `FILE`", "names-secret"),
+                    DryRun,
+                    KeyFile,
                     Cache,
                 ],
                 Action = BackupSession.Command(RestoreCommand.RunAsync, takesCids: true),
@@ -90,19 +126,34 @@ internal static class BackupCommands
                 [
                     Option.Text("Check only this backup", "id"),
                     Option.Boolean("Also read and hash all content", "read-data"),
+                    Option.Text("Read and hash only one `PART` of the content, from 1/12 to 12/12 for example", "read-data-subset"),
                     Option.Boolean("Read all content, and replace each damaged file with its good blocks", "repair"),
+                    KeyFile,
                     Cache,
                 ],
                 Action = BackupSession.Command(MaintenanceCommands.VerifyAsync),
             },
             new("prune", "Remove old backups, and the blocks that only they need")
             {
-                Description = "Example:\n  ipfs-cluster-ctl backup prune --keep 14 /mnt/backup",
+                Description = """
+                    A backup stays if any of the --keep options keeps it. They count the backups of
+                    each cluster apart, and only the days, weeks and months that have a backup.
+
+                    Example:
+                      ipfs-cluster-ctl backup prune --keep-daily 14 --keep-monthly 12 /mnt/backup
+                    """,
                 Arguments = "<location>",
                 Options =
                 [
-                    Option.Integer("Number of the newest backups that stay; required", "keep"),
-                    Option.Boolean("Also remove a backup that has over twice the pins of the newest", "force"),
+                    Option.Integer("Number of the newest backups that stay", "keep", "keep-last"),
+                    Option.Integer("Number of days whose newest backup stays", "keep-daily"),
+                    Option.Integer("Number of weeks whose newest backup stays", "keep-weekly"),
+                    Option.Integer("Number of months whose newest backup stays", "keep-monthly"),
+                    Option.Text("Prune only the backups of the cluster with this `ID`", "cluster"),
+                    Option.Text("Remove all backups of the cluster with this `ID`", "remove-cluster"),
+                    Option.Boolean("Let a much smaller backup, or one with failed pins, displace the last good one", "force"),
+                    DryRun,
+                    KeyFile,
                     Cache,
                 ],
                 Action = BackupSession.Command(MaintenanceCommands.PruneAsync),

@@ -13,6 +13,9 @@ internal sealed class BackupSession : IDisposable
     private const int MaxGarbage = 24 << 20;
 
     private readonly ProgressBar _bar;
+
+    /// <summary>A store that waits for its server says so from any thread.</summary>
+    private readonly Lock _lock = new();
     private (BackupStage Stage, long At) _shown;
     private long _liveBytes;
 
@@ -21,10 +24,11 @@ internal sealed class BackupSession : IDisposable
         (Invocation, Ctl) = (invocation, ctl);
         _bar = ProgressBar.Create(invocation, ctl);
         var cache = GetCacheDirectory(invocation);
-        Context = new(BackupStores.Open(invocation.Arguments[0]), cache, ctl.Clock)
+        Context = new(BackupStores.Open(invocation.Arguments[0], ctl.Clock, Note), cache, ctl.Clock)
         {
             Warn = Note,
             ReportProblem = Print,
+            ReportLostFile = (root, path) => Print($"{root}{path} lost", ("cid", root), ("path", path[1..]), ("status", "lost")),
             ReportProgress = Show,
         };
     }
@@ -33,14 +37,17 @@ internal sealed class BackupSession : IDisposable
 
     public CtlContext Ctl { get; }
 
-    public BackupContext Context { get; }
+    public BackupContext Context { get; private set; }
+
+    /// <summary>The key that this run has generated, and has to save before it encrypts anything; null if there is none.</summary>
+    public AgeKey? NewKey { get; private set; }
 
     /// <summary>The value of <c>--id</c>; null if it is not given.</summary>
     public string? Id => Invocation.IsGiven("id") ? Invocation.Text("id") : null;
 
     /// <summary>Returns the action of a command whose first argument is a location.</summary>
     public static Func<Invocation, CancellationToken, Task<int>> Command(
-        Func<BackupSession, CancellationToken, Task> work, bool takesCids = false) =>
+        Func<BackupSession, CancellationToken, Task> work, bool takesCids = false, bool mayEncrypt = false) =>
         CtlContext.Command(async (invocation, ctl, cancellationToken) =>
         {
             if (invocation.Arguments.Count == 0 || (invocation.Arguments.Count > 1 && !takesCids))
@@ -48,9 +55,15 @@ internal sealed class BackupSession : IDisposable
             try
             {
                 using var session = new BackupSession(invocation, ctl);
+                await session.UnlockAsync(mayEncrypt && invocation.Boolean("encrypt"), cancellationToken);
                 await work(session, cancellationToken);
             }
-            catch (Exception error) when (error is BackupException or IOException or UnauthorizedAccessException)
+            catch (LostBlockException error)
+            {
+                throw CreateIncompleteError($"{error.Message}. See \"backup verify --read-data\"");
+            }
+            catch (Exception error) when (error is BackupException or IOException or UnauthorizedAccessException or InvalidDataException
+                or Ipld.IpldDecodeException)
             {
                 throw new CommandException(string.Empty, error.Message);
             }
@@ -68,6 +81,7 @@ internal sealed class BackupSession : IDisposable
     /// <summary>Prints text that is escaped already.</summary>
     public void Write(string text)
     {
+        using var scope = _lock.EnterScope();
         _bar.Clear();
         Invocation.Output.Write(text);
         if (Invocation.Channels.IsTerminal)
@@ -79,6 +93,7 @@ internal sealed class BackupSession : IDisposable
 
     public void Note(string text)
     {
+        using var scope = _lock.EnterScope();
         _bar.Clear();
         Invocation.Output.Flush();
         Invocation.Error.Write($"note: {TerminalText.Escape(text)}\n");
@@ -124,6 +139,26 @@ internal sealed class BackupSession : IDisposable
         string? Read(string name) => invocation.Channels.Environment.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
     }
 
+    /// <summary>Applies the key file. With one, even a new location is encrypted, so that a timer never falls back to plain.</summary>
+    private async Task UnlockAsync(bool encrypts, CancellationToken cancellationToken)
+    {
+        var (path, store) = (Invocation.Text("key-file"), Context.Store);
+        if (!File.Exists(path) && await EncryptedStore.IsEncryptedAsync(store, cancellationToken))
+        {
+            throw new BackupException($"{store.Location} is encrypted{(path.Length > 0 ? $", and {path} does not exist" : "")}. "
+                + "Name its key with --key-file or CLUSTER_BACKUP_KEY_FILE");
+        }
+
+        if (path.Length == 0 && encrypts)
+            throw new BackupException("--encrypt needs --key-file. A new key is written to that file if it does not exist");
+        if (path.Length == 0)
+            return;
+        NewKey = encrypts && !Path.Exists(path) ? AgeKey.Generate() : null;
+        var encrypted = new EncryptedStore(store, NewKey ?? SecretFiles.ReadKey(path));
+        await encrypted.CheckAsync(cancellationToken);
+        Context = Context with { Store = encrypted };
+    }
+
     private void Print(PinProblem problem)
     {
         var kind = problem.Kind.ToString().ToLowerInvariant();
@@ -150,6 +185,7 @@ internal sealed class BackupSession : IDisposable
             return;
         _shown = (progress.Stage, now);
         LimitGarbage();
+        using var scope = _lock.EnterScope();
         switch (progress.Stage)
         {
             case BackupStage.WalkingPins:

@@ -12,6 +12,12 @@ internal static class ListCommand
 
     public static async Task RunAsync(BackupSession session, CancellationToken cancellationToken)
     {
+        if (session.Invocation.Arguments.Count > 1)
+        {
+            await SavedContentCommands.ListAsync(session, cancellationToken);
+            return;
+        }
+
         var catalog = await Catalog.ReadAsync(session.Context.Store, cancellationToken);
         if (session.Id is { } id)
         {
@@ -22,25 +28,29 @@ internal static class ListCommand
         catalog.ThrowIfEmpty();
         if (session.Ctl.Json)
         {
-            foreach (var (backupId, manifest, _) in catalog.Backups)
+            foreach (var backup in catalog.Backups)
             {
+                var manifest = backup.Manifest;
                 session.Print(
                     string.Empty,
-                    ("id", backupId),
+                    ("id", backup.Id),
                     ("time", FormatTime(manifest)),
                     ("pins", manifest.Pins),
                     ("records", manifest.Records),
                     ("failed", manifest.Failed),
                     ("pending", manifest.Pending),
                     ("removed", manifest.Removed),
-                    ("bytes", manifest.Bytes));
+                    ("bytes", manifest.Bytes),
+                    ("cluster", backup.Cluster),
+                    ("partial", manifest.Partial));
             }
         }
         else
         {
             string[] titles = ["PINS", "FAILED", "PENDING", "SIZE"];
             var numbers = titles.Select(static title => new Table.Column(title) { IsNumber = true });
-            session.Write(new Table(GetWidth(session), [new("ID"), new("TIME"), .. numbers]).Format(catalog.Backups.Select(GetCells)));
+            var table = new Table(GetWidth(session), [new("ID"), new("TIME"), .. numbers, new("CLUSTER")]);
+            session.Write(table.Format(catalog.Backups.Select(GetCells)));
         }
 
         catalog.ThrowIfDamaged();
@@ -54,6 +64,7 @@ internal static class ListCommand
         $"{backup.Manifest.Failed}",
         $"{backup.Manifest.Pending}",
         BackupSession.FormatBytes(backup.Manifest.Bytes),
+        backup.Manifest.Partial ? $"{backup.Cluster} (partial)" : backup.Cluster,
     ];
 
     private static async Task ListPinsAsync(BackupSession session, StoredBackup backup, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using Cluster.Backup;
+using Cluster.CommandLine;
 using Cluster.Ctl.Output;
 
 namespace Cluster.Ctl.Backups;
@@ -10,9 +11,13 @@ internal static class MaintenanceCommands
     {
         var repairs = session.Invocation.Boolean("repair");
         var readsData = repairs || session.Invocation.Boolean("read-data");
+        var subset = !session.Invocation.IsGiven("read-data-subset") ? null
+            : readsData ? throw new CommandException("parsing arguments", "--read-data and --repair read all data, so give no subset")
+            : PackSubset.Parse(session.Invocation.Text("read-data-subset"))
+                ?? throw new CommandException("parsing arguments", "--read-data-subset takes a part and the number of parts, such as 1/12");
         var result = repairs
             ? await BackupVerifier.RepairAsync(session.Context, session.Id, cancellationToken)
-            : await BackupVerifier.VerifyAsync(session.Context, session.Id, readsData, cancellationToken);
+            : await BackupVerifier.VerifyAsync(session.Context, session.Id, readsData ? PackSubset.All : subset, cancellationToken);
         foreach (var backup in result.Backups)
         {
             session.Print(
@@ -25,8 +30,16 @@ internal static class MaintenanceCommands
                 ("removed", backup.Removed));
         }
 
+        if (result.IsSound && subset is not null && !session.Ctl.Json)
+            session.Print($"Part {subset.Part} of {subset.Parts} of the data was read, and is intact.");
         if (result.IsSound)
             return;
+        if (result is { ArchivedFiles: > 0, DamagedFiles: 0 })
+        {
+            throw BackupSession.CreateIncompleteError(
+                $"the backups need {HumanReadable.Count(result.ArchivedFiles, "archived pack")}. {ArchivedFileException.Advice}");
+        }
+
         throw BackupSession.CreateIncompleteError(result.DamagedFiles > 0
             ? $"the location has {HumanReadable.Count(result.DamagedFiles, "damaged file")}. "
                 + "If they are packs, run \"backup verify --repair\" and then \"backup create\". Otherwise follow the notes above"
@@ -35,10 +48,10 @@ internal static class MaintenanceCommands
 
     public static async Task PruneAsync(BackupSession session, CancellationToken cancellationToken)
     {
-        var keep = session.Invocation.Integer("keep");
-        if (keep < 1)
-            throw new CommandException("parsing arguments", "give --keep with the number of backups that stay, which is at least 1");
-        var result = await BackupPruner.RunAsync(session.Context, keep, session.Invocation.Boolean("force"), cancellationToken);
+        var (policy, isDryRun) = (ReadPolicy(session.Invocation), session.Invocation.Boolean("dry-run"));
+        var result = await WithRoomForCacheAsync(session, context => isDryRun
+            ? BackupPruner.PlanAsync(context, policy, cancellationToken)
+            : BackupPruner.RunAsync(context, policy, cancellationToken));
         if (result.Failed > 0)
         {
             throw BackupSession.CreateIncompleteError(
@@ -46,13 +59,65 @@ internal static class MaintenanceCommands
                 + "Run \"backup verify --repair\" and \"backup create\". If an older one stays incomplete, use a lower --keep");
         }
 
+        foreach (var id in isDryRun ? result.Removed : [])
+            session.Print($"{id} would be removed", ("id", id), ("status", "removed"), ("dry_run", true));
+        var hasVersions = await session.Context.Store.KeepsDeletedFilesAsync(cancellationToken);
+        var (backups, freed) = (HumanReadable.Count(result.Removed.Count, "backup"), hasVersions ? 0 : result.FreedBytes);
         session.Print(
-            $"Removed {HumanReadable.Count(result.Removed.Count, "backup")} and kept {result.Kept}, "
-            + $"which has freed {BackupSession.FormatBytes(result.FreedBytes)}.",
+            isDryRun
+                ? $"Would remove {backups} and keep {result.Kept}, which would free {BackupSession.FormatBytes(freed)}."
+                : $"Removed {backups} and kept {result.Kept}, which has freed {BackupSession.FormatBytes(freed)}.",
             ("removed", result.Removed.Count),
             ("kept", result.Kept),
             ("deleted_packs", result.DeletedPacks),
-            ("freed_bytes", result.FreedBytes));
+            ("freed_bytes", freed),
+            ("dry_run", isDryRun));
+        if (hasVersions)
+        {
+            session.Note($"the bucket keeps versions, so deleting {BackupSession.FormatBytes(result.FreedBytes)} frees nothing until "
+                + "a rule of its life cycle removes the noncurrent versions.");
+        }
+
+        if (result.LacksRoom)
+            throw BackupSession.CreateIncompleteError("the location is too full to finish. Free 50 MB there, and run the command again");
+    }
+
+    private static RetentionPolicy ReadPolicy(Invocation invocation)
+    {
+        var policy = new RetentionPolicy
+        {
+            Last = Count("keep"),
+            Daily = Count("keep-daily"),
+            Weekly = Count("keep-weekly"),
+            Monthly = Count("keep-monthly"),
+            Cluster = invocation.IsGiven("cluster") ? invocation.Text("cluster") : null,
+            RemovedCluster = invocation.IsGiven("remove-cluster") ? invocation.Text("remove-cluster") : null,
+            Force = invocation.Boolean("force"),
+        };
+        return policy.HasRules || policy.RemovedCluster is not null ? policy : throw new CommandException(
+            "parsing arguments", "give --keep, --keep-daily, --keep-weekly or --keep-monthly with the number of backups that stay");
+
+        int Count(string name) => invocation.Integer(name) is >= 0 and var count
+            ? count
+            : throw new CommandException("parsing arguments", $"--{name} must not be negative");
+    }
+
+    /// <summary>The cache may be on the very disk that has to be pruned. The work is then repeated with a cache in memory.</summary>
+    private static async Task<PruneResult> WithRoomForCacheAsync(BackupSession session, Func<BackupContext, Task<PruneResult>> prune)
+    {
+        const string SharedMemory = "/dev/shm";
+        try
+        {
+            return await prune(session.Context);
+        }
+        catch (IOException error)
+            when (error is not StoreFullException && BackupStores.IsFull(error.InnerException as IOException ?? error))
+        {
+            // For a directory, the cache has only files without names, so nothing stays behind.
+            return !session.Context.Store.IsRemote && Directory.Exists(SharedMemory)
+                ? await prune(session.Context with { CacheDirectory = SharedMemory })
+                : throw new BackupException("the disk of the cache is full. Name a directory on another one with --cache", error);
+        }
     }
 
     private static string Describe(VerifiedBackup backup, bool readsData)

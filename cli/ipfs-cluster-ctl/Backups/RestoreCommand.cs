@@ -14,13 +14,19 @@ internal static class RestoreCommand
         var invocation = session.Invocation;
         var named = invocation.Arguments.Skip(1).Select(CidArgument.Parse).ToArray();
         var options = ReadOptions(session, isNamed: named.Length > 0);
-        var backup = (await Catalog.ReadAsync(session.Context.Store, cancellationToken)).Find(session.Id);
-        if (!options.Named && options.User.Length == 0 && !invocation.Boolean("merge"))
-            await RequireEmptyClusterAsync(session.Ctl.Client, cancellationToken);
+        var (isFull, isDryRun) = (!options.Named && options.User.Length == 0, invocation.Boolean("dry-run"));
+        var catalog = await Catalog.ReadAsync(session.Context.Store, cancellationToken);
+        var backup = catalog.Find(session.Id);
+        var isEmpty = isFull && await CheckEmptinessAsync(session.Ctl.Client, invocation.Boolean("merge"), cancellationToken);
+        var history = await ClusterHistory.ReadAsync(session, cancellationToken);
+        if (session.Id is null)
+            backup = BackupChoice.Choose(catalog, history.Cluster, isFull, session.Note);
+        RestoreNamesSecret(session, backup, isFull, isDryRun);
 
         var records = new RecordReport(session, options.Keys);
         var target = new ApiRestoreTarget(session.Ctl.Client, options, new CopyChecker(session));
-        var summary = await BackupRestorer.RunAsync(session.Context, backup, named, target, records.Add, cancellationToken);
+        var request = new RestoreRequest { Named = named, IsDryRun = isDryRun, ReportRecord = records.Add, BeginAsync = BeginAsync };
+        var summary = await BackupRestorer.RunAsync(session.Context, backup, target, request, cancellationToken);
         var pins = summary.Restored + summary.Present + summary.Skipped + summary.Pending + summary.Failed;
         if (options.User.Length > 0 && pins == 0 && (options.Named || records.Selected == 0))
             throw new CommandException(string.Empty, $"the backup {backup.Id} has nothing of the user \"{options.User}\". Check the name");
@@ -37,6 +43,46 @@ internal static class RestoreCommand
                 $"{HumanReadable.Count(summary.Failed, "pin")} and {HumanReadable.Count(failed, "record")} could not be restored. "
                 + $"Run the command again{(options.Named ? "" : " with --merge")}, or with the --id of another backup");
         }
+
+        async Task BeginAsync()
+        {
+            // The saved cluster itself has its current denials, and those that it has lifted must not return.
+            if (backup.Cluster == history.Cluster)
+                return;
+            if (!isFull)
+                await RestoreDenialsAsync(session, backup, isDryRun, cancellationToken);
+            else if (!isEmpty && history.Cluster is not null)
+                session.Note($"this cluster has pins and backups of its own, so it does not continue those of {backup.Cluster}.");
+            else if (!isDryRun)
+                await history.ContinueAsync(backup, cancellationToken);
+        }
+    }
+
+    private static async Task RestoreDenialsAsync(
+        BackupSession session, StoredBackup backup, bool isDryRun, CancellationToken cancellationToken)
+    {
+        var target = new ApiRestoreTarget(session.Ctl.Client, new(), new CopyChecker(session));
+        var results = await BackupRestorer.RestoreDenialsAsync(session.Context, backup, target, isDryRun, cancellationToken);
+        if (results.Count(static result => result.Outcome == ItemOutcome.Restored) is > 0 and var count)
+            session.Note($"the restore includes {HumanReadable.Count(count, "denial")} of the saved cluster. \"deny ls\" lists them.");
+    }
+
+    private static void RestoreNamesSecret(BackupSession session, StoredBackup backup, bool isFull, bool isDryRun)
+    {
+        var (path, secret) = (session.Invocation.Text("names-secret"), backup.Manifest.NamesSecret);
+        if (path.Length == 0)
+        {
+            if (secret is not null && isFull)
+                session.Note("the backup has the secret of the IPNS names, which --names-secret FILE writes for names_secret_file.");
+            return;
+        }
+
+        if (secret is null)
+            throw new BackupException($"the backup {backup.Id} has no secret of the names. Leave out --names-secret, or give another --id");
+        if (File.Exists(path) && SecretFiles.ReadNamesSecret(path) != secret)
+            throw new BackupException($"{path} holds another secret, which would be lost. Give --names-secret a new file");
+        if (!File.Exists(path) && !isDryRun)
+            SecretFiles.Create(path, secret + "\n");
     }
 
     private static RestoreOptions ReadOptions(BackupSession session, bool isNamed)
@@ -62,15 +108,19 @@ internal static class RestoreCommand
         return mistake is null ? options : throw new CommandException("parsing arguments", mistake);
     }
 
-    private static async Task RequireEmptyClusterAsync(ClusterClient client, CancellationToken cancellationToken)
+    /// <summary>Returns whether the cluster has no pins. It may have some only for a merge.</summary>
+    private static async Task<bool> CheckEmptinessAsync(ClusterClient client, bool merges, CancellationToken cancellationToken)
     {
-        if ((await client.CallAsync<Overview>(new GetOverviewRequest(), cancellationToken)).PinCount is > 0 and var pins)
+        var pins = (await client.CallAsync<Overview>(new GetOverviewRequest(), cancellationToken)).PinCount;
+        if (pins > 0 && !merges)
         {
             throw new CommandException(
                 string.Empty,
                 $"the cluster has {HumanReadable.Count(pins, "pin")} already, and a restore would bring back all that were removed "
                 + "since the backup. Add --merge to do that or to continue a restore, or name CIDs or a --user");
         }
+
+        return pins == 0;
     }
 
     /// <summary>Creates the webhooks that the peer lacks, and returns how many it has refused.</summary>
@@ -82,6 +132,12 @@ internal static class RestoreCommand
         var failed = 0;
         foreach (var (name, url, types) in webhooks.ExceptBy(existing.Select(static webhook => webhook.Name), static saved => saved.Name))
         {
+            if (session.Invocation.Boolean("dry-run"))
+            {
+                PrintRecord(session, "webhook", name, "restored", string.Empty);
+                continue;
+            }
+
             try
             {
                 var request = new CreateWebhookRequest { Name = name, Url = url, Types_ = { types } };
@@ -104,7 +160,7 @@ internal static class RestoreCommand
     }
 
     private static void PrintRecord(BackupSession session, string kind, string name, string status, string reason) => session.Print(
-        $"{kind} {name} {status}{(reason.Length > 0 ? ": " + reason : "")}",
+        $"{kind} {name} {status}{(session.Invocation.Boolean("dry-run") ? " (dry run)" : "")}{(reason.Length > 0 ? ": " + reason : "")}",
         ("kind", kind),
         ("name", name),
         ("status", status),
@@ -115,8 +171,10 @@ internal static class RestoreCommand
         (long Count, string Words)[] others =
             [(summary.Present, "already there"), (summary.Pending, "pending"), (summary.Skipped, "skipped"), (summary.Failed, "failed")];
         var rest = string.Join(", ", others.Where(static part => part.Count > 0).Select(static part => $"{part.Count} {part.Words}"));
+        var isDryRun = session.Invocation.Boolean("dry-run");
         session.Print(
-            $"Restored {HumanReadable.Count(summary.Restored, "pin")} with {BackupSession.FormatBytes(summary.Bytes)} from the backup {id}."
+            $"{(isDryRun ? "Would restore" : "Restored")} {HumanReadable.Count(summary.Restored, "pin")} "
+            + $"with {BackupSession.FormatBytes(summary.Bytes)} from the backup {id}."
             + (rest.Length > 0 ? $" Other pins: {rest}." : string.Empty),
             ("id", id),
             ("restored", summary.Restored),
@@ -125,7 +183,8 @@ internal static class RestoreCommand
             ("skipped", summary.Skipped),
             ("failed", summary.Failed),
             ("records", records),
-            ("bytes", summary.Bytes));
+            ("bytes", summary.Bytes),
+            ("dry_run", isDryRun));
     }
 
     /// <summary>Counts the records that belong to no pin, and prints those that the administrator has to know of.</summary>

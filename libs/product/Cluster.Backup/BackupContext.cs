@@ -14,6 +14,9 @@ public sealed record BackupContext(IBackupStore Store, string CacheDirectory, Ti
     /// <summary>Receives each pin that was not saved, verified or restored.</summary>
     public Action<PinProblem> ReportProblem { get; init; } = static _ => { };
 
+    /// <summary>Receives a root, and the path of each entry below it that could not be restored. The path begins with a slash.</summary>
+    public Action<Cid, string> ReportLostFile { get; init; } = static (_, _) => { };
+
     public Action<BackupProgress> ReportProgress { get; init; } = static _ => { };
 
     /// <summary>The size at which a pack is closed.</summary>

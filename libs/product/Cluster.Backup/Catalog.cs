@@ -4,7 +4,14 @@ namespace Cluster.Backup;
 /// <param name="Id">The name of the manifest.</param>
 /// <param name="Manifest">Its content.</param>
 /// <param name="Written">When the store received the manifest, by the store's clock.</param>
-public sealed record StoredBackup(string Id, Manifest Manifest, DateTimeOffset Written);
+public sealed record StoredBackup(string Id, Manifest Manifest, DateTimeOffset Written)
+{
+    /// <summary>The name for the cluster of backups that name none, and that no cluster has continued.</summary>
+    public const string UnknownCluster = "unknown";
+
+    /// <summary>The ID of the cluster that it belongs to.</summary>
+    public string Cluster { get; init; } = Manifest.Cluster ?? UnknownCluster;
+}
 
 /// <summary>The backups in a location.</summary>
 /// <param name="Location">The location, for messages.</param>
@@ -21,9 +28,11 @@ public sealed record Catalog(string Location, IReadOnlyList<StoredBackup> Backup
         {
             try
             {
-                var bytes = await store.ReadAllAsync(file, Manifest.MaxSize, cancellationToken);
-                var manifest = Manifest.Parse(bytes);
-                var id = manifest.GetId(bytes);
+                var bytes = file.Size <= Manifest.MaxSize ? new byte[file.Size] : throw new FormatException("it has more than 4 MiB");
+                var hash = (await store.ReadHashedAsync(file.Name, bytes, cancellationToken)).Hash
+                    ?? throw new FormatException("it cannot be decrypted");
+                var manifest = Manifest.Parse(bytes, Manifest.GetVersion(store));
+                var id = manifest.GetId(hash);
                 if (FileNames.Manifest(id) != file.Name)
                     throw new FormatException("its content does not match its name");
                 backups.Add(new(id, manifest, file.Modified));
@@ -44,7 +53,14 @@ public sealed record Catalog(string Location, IReadOnlyList<StoredBackup> Backup
 
         if (backups.Count + errors.Count == 0)
             await RejectForeignFilesAsync(store, cancellationToken);
-        return new(store.Location, [.. backups.OrderBy(backup => backup.Manifest.Number).ThenBy(backup => backup.Manifest.Time)], errors);
+        var heirs = backups.Where(static backup => backup.Manifest.Continues > 0).OrderBy(static heir => heir.Manifest.Continues).ToList();
+        var ordered = backups.OrderBy(static backup => backup.Manifest.Number).ThenBy(static backup => backup.Manifest.Time);
+        return new(store.Location, [.. ordered.Select(Assign)], errors);
+
+        StoredBackup Assign(StoredBackup backup) =>
+            backup.Manifest.Cluster is null && heirs.Find(heir => heir.Manifest.Continues >= backup.Manifest.Number) is { } owner
+                ? backup with { Cluster = owner.Cluster }
+                : backup;
     }
 
     /// <summary>Returns the backup with an ID, or the newest one for null.</summary>
@@ -57,6 +73,13 @@ public sealed record Catalog(string Location, IReadOnlyList<StoredBackup> Backup
         ThrowIfEmpty();
         return id is null ? Backups[^1] : throw new BackupException($"{Location} has no backup \"{id}\". \"backup ls\" lists the IDs");
     }
+
+    /// <summary>Returns whether this is still the location in which a cluster has stored a backup.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="id">The last backup that the cluster remembers here. A later one that it failed to note may have replaced it.</param>
+    /// <param name="wasMissing">Whether it was missing before. Later backups then prove nothing, as they may be in the mount point.</param>
+    public bool Continues(string cluster, string id, bool wasMissing) => Backups.Any(backup =>
+        backup.Id == id || (!wasMissing && backup.Cluster == cluster && string.CompareOrdinal(backup.Id, id) > 0));
 
     public void ThrowIfDamaged()
     {

@@ -8,9 +8,9 @@ internal sealed class BackupFolder : IDisposable
     public string Location => Path.Combine(Root, "backup");
 
     /// <summary>Runs <c>ipfs-cluster-ctl</c> in this directory, and returns its output.</summary>
-    public async Task<string> RunAsync(int port, string key, string command, int exitCode = 0)
+    public async Task<string> RunAsync(int port, string key, string command, int exitCode = 0, string? program = null)
     {
-        string[] ctl = [PublishedPrograms.Ctl, "--host", $"/ip4/127.0.0.1/tcp/{port}", "--key", key, .. command.Split(' ')];
+        string[] ctl = [program ?? PublishedPrograms.Ctl, "--host", $"/ip4/127.0.0.1/tcp/{port}", "--key", key, .. command.Split(' ')];
         var (code, output) = await PublishedPrograms.RunAsync("env", [$"XDG_CACHE_HOME={Root}/cache", .. ctl], Root);
         Assert.True(code == exitCode, $"{command}: exit code {code}\n{output}");
         return output.Trim();

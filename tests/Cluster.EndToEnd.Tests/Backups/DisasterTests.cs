@@ -37,7 +37,7 @@ public sealed class DisasterTests : IDisposable
     [Trait("Category", "Long")]
     public Task A_destroyed_Raft_cluster_returns_on_other_peers() => WalkAsync(isRaft: true);
 
-    private static async Task<LocalCluster> StartAsync(int peers, bool isRaft)
+    internal static async Task<LocalCluster> StartAsync(int peers, bool isRaft)
     {
         if (!isRaft)
             return await LocalCluster.StartAsync(peers, LocalCluster.DisableRepinning);

@@ -11,6 +11,9 @@ internal sealed class Pack(int number, StoredFile? file)
     /// <summary>Whether the file matches its hash; null if this run has not read it.</summary>
     public bool? IsSound { get; set; }
 
+    /// <summary>Whether this run has found that the store has archived the file, which can then not be read.</summary>
+    public bool IsArchived { get; set; }
+
     /// <summary>Of a damaged pack, the offsets of the blocks that are still good.</summary>
     public SortedSet<int>? GoodOffsets { get; set; }
 
@@ -24,8 +27,11 @@ internal sealed record ArchiveOptions
     /// <summary>Whether local copies may stand in for the stored files.</summary>
     public bool UsesCache { get; init; }
 
-    /// <summary>Whether every pack is read and hashed, so that damaged blocks count as missing.</summary>
-    public bool ReadsData { get; init; }
+    /// <summary>The packs that are read and hashed, so that their damaged blocks count as missing; null for none.</summary>
+    public PackSubset? HashedPacks { get; init; }
+
+    /// <summary>Whether the blocks in archived packs count as missing.</summary>
+    public bool RejectsArchived { get; init; }
 
     /// <summary>Receives the rows of the packs that no index file covers; null for a reader.</summary>
     public IndexWriter? IndexWriter { get; init; }
@@ -40,6 +46,9 @@ internal sealed class Archive : IDisposable
     private readonly ArchiveOptions _options;
     private readonly List<Pack> _packs = [];
     private readonly List<string> _damagedIndexFiles = [];
+    private readonly LeafReader _leaves;
+    private int _storedPacks;
+    private bool _hasWarnedOfArchived;
 
     private Archive(BackupContext context, ArchiveOptions options)
     {
@@ -47,7 +56,10 @@ internal sealed class Archive : IDisposable
         Files = new(context.Store, options.UsesCache ? context.CacheDirectory : null);
         Index = new(context.CacheDirectory, context.IndexRows, IsSoundAsync);
         Nodes = new(context.CacheDirectory, Files);
+        _leaves = new(context.Store);
     }
+
+    public bool RejectsArchived => _options.RejectsArchived;
 
     public FileCache Files { get; }
 
@@ -101,9 +113,29 @@ internal sealed class Archive : IDisposable
         return _packs[^1];
     }
 
-    /// <summary>Reads a block with links; null if it is damaged. Its bytes are valid until the next read.</summary>
-    public ValueTask<Block?> ReadNodeAsync(IndexRow row, CancellationToken cancellationToken) =>
-        Nodes.ReadAsync(_packs[row.Pack], row, cancellationToken);
+    /// <summary>Reads a block; null if it is damaged or archived. Its bytes are valid until the next read.</summary>
+    public async ValueTask<Block?> ReadAsync(IndexRow row, CancellationToken cancellationToken)
+    {
+        var pack = _packs[row.Pack];
+        if (row.HasLinks)
+            return await Nodes.ReadAsync(pack, row, cancellationToken);
+
+        // Of the leaves that this run has added, only those with unknown links are asked for, and their pack may not be stored yet.
+        if (row.Pack >= _storedPacks)
+            return default(Block);
+        try
+        {
+            var block = pack.IsArchived ? null : await _leaves.ReadAsync(pack, row, cancellationToken);
+            if (block is null && !pack.IsArchived)
+                pack.IsSound = false;
+            return block;
+        }
+        catch (ArchivedFileException error)
+        {
+            NoteArchived(pack, error);
+            return null;
+        }
+    }
 
     /// <summary>Reads a whole pack and notes whether it is sound. The bytes are valid until the next read of a file.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadPackAsync(Pack pack, CancellationToken cancellationToken)
@@ -111,6 +143,22 @@ internal sealed class Archive : IDisposable
         var (bytes, isSound) = await Files.ReadAsync(pack.File!.Name, pack.File.Size, cancellationToken);
         pack.IsSound = isSound;
         return bytes;
+    }
+
+    /// <summary>Does the same, but returns null for a pack that is archived.</summary>
+    public async Task<ReadOnlyMemory<byte>?> TryReadPackAsync(Pack pack, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (!pack.IsArchived)
+                return await ReadPackAsync(pack, cancellationToken);
+        }
+        catch (ArchivedFileException error)
+        {
+            NoteArchived(pack, error);
+        }
+
+        return null;
     }
 
     public void Dispose()
@@ -130,8 +178,11 @@ internal sealed class Archive : IDisposable
             throw new FileNotFoundException($"the index in {_context.Store.Location} keeps changing. Try again later");
         Files.Retain(indexFiles.Concat(packFiles));
         _packs.AddRange(packFiles.OrderBy(static file => file.Modified).Select(static (file, number) => new Pack(number, file)));
-        if (_options.ReadsData)
-            await HashPacksAsync(cancellationToken);
+        _storedPacks = _packs.Count;
+        foreach (var pack in _packs.Where(pack => RejectsArchived && pack.File!.MayBeArchived))
+            pack.IsArchived = await _context.Store.IsArchivedAsync(pack.File!.Name, cancellationToken);
+        if (_options.HashedPacks is { } subset)
+            await HashPacksAsync(_packs.FindAll(pack => !pack.IsArchived && subset.Contains(pack.File!.Name)), cancellationToken);
 
         var byName = _packs.ToDictionary(static pack => pack.File!.Name);
         var covered = new HashSet<Pack>();
@@ -151,7 +202,7 @@ internal sealed class Archive : IDisposable
             }
         }
 
-        var omitted = _packs.Except(covered).ToArray();
+        var omitted = _packs.Except(covered).Where(static pack => !pack.IsArchived).ToArray();
         foreach (var (done, pack) in omitted.Index())
         {
             _context.ReportProgress(new(BackupStage.ReadingPacks, done, omitted.Length));
@@ -161,12 +212,19 @@ internal sealed class Archive : IDisposable
         await Index.FinishLoadingAsync(cancellationToken);
     }
 
-    private async Task HashPacksAsync(CancellationToken cancellationToken)
+    private void NoteArchived(Pack pack, ArchivedFileException error)
+    {
+        if (!_hasWarnedOfArchived)
+            _context.Warn(error.Message);
+        (pack.IsArchived, _hasWarnedOfArchived) = (true, true);
+    }
+
+    private async Task HashPacksAsync(List<Pack> packs, CancellationToken cancellationToken)
     {
         long bytes = 0;
-        foreach (var pack in _packs)
+        foreach (var (done, pack) in packs.Index())
         {
-            _context.ReportProgress(new(BackupStage.ReadingPacks, pack.Number, _packs.Count, bytes));
+            _context.ReportProgress(new(BackupStage.ReadingPacks, done, packs.Count, bytes));
             bytes += (await ReadPackAsync(pack, cancellationToken)).Length;
         }
     }
@@ -211,10 +269,8 @@ internal sealed class Archive : IDisposable
     {
         // Duplicates come by the pack, from an interrupted prune, so one read of the pack saves many of blocks.
         var pack = _packs[row.Pack];
-        if (pack.IsSound is null)
-            await ReadPackAsync(pack, cancellationToken);
-        if (pack.IsSound == true)
-            return true;
+        if ((pack.IsSound is null && await TryReadPackAsync(pack, cancellationToken) is null) || pack.IsSound == true)
+            return !pack.IsArchived;
         var bytes = new byte[row.Length];
         var length = await _context.Store.ReadAsync(pack.File!.Name, row.Offset, bytes, cancellationToken);
         return PackFormat.Read(bytes.AsMemory(0, length), row) is not null;

@@ -63,7 +63,10 @@ internal sealed class BlockIndex(string folder, int maxRecentRows, Func<IndexRow
             await MergeAsync(RunsPerMerge, _runs[^1].Level + 1, cancellationToken);
     }
 
-    /// <summary>Replaces the last runs with one. Of the rows of one block it keeps that of the latest pack in which it is sound.</summary>
+    /// <summary>
+    /// Replaces the last runs with one. Of the sound rows of one block it keeps the longest, because that one has the list of links if any
+    /// has, and then that of the latest pack.
+    /// </summary>
     private async Task MergeAsync(int count, int level, CancellationToken cancellationToken)
     {
         var sources = _runs[^count..];
@@ -79,8 +82,9 @@ internal sealed class BlockIndex(string folder, int maxRecentRows, Func<IndexRow
             var next = rows.Current;
             if (kept is { } twin && twin.Row.Key == key)
             {
-                var (later, earlier) = next.Row.Pack > twin.Row.Pack ? (next, twin) : (twin, next);
-                next = later.Row == earlier.Row || await isSound(later.Row, cancellationToken) ? later : earlier;
+                var isBetter = (next.Row.Length, next.Row.Pack).CompareTo((twin.Row.Length, twin.Row.Pack)) > 0;
+                var (better, other) = isBetter ? (next, twin) : (twin, next);
+                next = better.Row == other.Row || await isSound(better.Row, cancellationToken) ? better : other;
             }
             else if (kept is { } previous)
             {

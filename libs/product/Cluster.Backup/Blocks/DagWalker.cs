@@ -22,7 +22,7 @@ internal sealed class DagWalker(Archive archive, bool isGrowing)
         {
             if (Block.GetInline(dag.Root) is not null)
                 return null;
-            return Need(dag.Root) is null ? DescribeMissing(dag.Root) : null;
+            return Need(dag.Root) is { } root ? DescribeArchived(root.Row, dag.Root) : DescribeMissing(dag.Root);
         }
 
         _path.Clear();
@@ -51,7 +51,10 @@ internal sealed class DagWalker(Archive archive, bool isGrowing)
 
     public static string DescribeDamaged(Cid cid) => $"the block {cid} is damaged in the backup";
 
-    public static string DescribeInvalid(Cid cid) => $"the links of the block {cid} cannot be decoded";
+    public static string DescribeUnknown(Cid cid) => $"the backup does not know the links of the block {cid}";
+
+    private string? DescribeArchived(IndexRow row, Cid cid) =>
+        archive.RejectsArchived && archive.Packs[row.Pack].IsArchived ? $"the block {cid} is archived and cannot be read" : null;
 
     /// <summary>Looks at one block, and puts it on the path if its links have yet to be followed.</summary>
     private async ValueTask<string?> EnterAsync(Cid cid, CancellationToken cancellationToken)
@@ -62,15 +65,17 @@ internal sealed class DagWalker(Archive archive, bool isGrowing)
         {
             if ((row = Need(cid)) is not { } found)
                 return DescribeMissing(cid);
-            if (!found.Row.HasLinks)
+            if (DescribeArchived(found.Row, cid) is { } archived)
+                return archived;
+            if (found.Row.IsLeaf(cid))
                 found.SetMark(Mark.Whole);
             if (found.Mark is Mark.Whole or Mark.Reached)
                 return found.Mark == Mark.Whole ? null : $"the backup lacks a block below {cid}";
-            block = await archive.ReadNodeAsync(found.Row, cancellationToken);
+            block = await archive.ReadAsync(found.Row, cancellationToken);
         }
 
         if (block is not { Links: { } links })
-            return block is null ? DescribeDamaged(cid) : DescribeInvalid(cid);
+            return block is null ? DescribeDamaged(cid) : DescribeUnknown(cid);
         row?.SetMark(Mark.Reached);
         _path.Push(new(row, links));
         return null;

@@ -26,9 +26,7 @@ internal sealed class IndexWriter(BackupContext context)
             return;
         _rows.Sort(IndexRow.CompareKeys);
         var bytes = new IndexFile(_packs, _rows).ToBytes();
-        var name = FileNames.Index(FileNames.Hash(bytes));
-        await context.Store.WriteAsync(name, bytes, cancellationToken);
-        _written.Add(name);
+        _written.Add(FileNames.Index(await context.Store.WriteHashedAsync(FileNames.Index, bytes, cancellationToken)));
         _packs.Clear();
         _rows.Clear();
         _flushedAt = context.Clock.GetTimestamp();

@@ -36,7 +36,7 @@ internal sealed class PackWriter(BackupContext context, Archive archive, IndexWr
         }
 
         open ??= Open(block.HasLinks, Math.Max(limit, PackFormat.Header.Length + length));
-        var row = new IndexRow(IndexRow.GetKey(block.Cid), open.Pack.Number, open.Length, length, block.HasLinks);
+        var row = block.ToRow(open.Pack.Number, open.Length, length);
         PackFormat.Write(block, open.Buffer.AsSpan(open.Length));
         open.Length += length;
         open.Rows.Add(row);
@@ -89,8 +89,7 @@ internal sealed class PackWriter(BackupContext context, Archive archive, IndexWr
     private async Task<byte[]?> StoreAsync(OpenPack open, bool hasLinks, CancellationToken cancellationToken)
     {
         var bytes = open.Buffer.AsMemory(0, open.Length);
-        var name = FileNames.Pack(FileNames.Hash(bytes.Span));
-        await context.Store.WriteAsync(name, bytes, cancellationToken);
+        var name = FileNames.Pack(await context.Store.WriteHashedAsync(FileNames.Pack, bytes, cancellationToken));
         open.Pack.File = new(name, bytes.Length, context.Clock.GetUtcNow());
         _written.Add(name);
         if (hasLinks)

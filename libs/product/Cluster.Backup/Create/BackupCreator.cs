@@ -3,6 +3,20 @@ namespace Cluster.Backup;
 /// <summary>A finished run of <c>backup create</c>, with what it has added to the packs.</summary>
 public sealed record CreateResult(string Id, Manifest Manifest, long AddedBlocks, long AddedBytes);
 
+/// <summary>The facts that a backup records beside the pinset.</summary>
+public sealed record CreateOptions
+{
+    public IReadOnlyList<SavedWebhook> Webhooks { get; init; } = [];
+
+    /// <summary>The ID of the cluster; null if its peer cannot tell.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>The IDs of backups that the cluster knows as its own. They connect it with the backups of an older release.</summary>
+    public IReadOnlyList<string> OwnBackups { get; init; } = [];
+
+    public string? NamesSecret { get; init; }
+}
+
 /// <summary>
 /// Makes one backup. It trusts no earlier manifest, but walks every pin in the stored blocks and fetches what is missing.
 /// </summary>
@@ -27,14 +41,19 @@ public sealed class BackupCreator
 
     /// <exception cref="BackupException">The location is foreign, damaged or locked.</exception>
     public static async Task<CreateResult> RunAsync(
-        BackupContext context, IBackupSource source, IReadOnlyList<SavedWebhook> webhooks, CancellationToken cancellationToken)
+        BackupContext context, IBackupSource source, CreateOptions options, CancellationToken cancellationToken)
     {
+        if (options.NamesSecret is not null && !context.Store.IsEncrypted)
+            throw new BackupException("only an encrypted backup can carry the secret of the names. Use a new location with --encrypt");
         (await Catalog.ReadAsync(context.Store, cancellationToken)).ThrowIfDamaged();
         await using var store = await LockedStore.AcquireAsync(context, cancellationToken);
+        if (context.Store is EncryptedStore encrypted)
+            await encrypted.MarkAsync(cancellationToken);
         context = context with { Store = store };
-        var earlier = (await Catalog.ReadAsync(store, cancellationToken)).Backups;
-        var time = context.Clock.GetUtcNow();
-        var (lists, pins, records) = await SavePinsetAsync(context, source, cancellationToken);
+        var catalog = await Catalog.ReadAsync(store, cancellationToken);
+        catalog.ThrowIfDamaged();
+        var (earlier, time) = (catalog.Backups, context.Clock.GetUtcNow());
+        var (lists, pins, records, isPartial) = await SavePinsetAsync(context, source, cancellationToken);
 
         var indexWriter = new IndexWriter(context);
         using var archive = await Archive.OpenAsync(context, new() { UsesCache = true, IndexWriter = indexWriter }, cancellationToken);
@@ -45,9 +64,18 @@ public sealed class BackupCreator
         foreach (var name in archive.DamagedFiles)
             context.Warn($"{name} is damaged. Run \"backup verify --repair\", and then this command again");
 
+        // The oldest packs are archived first, and asking about each would take a request for each.
+        if (archive.Packs.FirstOrDefault(static pack => pack is { NeededBytes: > 0, File.MayBeArchived: true }) is { } oldest
+            && await store.IsArchivedAsync(oldest.File!.Name, cancellationToken))
+        {
+            context.Warn($"this backup needs archived packs, so it cannot be restored as it is. {ArchivedFileException.Advice}.");
+        }
+
+        var continued = earlier.LastOrDefault(backup =>
+            backup.Manifest.Cluster is null && (backup.Cluster == options.Cluster || options.OwnBackups.Contains(backup.Id)));
         var manifest = new Manifest
         {
-            Version = Manifest.CurrentVersion,
+            Version = Manifest.GetVersion(store),
             Number = earlier.Count == 0 ? 1 : earlier[^1].Manifest.Number + 1,
             Time = time,
             Pins = pins,
@@ -58,22 +86,28 @@ public sealed class BackupCreator
             Bytes = archive.Packs.Sum(static pack => pack.NeededBytes),
             Lists = lists,
             Unsaved = unsaved,
-            Webhooks = webhooks,
+            Webhooks = options.Webhooks,
+            Cluster = options.Cluster,
+            Continues = options.Cluster is null ? null : continued?.Manifest.Number,
+            Partial = isPartial,
+            NamesSecret = options.NamesSecret,
         };
         return new(await creator.CommitAsync(store, manifest, cancellationToken), manifest, packs.AddedBlocks, packs.AddedBytes);
     }
 
-    private static async Task<(IReadOnlyList<ListReference> Lists, long Pins, long Records)> SavePinsetAsync(
+    private static async Task<(IReadOnlyList<ListReference> Lists, long Pins, long Records, bool IsPartial)> SavePinsetAsync(
         BackupContext context, IBackupSource source, CancellationToken cancellationToken)
     {
         using var writer = new ListWriter(context.Store);
         var (splitter, parser) = (new LineSplitter(), new PinsetParser());
         long pins = 0, records = 0;
+        var isPartial = false;
         try
         {
             await foreach (var piece in source.ExportPinsetAsync(cancellationToken))
             {
-                foreach (var entry in splitter.Split(piece).Select(parser.Parse))
+                isPartial |= piece.IsPartial;
+                foreach (var entry in splitter.Split(piece.Lines).Select(parser.Parse))
                 {
                     pins += entry.IsNewPin ? 1 : 0;
                     records += entry.IsRecord ? 1 : 0;
@@ -90,7 +124,7 @@ public sealed class BackupCreator
             throw new BackupException($"the peer has sent an invalid pinset: {error.Message}. Try another peer with --host", error);
         }
 
-        return (await writer.FinishAsync(cancellationToken), pins, records);
+        return (await writer.FinishAsync(cancellationToken), pins, records, isPartial);
     }
 
     /// <summary>Saves the blocks of all pins, and returns the lists of those that stay unsaved.</summary>
@@ -164,12 +198,10 @@ public sealed class BackupCreator
         }
 
         await store.ConfirmAsync(cancellationToken);
-        var bytes = manifest.ToBytes();
-        var id = manifest.GetId(bytes);
-        await store.WriteAsync(FileNames.Manifest(id), bytes, cancellationToken);
+        var hash = await store.WriteHashedAsync(each => FileNames.Manifest(manifest.GetId(each)), manifest.ToBytes(), cancellationToken);
 
         // If the write has outlasted the lock, a prune may have run meanwhile, and this run must not report a success.
         await store.ConfirmAsync(cancellationToken);
-        return id;
+        return manifest.GetId(hash);
     }
 }

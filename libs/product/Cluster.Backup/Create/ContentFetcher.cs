@@ -81,13 +81,22 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
         }
         else
         {
-            var block = Block.IsDecodable(cid) ? Block.Decode(cid, fetched.Data) : new(cid, fetched.Data, fetched.Links);
+            var block = Decode(cid, fetched, pin.Content.IsRecursive);
             if (PackFormat.Measure(block) <= PackFormat.MaxEntrySize)
                 return block;
             pin.Fail(ProblemKind.Failed, $"the block {cid} has more than {PackFormat.MaxEntrySize} bytes");
         }
 
         return null;
+    }
+
+    /// <summary>Prefers our own decoder. The cluster does not look for the links of a direct pin, so those may stay unknown.</summary>
+    private static Block Decode(Cid cid, FetchedBlock fetched, bool isRecursive)
+    {
+        var decoded = Block.Decode(cid, fetched.Data);
+        return !Block.IsDecodable(cid) || (decoded.Links is null && fetched.IsListed && isRecursive)
+            ? Block.FromList(cid, fetched.Data, fetched.Links, isCertain: isRecursive)
+            : decoded;
     }
 
     /// <summary>Queues a missing block, or the links of a stored one. Returns true if there was nothing to queue.</summary>
@@ -97,15 +106,15 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
         var key = IndexRow.GetKey(cid);
         var block = Block.GetInline(cid);
         var found = block is null ? archive.Index.Find(key) : null;
-        if (found is { } stored && (!stored.Row.HasLinks || stored.Mark == Mark.Whole || !pin.Content.IsRecursive))
+        if (found is { } stored && (stored.Row.IsLeaf(cid) || stored.Mark == Mark.Whole || !pin.Content.IsRecursive))
             return true;
         if (_visited.Count == MaxVisited)
             _visited.Clear();
         if (!_visited.Add((scope, pin.Content.IsRecursive, key)))
             return true;
         if (found is { } node)
-            block = await archive.ReadNodeAsync(node.Row, cancellationToken);
-        if (block is null)
+            block = await archive.ReadAsync(node.Row, cancellationToken);
+        if (block is null || (block.Value.Links is null && found is not null))
         {
             _wanted.Add(open);
             return false;
@@ -129,9 +138,11 @@ internal sealed class ContentFetcher(IBackupSource source, Archive archive, Pack
             var (pin, cid, share) = _wanted[fetched.Index];
             if (Check(pin, cid, fetched) is not { } block)
                 continue;
-            if (added.Add(cid.ToV1()))
+
+            // A block is stored again when its links become known, but never the other way round.
+            if (block.Links is null ? archive.Index.Find(IndexRow.GetKey(cid)) is null : added.Add(cid.ToV1()))
                 await writer.AddAsync(block, cancellationToken);
-            nodes[fetched.Index] = block.HasLinks && pin.Content.IsRecursive;
+            nodes[fetched.Index] = block.Links is [_, ..] && pin.Content.IsRecursive;
             Progress += nodes[fetched.Index] ? 0 : share;
             reportProgress();
         }

@@ -7,7 +7,7 @@ internal enum FileKind
 {
     Foreign,
 
-    /// <summary>A file that operating systems and file managers leave everywhere.</summary>
+    /// <summary>A file that operating systems, file managers, storage servers and providers leave everywhere.</summary>
     Ignored,
     Pack,
     Index,
@@ -42,8 +42,6 @@ internal static class FileNames
     /// <summary>Returns the hash in the name of a pack, an index file or a list.</summary>
     public static string GetHash(string name) => name.Substring(name.LastIndexOf('/') + 1, HashLength);
 
-    public static bool Matches(string name, ReadOnlySpan<byte> content) => GetHash(name) == Hash(content);
-
     public static string GetFolder(FileKind kind) => kind switch
     {
         FileKind.Pack => "packs",
@@ -63,10 +61,18 @@ internal static class FileNames
         ["backups", var file] when file.Split('-') is [{ Length: 16 }, var end] && IsHex(end, 8, ".json") => FileKind.Manifest,
         ["locks", var file] when IsHex(file, RandomLength, "") => FileKind.Lock,
         ["tmp", var file] when IsHex(file, RandomLength, ".part") => FileKind.Temporary,
-        ["lost+found" or "System Volume Information" or "$RECYCLE.BIN" or ".fseventsd" or ".Spotlight-V100" or ".Trashes", _, ..]
-            or [.., ".DS_Store" or "Thumbs.db" or "desktop.ini" or ['.', '_', ..]] => FileKind.Ignored,
-        _ => FileKind.Foreign,
+        var parts => Array.Exists(parts, IsIgnored) ? FileKind.Ignored : FileKind.Foreign,
     };
+
+    /// <summary>Returns whether a file or folder of this name belongs to the system that keeps the location.</summary>
+    public static bool IsIgnored(string name) =>
+        name is "lost+found" or "aquota.user" or "aquota.group" or ".zfs" or ".snapshot" or ".snapshots" or ".directory"
+            or "System Volume Information" or "$RECYCLE.BIN" or "Thumbs.db" or "desktop.ini"
+            or ".DS_Store" or ".fseventsd" or ".Spotlight-V100" or ".TemporaryItems" or ".AppleDouble" or ['.', '_' or '@', ..]
+            or "@eaDir" or "@tmp" or "#recycle" or "#snapshot" or "@Recycle" or "@Recently-Snapshot" or ".recycle" or ".streams"
+            or ".bzEmpty" or ".emptyFolderPlaceholder" or ".keep" or ".gitkeep" or ".stfolder" or ".stignore" or ".dropbox"
+        || name.StartsWith(".Trash", StringComparison.Ordinal) || name.StartsWith(".nfs", StringComparison.Ordinal)
+        || name.EndsWith("_$folder$", StringComparison.Ordinal);
 
     private static bool IsHex(string file, int digits, string suffix) =>
         file.Length == digits + suffix.Length && file.EndsWith(suffix, StringComparison.Ordinal)

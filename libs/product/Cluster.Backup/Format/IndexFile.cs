@@ -14,6 +14,9 @@ internal readonly record struct IndexRow(UInt128 Key, int Pack, int Offset, int 
 {
     public const int Size = 32;
 
+    /// <summary>Whether a block that we cannot decode is known to have no links. Without this, a walk has to read it.</summary>
+    public bool IsKnownLeaf { get; init; }
+
     public static UInt128 GetKey(Cid cid)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
@@ -28,9 +31,15 @@ internal readonly record struct IndexRow(UInt128 Key, int Pack, int Offset, int 
         BinaryPrimitives.ReadInt32BigEndian(row[16..]),
         BinaryPrimitives.ReadInt32BigEndian(row[20..]),
         BinaryPrimitives.ReadInt32BigEndian(row[24..]),
-        (BinaryPrimitives.ReadInt32BigEndian(row[28..]) & 1) != 0);
+        (BinaryPrimitives.ReadInt32BigEndian(row[28..]) & 1) != 0)
+    {
+        IsKnownLeaf = (BinaryPrimitives.ReadInt32BigEndian(row[28..]) & 2) != 0,
+    };
 
     public static int CompareKeys(IndexRow left, IndexRow right) => left.Key.CompareTo(right.Key);
+
+    /// <summary>Returns whether the row alone shows that nothing is below its block.</summary>
+    public bool IsLeaf(Cid cid) => !HasLinks && (IsKnownLeaf || Block.IsDecodable(cid));
 
     public void Write(Span<byte> row)
     {
@@ -38,7 +47,7 @@ internal readonly record struct IndexRow(UInt128 Key, int Pack, int Offset, int 
         BinaryPrimitives.WriteInt32BigEndian(row[16..], Pack);
         BinaryPrimitives.WriteInt32BigEndian(row[20..], Offset);
         BinaryPrimitives.WriteInt32BigEndian(row[24..], Length);
-        BinaryPrimitives.WriteInt32BigEndian(row[28..], HasLinks ? 1 : 0);
+        BinaryPrimitives.WriteInt32BigEndian(row[28..], (HasLinks ? 1 : 0) | (IsKnownLeaf ? 2 : 0));
     }
 }
 

@@ -61,8 +61,7 @@ public static class ListReader
         try
         {
             var bytes = new byte[list.Size];
-            await store.ReadAsync(list.Name, 0, bytes, cancellationToken);
-            return FileNames.Matches(list.Name, bytes) ? bytes : null;
+            return (await store.ReadHashedAsync(list.Name, bytes, cancellationToken)).Hash == list.Hash ? bytes : null;
         }
         catch (FileNotFoundException)
         {

@@ -46,8 +46,10 @@ internal sealed class ListWriter(IBackupStore store) : IDisposable
         (_text, _lines) = (null, 0);
         var bytes = _compressed.GetBuffer().AsMemory(0, (int)_compressed.Length);
         var list = new ListReference(FileNames.Hash(bytes.Span), bytes.Length);
-        if (await ListReader.TryReadAsync(store, list, cancellationToken) is null)
-            await store.WriteAsync(list.Name, bytes, cancellationToken);
+
+        // Even asking an encrypted location for this name would reveal the hash of the plain list.
+        if (store.IsEncrypted || await ListReader.TryReadAsync(store, list, cancellationToken) is null)
+            list = list with { Hash = await store.WriteHashedAsync(FileNames.List, bytes, cancellationToken) };
         _lists.Add(list);
         _compressed.SetLength(0);
     }

@@ -8,7 +8,8 @@ namespace Cluster.Backup;
 public sealed record Manifest
 {
     internal const int MaxSize = 4 << 20;
-    internal const int CurrentVersion = 1;
+    internal const int PlainVersion = 1;
+    internal const int EncryptedVersion = 2;
 
     /// <summary>The version of the format.</summary>
     public required int Version { get; init; }
@@ -42,17 +43,38 @@ public sealed record Manifest
 
     public required IReadOnlyList<SavedWebhook> Webhooks { get; init; }
 
+    /// <summary>The ID of the saved cluster; null if the command or the peer was of an older release.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>The number of this cluster's last backup that names no cluster; null if it has made none here.</summary>
+    public long? Continues { get; init; }
+
+    /// <summary>Whether the pinset may lack recent changes, because the contacted peer could not reach the others.</summary>
+    public bool Partial { get; init; }
+
+    /// <summary>The secret of the IPNS names in hexadecimal. Only an encrypted backup can have it.</summary>
+    public string? NamesSecret { get; init; }
+
+    /// <summary>The pins whose content was saved.</summary>
+    [JsonIgnore]
+    public long Saved => Pins - Failed - Pending - Removed;
+
+    [JsonIgnore]
+    public bool IsComplete => Failed == 0 && !Partial;
+
+    internal static int GetVersion(IBackupStore store) => store.IsEncrypted ? EncryptedVersion : PlainVersion;
+
     /// <exception cref="FormatException">The bytes are not a manifest.</exception>
     /// <exception cref="NotSupportedException">The manifest has a later version.</exception>
-    internal static Manifest Parse(byte[] bytes)
+    internal static Manifest Parse(byte[] bytes, int expectedVersion = PlainVersion)
     {
         try
         {
             var version = JsonSerializer.Deserialize(bytes, BackupJson.Default.ManifestVersion)?.Version;
-            if (version > CurrentVersion)
-                throw new NotSupportedException($"has the format {version}, and this program reads only the format {CurrentVersion}");
+            if (version > expectedVersion)
+                throw new NotSupportedException($"has the format {version}, and this program expects the format {expectedVersion}");
             var manifest = JsonSerializer.Deserialize(bytes, BackupJson.Default.Manifest);
-            return manifest is { Version: CurrentVersion, Number: > 0 and < long.MaxValue }
+            return version == expectedVersion && manifest is { Number: > 0 and < long.MaxValue }
                 && manifest.Lists.Concat(manifest.Unsaved).All(static list => list is { IsValid: true })
                 && manifest.Webhooks.All(static webhook => webhook is not null && webhook.Types.All(static type => type is not null))
                     ? manifest
@@ -64,11 +86,14 @@ public sealed record Manifest
         }
     }
 
+    /// <summary>Returns whether this backup has so few pins beside another that its cluster may have lost its pinset.</summary>
+    internal bool IsMuchSmallerThan(Manifest other) => 2 * Saved < other.Saved;
+
     internal byte[] ToBytes() => [.. JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.Manifest), (byte)'\n'];
 
     /// <summary>Returns the ID. It ends with the start of the file's hash, so that damage is noticed.</summary>
-    internal string GetId(ReadOnlySpan<byte> bytes) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Time.UtcDateTime:yyyyMMdd'T'HHmmss'Z'}-{FileNames.Hash(bytes)[..8]}");
+    internal string GetId(string hash) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Time.UtcDateTime:yyyyMMdd'T'HHmmss'Z'}-{hash[..8]}");
 }
 
 /// <summary>A file in <c>lists/</c>.</summary>
@@ -88,6 +113,7 @@ internal sealed record UnsavedLine(string Cid, string Kind, string Reason);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true,
     GenerationMode = JsonSourceGenerationMode.Metadata)]

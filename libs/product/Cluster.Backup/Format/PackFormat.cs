@@ -6,11 +6,33 @@ namespace Cluster.Backup;
 /// <summary>A block that matches its CID.</summary>
 /// <param name="Cid">Its CID.</param>
 /// <param name="Data">Its bytes.</param>
-/// <param name="Links">What it links to; null if it is not valid in its codec.</param>
+/// <param name="Links">What it links to; null if that is unknown.</param>
 internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadOnlyList<Cid>? Links)
 {
-    /// <summary>An invalid block counts too, so that a walk reads it and fails.</summary>
-    public bool HasLinks => Links is not { Count: 0 };
+    /// <summary>An empty list in a pack leaves the links unknown, so a block that is known to have none lists this one.</summary>
+    private static readonly Cid EmptyInline = Cid.Parse("bafkqaaa");
+
+    /// <summary>Whether the links are those that the IPFS daemon has listed, so that a pack must store them.</summary>
+    public bool IsListed { get; init; } = !IsDecodable(Cid);
+
+    /// <summary>A block that our decoder rejects counts too, so that a walk reads it and fails.</summary>
+    public bool HasLinks => Links is null ? !IsListed : Links.Count > 0;
+
+    /// <summary>Returns a block with the links that were listed for it. A list is also empty if nobody has looked for links.</summary>
+    /// <param name="cid">Its CID.</param>
+    /// <param name="data">Its bytes.</param>
+    /// <param name="links">The list.</param>
+    /// <param name="isCertain">Whether the IPFS daemon was asked for the links.</param>
+    public static Block FromList(Cid cid, ReadOnlyMemory<byte> data, IReadOnlyList<Cid> links, bool isCertain)
+    {
+        IReadOnlyList<Cid>? known = links.Count > 0 ? links : OtherCodecs.HasLinks(cid.Codec, data.Span) switch
+        {
+            false => [],
+            null when isCertain => [EmptyInline],
+            _ => null,
+        };
+        return new(cid, data, known) { IsListed = true };
+    }
 
     /// <summary>Whether we can find the links in blocks of this CID's codec. For the others, the cluster lists them.</summary>
     public static bool IsDecodable(Cid cid) => cid.Codec is Multicodec.Raw or Multicodec.DagPb or Multicodec.DagCbor;
@@ -34,6 +56,9 @@ internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadO
     /// <summary>Finds the links of a block whose codec <see cref="IsDecodable"/>.</summary>
     public static Block Decode(Cid cid, ReadOnlyMemory<byte> data) => new(cid, data, BlockLinks.Read(cid.Codec, data.Span));
 
+    public IndexRow ToRow(int pack, int offset, int length) =>
+        new(IndexRow.GetKey(Cid), pack, offset, length, HasLinks) { IsKnownLeaf = IsListed && Links is { Count: 0 } };
+
     /// <summary>
     /// Divides the block's share of a pin among its links, for the display of progress. Only dag-pb says how large each linked DAG is, so
     /// the links of other codecs get equal parts.
@@ -41,7 +66,7 @@ internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadO
     public IEnumerable<(Cid Cid, double Share)> Divide(double share)
     {
         var links = Links ?? [];
-        if (Cid.Codec != Multicodec.DagPb || links.Count < 2)
+        if (Cid.Codec != Multicodec.DagPb || IsListed || links.Count < 2)
             return links.Select(link => (link, share / links.Count));
         var sizes = DagPbNode.Decode(Data.Span).Links.Select(static link => Math.Max(1.0, link.Size)).ToArray();
         var total = sizes.Sum();
@@ -68,12 +93,12 @@ internal static class PackFormat
 
     /// <summary>Returns the number of bytes that <see cref="Write"/> needs.</summary>
     public static int Measure(Block block) =>
-        MeasureSection(block) + (Block.IsDecodable(block.Cid) ? 0 : MeasureSection(ListLinks(block)));
+        MeasureSection(block) + (block.IsListed ? MeasureSection(ListLinks(block)) : 0);
 
     public static void Write(Block block, Span<byte> destination)
     {
         WriteSection(block, destination);
-        if (!Block.IsDecodable(block.Cid))
+        if (block.IsListed)
             WriteSection(ListLinks(block), destination[MeasureSection(block)..]);
     }
 
@@ -84,24 +109,24 @@ internal static class PackFormat
     {
         if (ReadSection(bytes, out length) is not var (cid, data))
             return null;
-        if (Block.IsDecodable(cid))
-            return Block.Decode(cid, data);
-        if (ReadSection(bytes[length..], out var listLength) is not var (listCid, list)
-            || Block.Decode(listCid, list).Links is not [_, ..] listed)
+        Block? decoded = Block.IsDecodable(cid) ? Block.Decode(cid, data) : null;
+        if (decoded is { Links: not null } || ReadSection(bytes[length..], out var listLength) is not var (listCid, list)
+            || Block.Decode(listCid, list).Links is not [_, ..] listed || (decoded is not null && listed.Count == 1))
         {
-            return null;
+            return decoded;
         }
 
-        var block = new Block(cid, data, [.. listed.Skip(1)]);
+        var block = Block.FromList(cid, data, [.. listed.Skip(1)], isCertain: false);
         if (ListLinks(block).Cid != listCid)
-            return null;
+            return decoded;
         length += listLength;
         return block;
     }
 
     /// <summary>Reads the block of a row from the bytes at the row's offset; null if they are damaged or cut off.</summary>
     public static Block? Read(ReadOnlyMemory<byte> bytes, IndexRow row) =>
-        Read(bytes, out var length) is { } block && length == row.Length && IndexRow.GetKey(block.Cid) == row.Key ? block : null;
+        Read(bytes[..Math.Min(bytes.Length, row.Length)], out var length) is { } block
+        && length == row.Length && IndexRow.GetKey(block.Cid) == row.Key ? block : null;
 
     /// <summary>Returns the undamaged blocks of a whole pack, with their rows.</summary>
     public static IEnumerable<(IndexRow Row, Block Block)> Scan(ReadOnlyMemory<byte> pack, int number)
@@ -109,7 +134,7 @@ internal static class PackFormat
         for (int offset = Header.Length, length = 1; offset < pack.Length && length > 0; offset += length)
         {
             if (Read(pack[offset..], out length) is { } block)
-                yield return (new(IndexRow.GetKey(block.Cid), number, offset, length, block.HasLinks), block);
+                yield return (block.ToRow(number, offset, length), block);
         }
     }
 
@@ -146,8 +171,8 @@ internal static class PackFormat
         DagCbor.WriteText(list, "of");
         DagCbor.WriteLink(list, block.Cid);
         DagCbor.WriteText(list, "links");
-        DagCbor.WriteListHead(list, block.Links!.Count);
-        foreach (var link in block.Links)
+        DagCbor.WriteListHead(list, block.Links?.Count ?? 0);
+        foreach (var link in block.Links ?? [])
             DagCbor.WriteLink(list, link);
         return new(CidPrefix.V1.Sum(Multicodec.DagCbor, list.WrittenSpan), list.WrittenMemory, null);
     }

@@ -10,6 +10,9 @@ public sealed record PinsetEntry(byte[] Line, Cid Cid, PinType Type, int MaxDept
     /// <summary>Whether it is a claim or a system record. These are stored as meta-pins, but have no content.</summary>
     public bool IsRecord => Type == PinType.Meta && !Reference.IsDefined;
 
+    /// <summary>Whether it is the record of a denied CID, which is told by the fixed start of the record's own CID.</summary>
+    public bool IsDenial => IsRecord && Cid.Multihash.Digest.StartsWith("cluster-sited"u8);
+
     /// <summary>Whether it repeats the pin before it. An export does that to divide a great many records of one pin into groups.</summary>
     public bool IsRepeated { get; init; }
 

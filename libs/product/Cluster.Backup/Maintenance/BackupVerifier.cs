@@ -6,6 +6,9 @@ namespace Cluster.Backup;
 /// <param name="RepairedFiles">The number of damaged packs and index files that were replaced.</param>
 public sealed record VerifyResult(IReadOnlyList<VerifiedBackup> Backups, int DamagedFiles, int RepairedFiles)
 {
+    /// <summary>The number of needed packs that cannot be read until they are thawed.</summary>
+    public int ArchivedFiles { get; init; }
+
     public bool IsSound => DamagedFiles == 0 && Backups.All(static backup => backup.Failed == 0);
 }
 
@@ -26,15 +29,16 @@ public static class BackupVerifier
 {
     /// <param name="context">The location.</param>
     /// <param name="id">The backup to check; null for all.</param>
-    /// <param name="readsData">Whether to hash every pack. Otherwise only the packs of blocks with links are read.</param>
+    /// <param name="hashed">The packs to hash; null for none. The packs of blocks with links are always read.</param>
     /// <param name="cancellationToken">Cancels the check.</param>
-    public static Task<VerifyResult> VerifyAsync(BackupContext context, string? id, bool readsData, CancellationToken cancellationToken) =>
+    public static Task<VerifyResult> VerifyAsync(
+        BackupContext context, string? id, PackSubset? hashed, CancellationToken cancellationToken) =>
         Archive.RetryAsync(async () =>
         {
             var catalog = await Catalog.ReadAsync(context.Store, cancellationToken);
             catalog.ThrowIfEmpty();
             var backups = id is null ? catalog.Backups : [catalog.Find(id)];
-            using var archive = await Archive.OpenAsync(context, new() { ReadsData = readsData }, cancellationToken);
+            using var archive = await Archive.OpenAsync(context, new() { HashedPacks = hashed, RejectsArchived = true }, cancellationToken);
             var walker = new DagWalker(archive, isGrowing: false);
             var verified = new List<VerifiedBackup>();
             foreach (var backup in backups)
@@ -48,7 +52,10 @@ public static class BackupVerifier
                 throw new FileNotFoundException($"the backups in {context.Store.Location} were removed during the check. Try again");
             string[] damage = [.. catalog.Errors, .. archive.DamagedFiles.Select(static name => $"{name} is damaged")];
             Array.ForEach(damage, context.Warn);
-            return new VerifyResult(verified, damage.Length, RepairedFiles: 0);
+            foreach (var backup in backups.Where(static backup => backup.Manifest.Partial))
+                context.Warn($"the backup {backup.Id} is partial, so it may lack pins that the cluster had.");
+            var archived = archive.Packs.Count(static pack => pack is { IsArchived: true, NeededBytes: > 0 });
+            return new VerifyResult(verified, damage.Length, RepairedFiles: 0) { ArchivedFiles = archived };
         });
 
     /// <summary>
@@ -61,7 +68,8 @@ public static class BackupVerifier
         context = context with { Store = store };
         var indexWriter = new IndexWriter(context);
         string[] repaired;
-        using (var archive = await Archive.OpenAsync(context, new() { ReadsData = true, IndexWriter = indexWriter }, cancellationToken))
+        var options = new ArchiveOptions { HashedPacks = PackSubset.All, RejectsArchived = true, IndexWriter = indexWriter };
+        using (var archive = await Archive.OpenAsync(context, options, cancellationToken))
         {
             repaired = [.. archive.DamagedFiles];
             await using var rewriter = new PackRewriter(context, archive, indexWriter);
@@ -72,7 +80,7 @@ public static class BackupVerifier
 
         foreach (var name in repaired)
             context.Warn($"{name} was damaged, and is replaced by what was still good in it");
-        return await VerifyAsync(context, id, readsData: false, cancellationToken) with { RepairedFiles = repaired.Length };
+        return await VerifyAsync(context, id, hashed: null, cancellationToken) with { RepairedFiles = repaired.Length };
     }
 
     /// <summary>Walks all pins of a backup, which marks their blocks, and reports those that lack content.</summary>

@@ -1,27 +1,30 @@
 namespace Cluster.Backup;
 
 /// <summary>
-/// Replaces packs. It stores the new packs, then the new index, and only then deletes the old index files and packs. At every moment, each
+/// Replaces packs. It stores the new packs, then their index, and only then deletes the old packs and index files. At every moment, each
 /// block that stays is therefore in a stored pack.
 /// </summary>
 internal sealed class PackRewriter(BackupContext context, Archive archive, IndexWriter indexWriter) : IAsyncDisposable
 {
     private readonly PackWriter _writer = new(context, archive, indexWriter);
-    private readonly Dictionary<string, long> _obsolete = [];
+    private readonly HashSet<string> _obsolete = [];
+    private readonly HashSet<string> _deleted = [];
 
     /// <summary>Marks a pack for deletion.</summary>
-    public void Drop(Pack pack) => _obsolete[pack.File!.Name] = pack.File.Size;
+    public void Drop(Pack pack) => _obsolete.Add(pack.File!.Name);
 
-    /// <summary>Copies the needed blocks of a pack and drops it. A damaged pack stays as it is.</summary>
+    /// <summary>Copies the needed blocks of a pack and drops it. A damaged or archived pack stays as it is.</summary>
     public async Task CompactAsync(Pack pack, CancellationToken cancellationToken)
     {
-        var bytes = await archive.ReadPackAsync(pack, cancellationToken);
-        if (pack.IsSound != true)
+        if (await archive.TryReadPackAsync(pack, cancellationToken) is not { } bytes || pack.IsSound != true)
             return;
         foreach (var (row, block) in PackFormat.Scan(bytes, pack.Number))
         {
-            if (archive.Index.Find(row.Key) is { Mark: not Mark.None } found && found.Row == row)
+            if (archive.Index.Find(row.Key) is { Mark: not Mark.None } found && found.Row.Pack == row.Pack
+                && found.Row.Offset == row.Offset)
+            {
                 await _writer.AddAsync(block, cancellationToken);
+            }
         }
 
         Drop(pack);
@@ -42,27 +45,36 @@ internal sealed class PackRewriter(BackupContext context, Archive archive, Index
         Drop(pack);
     }
 
-    /// <summary>Finishes the work, and returns the number of deleted packs and the bytes that are saved.</summary>
-    public async Task<(int Packs, long Bytes)> CommitAsync(CancellationToken cancellationToken)
+    /// <summary>Stores the copied blocks, and deletes the dropped packs. Readers ignore the rows of absent packs.</summary>
+    public async Task DeleteDroppedAsync(CancellationToken cancellationToken)
     {
-        await _writer.FlushAsync(cancellationToken);
-        var freed = _obsolete.Values.Sum() - _writer.AddedBytes;
+        if (_writer.AddedBlocks > 0)
+            await _writer.FlushAsync(cancellationToken);
 
         // A name follows from the content, so a new pack can have the name of an old one.
-        foreach (var name in _writer.Written)
-            _obsolete.Remove(name);
-        await RewriteIndexAsync(cancellationToken);
-        foreach (var name in _obsolete.Keys)
+        foreach (var name in _obsolete.Where(name => !_writer.Written.Contains(name)))
+        {
             await context.Store.DeleteAsync(name, cancellationToken);
-        return (_obsolete.Count, Math.Max(0, freed));
+            _deleted.Add(name);
+        }
+
+        _obsolete.Clear();
+    }
+
+    /// <summary>Finishes the work. The index is tidied last, because that needs room.</summary>
+    public async Task CommitAsync(CancellationToken cancellationToken)
+    {
+        await DeleteDroppedAsync(cancellationToken);
+        await indexWriter.FlushAsync(cancellationToken);
+        await RewriteIndexAsync(cancellationToken);
     }
 
     public ValueTask DisposeAsync() => _writer.DisposeAsync();
 
-    /// <summary>Replaces the index files that are small, are damaged or name packs that go.</summary>
+    /// <summary>Replaces the index files that are small, are damaged or name packs that are gone.</summary>
     private async Task RewriteIndexAsync(CancellationToken cancellationToken)
     {
-        var staying = archive.Packs.Select(static pack => pack.File!.Name).Where(name => !_obsolete.ContainsKey(name)).ToHashSet();
+        var staying = archive.Packs.Select(static pack => pack.File!.Name).Except(_deleted.Except(_writer.Written)).ToHashSet();
         var (writer, replaced, covered) = (new IndexWriter(context), new List<string>(), new HashSet<string>());
         foreach (var file in await context.Store.ListKindAsync(FileKind.Index, cancellationToken))
         {

@@ -7,6 +7,22 @@ namespace Cluster.Backup;
 /// <summary>The counts of a finished restore. All but the last two count pins.</summary>
 public sealed record RestoreSummary(long Restored, long Present, long Skipped, long Pending, long Failed, long FailedRecords, long Bytes);
 
+/// <summary>The extent of a restore, and its callbacks.</summary>
+public sealed record RestoreRequest
+{
+    /// <summary>The pins to restore, without users, sites and denials; empty for everything.</summary>
+    public IReadOnlyList<Cid> Named { get; init; } = [];
+
+    /// <summary>Whether only to report what would be restored. That changes nothing, and reads no leaves.</summary>
+    public bool IsDryRun { get; init; }
+
+    /// <summary>Receives the result for each record that belongs to no pin.</summary>
+    public Action<ItemResult> ReportRecord { get; init; } = static _ => { };
+
+    /// <summary>Is called between the two passes, unless the cluster lacks nothing.</summary>
+    public Func<Task> BeginAsync { get; init; } = static () => Task.CompletedTask;
+}
+
 /// <summary>
 /// Restores a backup in two passes. The first only asks the cluster what it lacks, so that nothing is written to a cluster that is too
 /// small, and a repeated restore sends only the rest. Named pins are scrubbed before and after they are sent, because the cluster
@@ -20,7 +36,7 @@ public sealed class BackupRestorer
     private readonly BackupContext _context;
     private readonly IRestoreTarget _target;
     private readonly BlockReader _blocks;
-    private readonly Action<ItemResult> _reportRecord;
+    private readonly RestoreRequest _request;
     private readonly BitArray _needed = new(0);
 
     /// <summary>The last check of each named pin that has blocks of its own.</summary>
@@ -29,29 +45,24 @@ public sealed class BackupRestorer
     private long _total;
     private long _done;
     private long _bytes;
+    private bool _lacksRecords;
+    private bool _hasBrokenShard;
 
-    private BackupRestorer(BackupContext context, IRestoreTarget target, BlockReader blocks, Action<ItemResult> reportRecord) =>
-        (_context, _target, _blocks, _reportRecord) = (context, target, blocks, reportRecord);
+    private BackupRestorer(BackupContext context, IRestoreTarget target, BlockReader blocks, RestoreRequest request) =>
+        (_context, _target, _blocks, _request) = (context, target, blocks, request);
 
-    /// <param name="context">The location.</param>
-    /// <param name="backup">The backup.</param>
-    /// <param name="named">The pins to restore, without users, sites and denials; empty for everything.</param>
-    /// <param name="target">The cluster.</param>
-    /// <param name="reportRecord">Receives the result for each record that belongs to no pin.</param>
-    /// <param name="cancellationToken">Cancels the restore, which can be repeated.</param>
+    /// <summary>Restores a backup. The work can be cancelled and repeated.</summary>
     /// <exception cref="BackupException">The backup is unreadable, or the cluster has too few peers. Nothing was written.</exception>
     public static async Task<RestoreSummary> RunAsync(
-        BackupContext context,
-        StoredBackup backup,
-        IReadOnlyList<Cid> named,
-        IRestoreTarget target,
-        Action<ItemResult> reportRecord,
-        CancellationToken cancellationToken)
+        BackupContext context, StoredBackup backup, IRestoreTarget target, RestoreRequest request, CancellationToken cancellationToken)
     {
+        var named = request.Named;
+        if (backup.Manifest.Partial)
+            context.Warn($"the backup {backup.Id} is partial, so it may lack pins that the cluster had.");
         using var blocks = new BlockReader(context);
         var selected = named.Count == 0 ? null : await PinSelection.ResolveAsync(context.Store, backup, named, blocks, cancellationToken);
-        var restorer = new BackupRestorer(context, target, blocks, reportRecord);
-        if (selected is not null)
+        var restorer = new BackupRestorer(context, target, blocks, request);
+        if (selected is not null && !request.IsDryRun)
         {
             await foreach (var item in ReadItems().Where(static item => item.Entry is { IsNewPin: true, IsSharded: false }))
                 restorer._checks[item.Entry.Cid] = await target.CheckCopiesAsync(item.Entry.Cid, isRestored: false, cancellationToken);
@@ -60,6 +71,8 @@ public sealed class BackupRestorer
         await foreach (var batch in RestoreBatches.SplitAsync(ReadItems(), cancellationToken))
             await restorer.ValidateAsync(batch, cancellationToken);
 
+        if (restorer._total > 0 || restorer._lacksRecords)
+            await request.BeginAsync();
         var needed = ReadItems().Where(item => item.Entry.IsRecord || restorer._needed[item.Number]);
         await foreach (var batch in RestoreBatches.SplitAsync(needed, cancellationToken))
         {
@@ -69,9 +82,22 @@ public sealed class BackupRestorer
                 await restorer.RestorePinsAsync(batch, cancellationToken);
         }
 
-        return restorer._summary with { Bytes = restorer._bytes };
+        return restorer._summary with { Bytes = request.IsDryRun ? blocks.NeededBytes : restorer._bytes };
 
         IAsyncEnumerable<RestoreItem> ReadItems() => RestoreBatches.ReadAsync(context.Store, backup.Manifest, selected, cancellationToken);
+    }
+
+    /// <summary>Restores only the denials. A restore of some pins needs all of them, because a denied file can be in any pin.</summary>
+    public static async Task<List<ItemResult>> RestoreDenialsAsync(
+        BackupContext context, StoredBackup backup, IRestoreTarget target, bool isDryRun, CancellationToken cancellationToken)
+    {
+        var denials = RestoreBatches.ReadAsync(context.Store, backup.Manifest, null, cancellationToken)
+            .TakeWhile(static item => item.Entry.IsRecord)
+            .Where(static item => item.Entry.IsDenial);
+        var results = new List<ItemResult>();
+        await foreach (var batch in RestoreBatches.SplitAsync(denials, cancellationToken))
+            results.AddRange(await target.RestoreRecordsAsync(Join(batch), isDryRun, cancellationToken));
+        return results;
     }
 
     private static byte[] Join(List<RestoreItem> records) => [.. records.SelectMany(static record => record.Lines)];
@@ -100,8 +126,10 @@ public sealed class BackupRestorer
             }
 
             if (item.Entry.IsRecord)
-                continue;
-            if (result.Outcome == ItemOutcome.Restored)
+            {
+                _lacksRecords |= result.Outcome == ItemOutcome.Restored;
+            }
+            else if (result.Outcome == ItemOutcome.Restored)
             {
                 _needed[item.Number] = true;
                 _total++;
@@ -117,11 +145,11 @@ public sealed class BackupRestorer
 
     private async Task RestoreRecordsAsync(List<RestoreItem> batch, CancellationToken cancellationToken)
     {
-        foreach (var (_, result) in Pair(batch, await _target.RestoreRecordsAsync(Join(batch), validateOnly: false, cancellationToken)))
+        foreach (var (_, result) in Pair(batch, await _target.RestoreRecordsAsync(Join(batch), _request.IsDryRun, cancellationToken)))
         {
             if (result.Outcome is ItemOutcome.Failed or ItemOutcome.TooFewPeers)
                 _summary = _summary with { FailedRecords = _summary.FailedRecords + 1 };
-            _reportRecord(result);
+            _request.ReportRecord(result);
         }
     }
 
@@ -131,6 +159,12 @@ public sealed class BackupRestorer
         foreach (var item in batch)
         {
             var fault = await _blocks.FindFaultAsync(item.Entry.Content, cancellationToken);
+            if (fault is null && item.Entry.IsSharded && _hasBrokenShard
+                && await FindLostAsync(item.Entry.Reference, cancellationToken).AnyAsync(cancellationToken))
+            {
+                fault = "one of its shards is damaged in the backup";
+            }
+
             if (fault is not null && item.Unsaved?.Kind == ProblemKind.Removed)
             {
                 Count(item, new(ItemOutcome.Skipped, "it was removed while the backup ran"));
@@ -144,9 +178,12 @@ public sealed class BackupRestorer
 
         if (pins.Count == 0)
             return;
-        var results = await _target.RestorePinsAsync(ReadPartsAsync(pins, cancellationToken), validateOnly: false, cancellationToken);
+        var results = _request.IsDryRun
+            ? pins.ConvertAll(static _ => new ItemResult(ItemOutcome.Restored))
+            : await _target.RestorePinsAsync(ReadPartsAsync(pins, cancellationToken), validateOnly: false, cancellationToken);
         foreach (var ((item, fault), result) in Pair(pins, results))
         {
+            _hasBrokenShard |= fault is not null && item.Entry.Type == Model.PinType.Shard;
             if (fault is null && result.Outcome is ItemOutcome.Restored or ItemOutcome.Present && _checks.ContainsKey(item.Entry.Cid))
                 _checks[item.Entry.Cid] = await _target.CheckCopiesAsync(item.Entry.Cid, isRestored: true, cancellationToken);
 
@@ -157,18 +194,30 @@ public sealed class BackupRestorer
             else if (item.Unsaved is { Kind: ProblemKind.Pending } pending)
                 Report(pending);
             else
-                Report(new(item.Entry.Cid, ProblemKind.Failed, $"{fault}, so it is pinned without its content"));
+                await ReportLossAsync(item.Entry, fault, cancellationToken);
         }
     }
 
+    private IAsyncEnumerable<(Cid Cid, string Path)> FindLostAsync(Cid root, CancellationToken cancellationToken) =>
+        new LostFiles(_blocks, readsAll: false).FindAsync(root, cancellationToken);
+
+    private async Task ReportLossAsync(PinsetEntry pin, string fault, CancellationToken cancellationToken)
+    {
+        Report(new(pin.Cid, ProblemKind.Failed, $"{fault}, so its pin gets only the blocks that can be read"));
+        await foreach (var (_, path) in FindLostAsync(pin.Cid, cancellationToken).Where(static lost => lost.Path.Length > 0))
+            _context.ReportLostFile(pin.Cid, path);
+    }
+
+    /// <summary>Returns every block that can be read, and notes in the list if a pin turns out to have others.</summary>
     private async IAsyncEnumerable<PinPart> ReadPartsAsync(
         List<(RestoreItem Item, string? Fault)> pins, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        foreach (var (item, fault) in pins)
+        for (var i = 0; i < pins.Count; i++)
         {
+            var item = pins[i].Item;
             var (open, sent, fraction) = (new Stack<(Cid Cid, double Share)>(), new HashSet<Cid>(), 0.0);
             yield return new PinPart.Start(item.Lines);
-            if (fault is null && !item.Entry.IsSharded)
+            if (!item.Entry.IsSharded)
                 open.Push((item.Entry.Cid, 1));
             while (open.TryPop(out var next))
             {
@@ -184,8 +233,8 @@ public sealed class BackupRestorer
                 var inline = Block.GetInline(cid);
                 if ((inline ?? await _blocks.ReadAsync(cid, cancellationToken)) is not { } block)
                 {
-                    yield return new PinPart.Abandon(DagWalker.DescribeDamaged(cid));
-                    break;
+                    pins[i] = (item, pins[i].Fault ?? $"the block {cid} is damaged or archived in the backup");
+                    continue;
                 }
 
                 var isLeaf = !item.Entry.Content.IsRecursive || !block.HasLinks;

@@ -33,9 +33,6 @@ public abstract record PinPart
 
     /// <summary>A block of the current pin. Its bytes are valid until the next part.</summary>
     public sealed record Content(Cid Cid, ReadOnlyMemory<byte> Data) : PinPart;
-
-    /// <summary>Gives up the current pin.</summary>
-    public sealed record Abandon(string Reason) : PinPart;
 }
 
 /// <summary>The outcome of restoring a pin or a record.</summary>

@@ -24,6 +24,7 @@ public sealed class DirectoryStore(string path) : IBackupStore
             var files = new FileSystemEnumerable<StoredFile>(start, Describe, options)
             {
                 ShouldIncludePredicate = static (ref entry) => !entry.IsDirectory,
+                ShouldRecursePredicate = static (ref entry) => !FileNames.IsIgnored(entry.FileName.ToString()),
             };
             return files.ToAsyncEnumerable();
         }
@@ -65,7 +66,7 @@ public sealed class DirectoryStore(string path) : IBackupStore
             File.Delete(target);
 
             // A manifest that came back after a power cut would name content that prune has deleted since.
-            if (FileNames.Classify(name) == FileKind.Manifest)
+            if (Path.GetDirectoryName(name) == FileNames.GetFolder(FileKind.Manifest))
                 DirectorySync.Flush(Path.GetDirectoryName(target)!);
         }
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 
 namespace Cluster.Backup;
@@ -20,8 +21,8 @@ internal sealed class FileCache(IBackupStore store, string? cacheDirectory)
     public async Task<(ReadOnlyMemory<byte> Bytes, bool IsSound)> ReadAsync(string name, long size, CancellationToken cancellationToken)
     {
         var buffer = Reserve(size);
-        var bytes = buffer[..await store.ReadAsync(name, 0, buffer, cancellationToken)];
-        return (bytes, bytes.Length == size && FileNames.Matches(name, bytes.Span));
+        var (length, hash) = await store.ReadHashedAsync(name, buffer, cancellationToken);
+        return (buffer[..length], length == size && hash == FileNames.GetHash(name));
     }
 
     /// <summary>Does the same, but prefers a local copy, and keeps one.</summary>
@@ -31,8 +32,9 @@ internal sealed class FileCache(IBackupStore store, string? cacheDirectory)
         if (_folder is not null && File.Exists(GetPath(name)))
         {
             using var file = File.OpenHandle(GetPath(name), share: FileShare.ReadWrite | FileShare.Delete);
-            var buffer = Reserve(size);
-            if (LocalFiles.Read(file, buffer.Span, 0) == size && FileNames.Matches(name, buffer.Span))
+            var (buffer, hash) = (Reserve(size), new byte[SHA256.HashSizeInBytes]);
+            LocalFiles.Read(file, hash, size);
+            if (LocalFiles.Read(file, buffer.Span, 0) == size && SHA256.HashData(buffer.Span).SequenceEqual(hash))
                 return (buffer, true);
         }
 
@@ -42,13 +44,14 @@ internal sealed class FileCache(IBackupStore store, string? cacheDirectory)
         return read;
     }
 
-    /// <summary>Keeps a copy. It needs no sync, because every read checks its hash.</summary>
+    /// <summary>Keeps a decrypted copy, followed by its hash. It needs no sync, because every read checks that.</summary>
     public void Keep(string name, ReadOnlySpan<byte> content)
     {
         if (_folder is null)
             return;
         LocalFiles.CreatePrivateFolder(_folder);
         File.WriteAllBytes(GetPath(name), content);
+        File.AppendAllBytes(GetPath(name), SHA256.HashData(content));
     }
 
     /// <summary>Deletes the copies of all other files than these.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Backup;
 
-/// <summary>Creates local files and folders that only their owner can read, because backups are not encrypted.</summary>
+/// <summary>Creates local files and folders that only their owner can read, because they may hold content that is not encrypted.</summary>
 internal static class LocalFiles
 {
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;

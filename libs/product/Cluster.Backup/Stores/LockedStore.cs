@@ -35,6 +35,8 @@ internal sealed class LockedStore : IBackupStore, IAsyncDisposable
 
     public bool IsRemote => _store.IsRemote;
 
+    public bool IsEncrypted => _store.IsEncrypted;
+
     // Timers stand still while a machine is suspended, so the time of day counts too.
     private bool IsExpired =>
         _expired.IsCancellationRequested || _context.Clock.GetUtcNow().UtcTicks - Volatile.Read(ref _renewedTicks) >= StopAfter.Ticks;
@@ -83,6 +85,21 @@ internal sealed class LockedStore : IBackupStore, IAsyncDisposable
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
         ChangeAsync(token => _store.DeleteAsync(name, token), cancellationToken);
+
+    public async Task<string> WriteHashedAsync(
+        Func<string, string> getName, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        var hash = string.Empty;
+        await ChangeAsync(async token => hash = await _store.WriteHashedAsync(getName, content, token), cancellationToken);
+        return hash;
+    }
+
+    public Task<(int Length, string? Hash)> ReadHashedAsync(string name, Memory<byte> buffer, CancellationToken cancellationToken) =>
+        _store.ReadHashedAsync(name, buffer, cancellationToken);
+
+    public Task<bool> IsArchivedAsync(string name, CancellationToken cancellationToken) => _store.IsArchivedAsync(name, cancellationToken);
+
+    public Task<bool> KeepsDeletedFilesAsync(CancellationToken cancellationToken) => _store.KeepsDeletedFilesAsync(cancellationToken);
 
     public async ValueTask DisposeAsync()
     {
@@ -142,6 +159,10 @@ internal sealed class LockedStore : IBackupStore, IAsyncDisposable
         {
             throw CreateLostError();
         }
+        catch (IOException error) when (BackupStores.IsFull(error))
+        {
+            throw new StoreFullException(Location, error);
+        }
     }
 
     private BackupException CreateLostError() => new(
@@ -153,7 +174,16 @@ internal sealed class LockedStore : IBackupStore, IAsyncDisposable
     {
         var now = _context.Clock.GetUtcNow();
         var owner = new LockOwner(Environment.MachineName, GetProcessScope(), Environment.ProcessId, now);
-        await WriteAsync(_name, JsonSerializer.SerializeToUtf8Bytes(owner, BackupJson.Default.LockOwner), cancellationToken);
+        try
+        {
+            await WriteAsync(_name, JsonSerializer.SerializeToUtf8Bytes(owner, BackupJson.Default.LockOwner), cancellationToken);
+        }
+        catch (StoreFullException)
+        {
+            // An empty file fits on a full disk, and excludes the others just as well. Without it, no prune could make room.
+            await WriteAsync(_name, default, cancellationToken);
+        }
+
         if (IsExpired)
             throw CreateLostError();
         Volatile.Write(ref _renewedTicks, now.UtcTicks);

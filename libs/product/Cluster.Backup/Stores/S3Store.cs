@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -9,21 +10,23 @@ using Amazon.S3.Model;
 namespace Cluster.Backup;
 
 /// <summary>Keeps backups below a prefix of an S3 bucket.</summary>
-internal sealed class S3Store(AmazonS3Client client, string bucket, string prefix) : IBackupStore
+internal sealed class S3Store(AmazonS3Client client, string bucket, string prefix, StoreRetry retry) : IBackupStore
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(15);
+    /// <summary>A request has a minute, and the time that its bytes take at this rate.</summary>
+    private const int MinBytesPerSecond = 40_000;
+
+    private volatile bool _hasLeftDeleteMarker;
 
     public string Location => $"s3://{bucket}/{prefix}".TrimEnd('/');
 
     public bool IsRemote => true;
 
     /// <summary>Opens <c>bucket/prefix</c> with the SDK's usual sources of credentials, region and endpoint.</summary>
-    public static IBackupStore Open(string path)
+    public static IBackupStore Open(string path, StoreRetry retry)
     {
-        var endpoint = Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL_S3") ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL");
         try
         {
-            return Open(path, new AmazonS3Client(CreateConfiguration(endpoint, Environment.GetEnvironmentVariable("AWS_REGION"))));
+            return Open(path, new AmazonS3Client(S3Settings.Create(Environment.GetEnvironmentVariable)), retry);
         }
         catch (AmazonClientException error)
         {
@@ -31,28 +34,10 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         }
     }
 
-    public static S3Store Open(string path, AmazonS3Client client) =>
+    public static S3Store Open(string path, AmazonS3Client client, StoreRetry retry) =>
         path.TrimEnd('/').Split('/', 2) is [var bucket, var prefix]
-            ? new(client, bucket, prefix + "/")
-            : new(client, path.TrimEnd('/'), "");
-
-    public static AmazonS3Config CreateConfiguration(string? endpoint, string? region)
-    {
-        // Many other servers than Amazon's reject the SDK's newer checksums, or ignore them. They all check Content-MD5.
-        var configuration = new AmazonS3Config
-        {
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-        };
-        if (!string.IsNullOrEmpty(endpoint))
-        {
-            configuration.ServiceURL = endpoint;
-            configuration.ForcePathStyle = true;
-            configuration.AuthenticationRegion = string.IsNullOrEmpty(region) ? "us-east-1" : region;
-        }
-
-        return configuration;
-    }
+            ? new(client, bucket, prefix + "/", retry)
+            : new(client, path.TrimEnd('/'), "", retry);
 
     public async IAsyncEnumerable<StoredFile> ListAsync(string folder, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -60,11 +45,17 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         ListObjectsV2Response page;
         do
         {
-            page = await CallAsync("list", folder, token => client.ListObjectsV2Async(request, token), cancellationToken);
+            page = await CallAsync("list", folder, 0, token => client.ListObjectsV2Async(request, token), cancellationToken);
 
             // Web consoles create an empty object for a folder.
             foreach (var item in (page.S3Objects ?? []).Where(static item => !item.Key.EndsWith('/')))
-                yield return new(item.Key[prefix.Length..], item.Size ?? 0, (item.LastModified ?? DateTime.UnixEpoch).ToUniversalTime());
+            {
+                yield return new(item.Key[prefix.Length..], item.Size ?? 0, (item.LastModified ?? DateTime.UnixEpoch).ToUniversalTime())
+                {
+                    MayBeArchived = item.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE" or "INTELLIGENT_TIERING",
+                };
+            }
+
             request.ContinuationToken = page.NextContinuationToken;
         }
         while (page.IsTruncated == true);
@@ -73,9 +64,64 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
     public Task<int> ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellationToken) =>
         buffer.IsEmpty
             ? Task.FromResult(0)
-            : CallAsync("read", name, token => ReadRangeAsync(name, offset, buffer, token), cancellationToken);
+            : CallAsync("read", name, buffer.Length, token => ReadRangeAsync(name, offset, buffer, token), cancellationToken);
 
-    public async Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    public Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+        CallAsync("write", name, content.Length, token => PutAsync(name, content, token), cancellationToken);
+
+    public async Task DeleteAsync(string name, CancellationToken cancellationToken)
+    {
+        var result = await CallAsync("delete", name, 0, token => client.DeleteObjectAsync(bucket, prefix + name, token), cancellationToken);
+        if (result is { DeleteMarker: "true", VersionId: not "null" })
+            _hasLeftDeleteMarker = true;
+    }
+
+    public async Task<bool> IsArchivedAsync(string name, CancellationToken cancellationToken)
+    {
+        // Reading an object of the class Intelligent-Tiering would move it to the dearest tier, so its metadata has to tell.
+        var head =
+            await CallAsync("read", name, 0, token => client.GetObjectMetadataAsync(bucket, prefix + name, token), cancellationToken);
+        if (head.StorageClass == S3StorageClass.IntelligentTiering)
+            return head.ArchiveStatus is not null;
+        try
+        {
+            await ReadAsync(name, 0, new byte[1], cancellationToken);
+            return false;
+        }
+        catch (ArchivedFileException)
+        {
+            return true;
+        }
+    }
+
+    public async Task<bool> KeepsDeletedFilesAsync(CancellationToken cancellationToken) =>
+        _hasLeftDeleteMarker || await CallAsync("ask", string.Empty, 0, HasVersionsAsync, cancellationToken);
+
+    public void Dispose() => client.Dispose();
+
+    private static bool IsTransient(Exception error) => error switch
+    {
+        AmazonServiceException { StatusCode: 0, InnerException: { } cause } => IsTransient(cause),
+        AmazonServiceException failed => (int)failed.StatusCode is 408 or 429 or (>= 500 and not 501)
+            || failed.ErrorCode is "RequestTimeout" or "IncompleteBody" or "BadDigest" or "OperationAborted",
+        HttpRequestException { InnerException: System.Security.Authentication.AuthenticationException } => false,
+        _ => error is HttpRequestException or IOException or SocketException or TimeoutException,
+    };
+
+    private async Task<bool> HasVersionsAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetBucketVersioningAsync(bucket, cancellationToken)).VersioningConfig?.Status == VersionStatus.Enabled;
+        }
+        catch (AmazonServiceException error) when (!IsTransient(error))
+        {
+            // Many keys may not ask this, and many servers cannot answer. The response to a deletion still shows it.
+            return false;
+        }
+    }
+
+    private async Task<PutObjectResponse> PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
         var bytes = MemoryMarshal.TryGetArray(content, out var segment) ? segment : content.ToArray();
         using var stream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
@@ -83,13 +129,8 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
 #pragma warning disable CA5351 // S3 defines this checksum against damage in transit. It protects no secret.
         request.Headers.ContentMD5 = Convert.ToBase64String(MD5.HashData(content.Span));
 #pragma warning restore CA5351
-        await CallAsync("write", name, token => client.PutObjectAsync(request, token), cancellationToken);
+        return await client.PutObjectAsync(request, cancellationToken);
     }
-
-    public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        CallAsync("delete", name, token => client.DeleteObjectAsync(bucket, prefix + name, token), cancellationToken);
-
-    public void Dispose() => client.Dispose();
 
     private async Task<int> ReadRangeAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellationToken)
     {
@@ -104,27 +145,39 @@ internal sealed class S3Store(AmazonS3Client client, string bucket, string prefi
         {
             return 0;
         }
-        catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.NotFound)
-        {
-            throw new FileNotFoundException($"{Location}/{name} does not exist", error);
-        }
     }
 
-    private async Task<T> CallAsync<T>(string verb, string name, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    private Task<T> CallAsync<T>(
+        string verb, string name, int bytes, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
-        using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limited.CancelAfter(CallTimeout);
-        try
+        var path = $"{Location}/{name}";
+        return retry.RunAsync(CallOnceAsync, cancellationToken);
+
+        async Task<T> CallOnceAsync()
         {
-            return await call(limited.Token);
-        }
-        catch (Exception error) when (error is AmazonServiceException or AmazonClientException or HttpRequestException or TimeoutException)
-        {
-            throw new IOException($"cannot {verb} {Location}/{name}: {error.Message}", error);
-        }
-        catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new IOException($"cannot {verb} {Location}/{name}: the server did not respond in time", error);
+            using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            limited.CancelAfter(TimeSpan.FromSeconds(60 + (bytes / MinBytesPerSecond)));
+            try
+            {
+                return await call(limited.Token);
+            }
+            catch (Exception error) when (error is AmazonServiceException or AmazonClientException or HttpRequestException
+                || IsTransient(error))
+            {
+                var text = $"cannot {verb} {path}: {error.Message}";
+                throw (error as AmazonServiceException) switch
+                {
+                    { StatusCode: HttpStatusCode.NotFound } when verb == "read" => new FileNotFoundException(text, error),
+                    { ErrorCode: "InvalidObjectState" } => new ArchivedFileException(path, error),
+                    { StatusCode: HttpStatusCode.InsufficientStorage } or { ErrorCode: "QuotaExceeded" } =>
+                        new IOException(text, BackupStores.NoSpace),
+                    _ => IsTransient(error) ? new TransientStoreException(text, error) : new IOException(text, error),
+                };
+            }
+            catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
+            {
+                throw new TransientStoreException($"cannot {verb} {path}: the server did not respond in time", error);
+            }
         }
     }
 }

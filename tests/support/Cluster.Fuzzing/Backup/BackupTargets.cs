@@ -15,6 +15,22 @@ public static class PackTarget
             Check.That(PackFormat.Read(pack.AsMemory(row.Offset, row.Length), row)?.Cid == block.Cid, "a row does not find its block");
         }
     }
+
+    /// <summary>Looks for links in a dag-json block, which can have them only in an object.</summary>
+    public static void FuzzJson(ReadOnlySpan<byte> input) =>
+        Check.That(OtherCodecs.HasLinks(Ipld.Multicodec.DagJson, input) != true || input.Contains((byte)'{'), "a link is made up");
+}
+
+/// <summary>The settings of the backup commands.</summary>
+public static class SettingsTarget
+{
+    /// <summary>Reads a text as a file of AWS profiles, and as a subset of packs.</summary>
+    public static void Fuzz(ReadOnlySpan<byte> input)
+    {
+        var text = System.Text.Encoding.UTF8.GetString(input);
+        Check.That(S3Settings.ReadProfile(text.Split('\n'), "a").All(static setting => setting.Value.Length > 0), "a setting is empty");
+        Check.That(PackSubset.Parse(text) is not { } subset || (subset.Part > 0 && subset.Part <= subset.Parts), "a part does not exist");
+    }
 }
 
 /// <summary>An index file of a backup.</summary>
