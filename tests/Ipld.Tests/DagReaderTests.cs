@@ -150,6 +150,24 @@ public sealed class DagReaderTests : IBlockSink, IImportOutput
     }
 
     [Fact]
+    public async Task An_archive_keeps_the_bytes_of_names_that_are_not_UTF_8()
+    {
+        var file = Store(new() { Type = UnixFsType.File, Data = CreateBytes(700) });
+        var link = Store(new() { Type = UnixFsType.Symlink, Data = new byte[] { 0xe4, (byte)'r' } });
+        var root = Store(new() { Type = UnixFsType.Directory }, new(file, "a \udce4r", 0), new(link, "b", 0), new(file, "c", 0));
+        using var archive = new MemoryStream();
+
+        await _reader.WriteTarAsync(root, "d", archive, default);
+
+        var text = System.Text.Encoding.Latin1.GetString(archive.ToArray());
+        Assert.Contains(" path=d/a är\n", text, StringComparison.Ordinal);
+        Assert.Contains(" linkpath=är\n", text, StringComparison.Ordinal);
+        using var reader = new TarReader(new MemoryStream(archive.ToArray()));
+        foreach (var length in (int[])[0, 700, 0, 700])
+            Assert.Equal(CreateBytes(length), ((await reader.GetNextEntryAsync(true))!.DataStream as MemoryStream)?.ToArray() ?? []);
+    }
+
+    [Fact]
     public async Task A_missing_block_is_an_error_and_not_a_shorter_file()
     {
         var root = await ImportAsync(new() { Chunker = "size-10" }, CreateFile("/f", CreateBytes(100)));

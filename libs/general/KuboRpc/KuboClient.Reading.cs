@@ -102,7 +102,9 @@ public sealed partial class KuboClient
     {
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         using var response = await _transport.PostAsync(target, timeout);
-        await response.ReadPartsAsync(onRead);
+
+        // Kubo flushes every few kilobytes, and each part may become a message through four processes.
+        await response.ReadPartsAsync(onRead, minBytes: 60 << 10);
         if (response.LateError is { } error)
             throw new InvalidKuboResponseException(error);
     }

@@ -23,13 +23,13 @@ internal sealed class ContentRelay(HolderFinder holders, HolderClient client, Da
 
     /// <summary>Sends a range of a file, which either the holder's Kubo or this gateway hashes.</summary>
     /// <exception cref="ContentException">The range cannot be completed.</exception>
-    public async Task SendAsync(Download download, Cid file, long offset, long length)
+    public async Task SendAsync(Download download, Cid file, long offset, long length, FileNode? node = null)
     {
         if (await download.ReadWithFallbackAsync(async () => download.HasHolders && await TryRelayAsync(download, file, offset, length)))
             return;
         var (context, sent) = (download.Context, download.Context.BytesWritten);
         await using var body = new ResponseBody(context);
-        await walks.WriteFileAsync(download, file, offset + sent, length - sent, body, context.Aborted);
+        await walks.WriteFileAsync(download, file, node, offset + sent, length - sent, body, context.Aborted);
         await body.FlushAsync(context.Aborted);
     }
 

@@ -64,7 +64,7 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
                 return $"{directory} has an entry whose name no file can have";
             var node = FileNode.Parse(cid, block) ?? throw new InvalidDataException($"{path} is neither a file nor a directory");
             if (entryName is not null)
-                await WriteEntryAsync(archive, path, node, cancellationToken);
+                await WriteEntryAsync(archive, output, path, node, cancellationToken);
             else if (node.Fields.Type != UnixFsType.HamtShard)
                 throw new InvalidDataException($"block {cid} is no part of a directory");
             if (node.IsDirectory)
@@ -141,7 +141,7 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
     private IReadOnlyList<Task<byte[]>> FetchBatch(IReadOnlyList<Cid> cids, CancellationToken cancellationToken) =>
         _batches?.Invoke(cids, cancellationToken) ?? [.. cids.Select(cid => source(cid, cancellationToken))];
 
-    private async Task WriteEntryAsync(TarWriter archive, string path, FileNode node, CancellationToken cancellationToken)
+    private async Task WriteEntryAsync(TarWriter archive, Stream output, string path, FileNode node, CancellationToken cancellationToken)
     {
         await using var content = node.IsFile ? new SizedStream(ReadFileAsync(node, 0, long.MaxValue, cancellationToken), node.Size) : null;
         var entry = node switch
@@ -156,7 +156,10 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
         entry.Mode = (UnixFileMode)(mode > 0 ? mode : node.IsDirectory ? DefaultDirectoryMode : DefaultFileMode);
         if (node.Fields.Mtime is ( >= 0 and <= uint.MaxValue and var seconds, var nanoseconds))
             entry.ModificationTime = DateTimeOffset.FromUnixTimeSeconds(seconds).AddTicks((long?)nanoseconds / 100 ?? 0);
-        await archive.WriteEntryAsync(entry, cancellationToken);
+        if (ExactTarNames.AreNeeded(entry))
+            await ExactTarNames.WriteAsync(entry, output, cancellationToken);
+        else
+            await archive.WriteEntryAsync(entry, cancellationToken);
     }
 
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadFileAsync(

@@ -53,11 +53,16 @@ internal sealed class KuboResponse(
     }
 
     /// <summary>Passes on the parts of the body. The timeout applies to each part. Check <see cref="LateError"/> afterwards.</summary>
-    public async Task ReadPartsAsync(Func<ReadOnlyMemory<byte>, Task> onRead)
+    /// <param name="onRead">Receives the parts.</param>
+    /// <param name="minBytes">The size that each part but the last has at least.</param>
+    public async Task ReadPartsAsync(Func<ReadOnlyMemory<byte>, Task> onRead, int minBytes = 1)
     {
         await using var stream = await GuardAsync(response.Content.ReadAsStreamAsync(limit.Token));
         using var buffer = MemoryPool<byte>.Shared.Rent(64 * 1024);
-        while (await GuardAsync(stream.ReadAsync(buffer.Memory, limit.Token).AsTask()) is > 0 and var read)
+
+        // With the framing of a message, a part still fits into 64 KiB.
+        var part = buffer.Memory[..^64];
+        while (await GuardAsync(stream.ReadAtLeastAsync(part, minBytes, false, limit.Token).AsTask()) is > 0 and var read)
         {
             exchange.Received += read;
             limit.Pause();

@@ -57,7 +57,7 @@ public static class FrameExtensions
             if (length >= 0)
             {
                 int n = (int)Math.Min(buffer.Length, length - filled);
-                if (filled + n > message!.Length) Array.Resize(ref message, (int)Math.Min(length, Math.Max(2L * message.Length, filled + n)));
+                if (filled + n > message!.Length) Array.Resize(ref message, (int)Math.Min(length, Math.Max(5L * message.Length, filled + n)));
                 buffer.Slice(0, n).CopyTo(message.AsSpan(filled));
                 filled += n;
                 reader.AdvanceTo(buffer.GetPosition(n));

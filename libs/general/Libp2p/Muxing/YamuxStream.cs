@@ -98,11 +98,14 @@ internal sealed class YamuxStream : IDuplexPipe
             int n = TakeWindow(Math.Min(data.Length, _session.MaxPayload));
             if (n == 0)
             {
+                Flush();
                 if (_writer.IsFlushCanceled) return;
                 await _window.WaitAsync(cancellationToken);
                 continue;
             }
-            while (!_session.Output.TryAppend(new YamuxHeader(YamuxType.Data, YamuxFlags.None, Id, (uint)n), data.Span[..n], _room, hold))
+            // A frame that more of the same write follows waits for that, so that both take one system call.
+            bool waits = hold || n < data.Length;
+            while (!_session.Output.TryAppend(new YamuxHeader(YamuxType.Data, YamuxFlags.None, Id, (uint)n), data.Span[..n], _room, waits))
             {
                 try
                 {

@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
 
@@ -59,7 +61,7 @@ public sealed class ClusterBlockClient(CallInvoker consensus)
             await foreach (var response in call.ResponseStream.ReadAllAsync(cancellationToken))
             {
                 foreach (var item in response.Items)
-                    arrivals[item.Index].SetResult((item.Data.ToByteArray(), response.Relayed));
+                    arrivals[item.Index].SetResult((TakeArray(item.Data), response.Relayed));
             }
         }
 
@@ -81,4 +83,8 @@ public sealed class ClusterBlockClient(CallInvoker consensus)
             }
         }
     }
+
+    /// <summary>Returns the array of a parsed field without a copy. Nothing else uses its message.</summary>
+    private static byte[] TakeArray(ByteString data) =>
+        MemoryMarshal.TryGetArray(data.Memory, out var bytes) && bytes.Array?.Length == data.Length ? bytes.Array : data.ToByteArray();
 }

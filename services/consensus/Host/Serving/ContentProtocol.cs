@@ -13,8 +13,8 @@ internal sealed class ContentProtocol(Libp2pHost host, IConsensus consensus, Loc
 {
     public const string Protocol = "/cluster-micro/content/1.0.0";
 
-    // With its framing, a chunk still fits into a pooled array of 64 KiB.
-    private const int BufferBytes = (64 * 1024) - 32;
+    // With its framing, a chunk still fits into a pooled array of 128 KiB, and into two frames of Noise.
+    private const int BufferBytes = (128 * 1024) - 96;
 
     /// <summary>The limit of the text with which the holder accepts or rejects a stream.</summary>
     public const int MaxGreetingBytes = 4096;

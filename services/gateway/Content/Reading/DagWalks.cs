@@ -29,13 +29,16 @@ internal sealed class DagWalks(HolderFinder holders, HolderClient client, BlockR
             ? RunOnCarAsync(download, top, isWholeTree ? "all" : "entity", checkAsync, walkAsync)
             : RunOnBatchesAsync(download, checkAsync, walkAsync);
 
-    /// <summary>Writes a range of a file, and reads no chunk outside it.</summary>
-    public Task WriteFileAsync(Download download, Cid file, long offset, long length, Stream output, CancellationToken cancellationToken)
+    /// <summary>Writes a range of a file, and reads no chunk outside it. Its node saves a round trip, if the caller has it.</summary>
+    public Task WriteFileAsync(
+        Download download, Cid file, FileNode? node, long offset, long length, Stream output, CancellationToken cancellationToken)
     {
         var scope = FormattableString.Invariant($"entity&entity-bytes={offset}:{offset + length - 1}");
         return download.HasHolders ? RunOnCarAsync(download, file, scope, null, WalkAsync) : RunOnBatchesAsync(download, null, WalkAsync);
 
-        Task WalkAsync(DagReader reader) => reader.WriteFileAsync(file, offset, length, output, cancellationToken);
+        Task WalkAsync(DagReader reader) => node is { Links.Count: > 0 }
+            ? reader.WriteRangeAsync(node, offset, length, output, cancellationToken)
+            : reader.WriteFileAsync(file, offset, length, output, cancellationToken);
     }
 
     private Task RunOnBatchesAsync(

@@ -105,7 +105,7 @@ internal sealed class FileBodies(ContentCache cache, DagWalks walks, TimeProvide
     {
         var bytes = new byte[length];
         using var output = new MemoryStream(bytes);
-        await walks.WriteFileAsync(download, file.Cid, 0, length, output, cancellationToken);
+        await walks.WriteFileAsync(download, file.Cid, file.Node, 0, length, output, cancellationToken);
         return bytes;
     }
 

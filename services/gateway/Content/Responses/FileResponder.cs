@@ -109,6 +109,6 @@ internal sealed class FileResponder(FileTypes types, FileBodies bodies, ContentR
     private Task StreamAsync(Download download, SiteEntry file, FileSelection selection)
     {
         download.BeginReading();
-        return relay.SendAsync(download, file.Cid, selection.Offset, selection.Length);
+        return relay.SendAsync(download, file.Cid, selection.Offset, selection.Length, file.Node);
     }
 }
