@@ -86,6 +86,35 @@ public sealed class SessionEndTests
         await pump.WaitAsync(TestHosts.Deadline());
     }
 
+    [Theory]
+    [InlineData(100, 16 << 20)]
+    [InlineData(1, 512 << 10)]
+    public async Task Only_a_few_windows_to_a_distant_peer_open_in_one_step_and_all_are_released(int roundTrip, uint expected)
+    {
+        using var wire = new ScriptedStream();
+        var (memory, time) = (new CountingMemoryManager(), new FakeTimeProvider());
+        var session = new YamuxSession(wire, client: true, new() { TargetBytesPerSecond = 160 << 20 }, memory, time);
+        session.Start();
+        time.Advance(TimeSpan.FromMilliseconds(roundTrip));
+        wire.Feed(Header(YamuxType.Ping, YamuxFlags.Ack, 0, 0));
+        var streams = new List<YamuxStream>();
+        for (int i = 0; i < 9; i++) streams.Add(await ReceiveAsync());
+        Assert.Equal([.. Enumerable.Repeat(expected, 8), 512u << 10], streams.Select(stream => stream.ReservedWindow));
+
+        streams.ForEach(stream => stream.Reset(StreamErrorCode.None));
+        Assert.Equal(0, memory.Held);
+        Assert.Equal(expected, (await ReceiveAsync()).ReservedWindow);
+        session.Abort(new ConnectionClosedException("The test ends it."));
+
+        async Task<YamuxStream> ReceiveAsync()
+        {
+            var (stream, data) = (await session.OpenAsync(hold: false, TestHosts.Deadline()), new byte[128 << 10]);
+            wire.Feed([.. Header(YamuxType.Data, YamuxFlags.Ack, stream.Id, (uint)data.Length), .. data]);
+            await stream.Input.AsStream().ReadExactlyAsync(data, TestHosts.Deadline());
+            return stream;
+        }
+    }
+
     private sealed class CountingMemoryManager : IMemoryManager
     {
         private long _held;

@@ -1,0 +1,96 @@
+using System.Text;
+using Cluster.Connector.Healing;
+using Cluster.Connector.Reading;
+using Cluster.Connector.Space;
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Testing.FakeIpfs;
+using Cluster.Testing.LocalIpfs;
+using Google.Protobuf;
+using Ipld;
+using KuboRpc;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Connector.Tests;
+
+/// <summary>Tests of what a holder does for the block reader of another peer.</summary>
+public sealed class StoredBlockTests
+{
+    private static readonly KuboBlock[] Leaves = [.. Enumerable.Range(0, 100).Select(number => Encoding.ASCII.GetBytes($"leaf {number}"))
+        .Select(data => new KuboBlock(CidPrefix.V1.Sum(Multicodec.Raw, data), data))];
+
+    [KuboFact]
+    public async Task Many_small_blocks_take_one_export_and_a_gap_loses_none_of_the_others()
+    {
+        await using var daemon = await IpfsDaemon.StartAsync();
+        var requests = new CountingObserver();
+        await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(daemon.ApiMultiaddress) }, requests);
+        KuboBlock[] stored = [.. Leaves[1..], LinkDirectory.Create([Leaves[0].Cid]), Leaves[7]];
+        await kubo.PutBlocksAsync(stored.SkipLast(1).ToAsyncEnumerable()).CountAsync();
+
+        Assert.Equal(stored.Select(Format), await ReadAsync(kubo, stored));
+        Assert.Equal(4, requests.BlockReads);
+        Assert.Equal(
+            [.. stored[..40].Select(Format), "lacks it", .. stored[40..].Select(Format)],
+            await ReadAsync(kubo, [.. stored[..40], Leaves[0], .. stored[40..]]));
+    }
+
+    [KuboFact]
+    public async Task A_path_ends_before_a_block_that_is_absent_or_on_the_denylist()
+    {
+        await using var daemon = await IpfsDaemon.StartAsync();
+        await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Parse(daemon.ApiMultiaddress) });
+        var (open, denied) = (LinkDirectory.Create([Leaves[0].Cid]), LinkDirectory.Create([Leaves[1].Cid]));
+        var root = LinkDirectory.Create([open.Cid, denied.Cid, Leaves[2].Cid]);
+        await kubo.PutBlocksAsync(new[] { Leaves[0], Leaves[1], open, denied, root }.ToAsyncEnumerable()).CountAsync();
+        var lists = Directory.CreateDirectory(Path.Combine(daemon.Repository, "denylists")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(lists, "test.deny"), $"/ipfs/{denied.Cid}\n");
+        await daemon.RestartAsync();
+        var request = new ReadPathsRequest { Start = root.Cid.ToByteString() };
+        foreach (var path in (string[])["001/000", "002", "absent", "000/000/below"])
+            request.Paths.Add(new ReadPathsRequest.Types.Path { Names = { path.Split('/').Select(ByteString.CopyFromUtf8) } });
+
+        var response = await new PathReader(CreateRepository(kubo), NullLogger.Instance).ReadAsync(request, default);
+
+        Assert.Equal([root.Cid, open.Cid, Leaves[0].Cid], response.Blocks.Select(block => block.Cid.ToCid()));
+    }
+
+    [Fact]
+    public async Task A_block_is_not_missing_because_Kubo_has_run_out_of_files()
+    {
+        await using var daemon = new FakeIpfsDaemon(_ => Step.Answer(500, """{"Message":"open a.data: too many open files"}"""));
+        await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port) });
+
+        await Assert.ThrowsAsync<KuboResponseException>(() => ReadAsync(kubo, Leaves[..1]));
+    }
+
+    private static string Format(KuboBlock block) => Convert.ToHexString(block.Data.Span);
+
+    private static KuboBlockRepository CreateRepository(KuboClient kubo) =>
+        new(kubo, new(kubo.IsPinnedAsync, TimeProvider.System), new(), TimeProvider.System);
+
+    private static async Task<string[]> ReadAsync(KuboClient kubo, KuboBlock[] blocks)
+    {
+        var store = new StoreInspector(kubo, new(kubo, TimeProvider.System, NullLogger.Instance), TimeProvider.System);
+        var request = new StoredBlocksRequest { Cids = { blocks.Select(block => block.Cid.ToByteString()) }, Bulk = true };
+        var results = new SortedList<int, string>();
+        await new StoredBlockReader(kubo, CreateRepository(kubo), store, NullLogger.Instance).ReadAsync(request, AddAsync, default);
+        return [.. results.Values];
+
+        Task AddAsync(StoredBlocks message)
+        {
+            foreach (var block in message.Blocks)
+                results.Add(block.Index, block.Reason + Convert.ToHexString(block.Data.Span));
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class CountingObserver : KuboObserver
+    {
+        private int _blockReads;
+
+        public int BlockReads => _blockReads;
+
+        public override void Posting(string target) => Interlocked.Add(ref _blockReads, target.StartsWith("block/get") ? 1 : 0);
+    }
+}
