@@ -30,9 +30,8 @@ public sealed class StoredBlockTests
 
         Assert.Equal(stored.Select(Format), await ReadAsync(kubo, stored));
         Assert.Equal(4, requests.BlockReads);
-        Assert.Equal(
-            [.. stored[..40].Select(Format), "lacks it", .. stored[40..].Select(Format)],
-            await ReadAsync(kubo, [.. stored[..40], Leaves[0], .. stored[40..]]));
+        var withGap = await ReadAsync(kubo, [.. stored[..40], Leaves[0], .. stored[40..]]);
+        Assert.Equal([.. stored[..40].Select(Format), "lacks it", .. stored[40..].Select(Format)], withGap);
     }
 
     [KuboFact]
