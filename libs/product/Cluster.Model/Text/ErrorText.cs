@@ -49,7 +49,7 @@ public static class ErrorText
         IOException { HResult: ReadOnlyFileSystem } => "Choose a folder that can be written.",
         SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => "Stop the other program, or configure another port.",
         DllNotFoundException when OperatingSystem.IsWindows() =>
-            "Install the Microsoft Visual C++ Redistributable, which connections over libp2p need, or give an HTTP address.",
+            "Install the Microsoft Visual C++ Redistributable, which encrypted backups and connections over libp2p need.",
         DllNotFoundException => "Install the program again, with all files of its folder.",
         // None of these has a cause that a user could remove.
         NullReferenceException or InvalidCastException or IndexOutOfRangeException or ArgumentException or KeyNotFoundException or NotImplementedException =>
