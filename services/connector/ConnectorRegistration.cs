@@ -7,6 +7,7 @@ using Cluster.Connector.Space;
 using Cluster.Connector.Stalls;
 using Cluster.Connector.Uploads;
 using Cluster.Hosting;
+using Cluster.Hosting.Clocks;
 using KuboRpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -38,7 +39,8 @@ internal static class ConnectorRegistration
             new PinsetClient(channels.For(ServiceName.Consensus), parts.GetRequiredService<TimeProvider>()),
             parts.GetRequiredService<TimeProvider>(),
             logger,
-            parts.GetRequiredService<StallGuard>())
+            parts.GetRequiredService<StallGuard>(),
+            new ClockFile(service.Context.Folder, logger).Read())
         {
             Suspended = parts.GetRequiredService<PinSuspender>(),
             Fetches = parts.GetRequiredService<FetchGate>(),

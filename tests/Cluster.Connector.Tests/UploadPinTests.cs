@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clocks;
 using Cluster.IpfsUploads;
 using Cluster.Testing.LocalIpfs;
 using Google.Protobuf;
@@ -68,6 +69,20 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Assert.True(await _connector.Client.PinStatusAsync(request) is { HasUpload: true, Pin: not DaemonPin.Recursive });
         await _pins.UnpinAsync(Root, default);
         Assert.False((await _connector.Client.PinStatusAsync(request)).HasUpload);
+    }
+
+    [KuboFact]
+    public async Task A_jump_of_the_clock_does_not_shorten_the_hour_of_an_upload()
+    {
+        await UploadAsync(UploadPinning.Blocks);
+        var lastRun = new ClockRecord(_timeProvider.GetUtcNow());
+        await _connector.DisposeAsync();
+        _timeProvider.Advance(TimeSpan.FromDays(8));
+        await StartAsync(lastRun);
+        await PassAsync(minutes: 59);
+        Assert.Equal(3, await CountBlocksAsync());
+        await PassAsync(minutes: 1);
+        Assert.Equal(0, await CountBlocksAsync());
     }
 
     [KuboFact]
@@ -290,9 +305,10 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         return [AnchorBuilder.CreateNode(leaves.Select(static leaf => leaf.Cid)), .. leaves];
     }
 
-    private async Task StartAsync()
+    private async Task StartAsync(ClockRecord? lastRun = null)
     {
-        _pins = new PinKeeper(_kubo, new UploadJournal(_folder, NullLogger.Instance), _pinset, _timeProvider, NullLogger.Instance);
+        var journal = new UploadJournal(_folder, NullLogger.Instance);
+        _pins = new PinKeeper(_kubo, journal, _pinset, _timeProvider, NullLogger.Instance, lastRun: lastRun);
         _connector = await ConnectorFixture.StartAsync(_options.Address, pins: _pins);
     }
 

@@ -3,6 +3,7 @@ using Cluster.Connector.Services;
 using Cluster.Connector.Space;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clocks;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -25,13 +26,13 @@ public sealed class PinKeeper
     /// <summary>Continues with the pins in a journal. A <paramref name="fetcher"/> takes the place of the client for pins.</summary>
     public PinKeeper(
         KuboClient client, UploadJournal journal, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger,
-        IKuboRepository? fetcher = null)
+        IKuboRepository? fetcher = null, ClockRecord? lastRun = null)
     {
         _client = client;
         _journal = journal;
         _timeProvider = timeProvider;
         _logger = logger;
-        _sweeper = new UploadPinSweeper(client, journal, _gate, pinset, timeProvider, logger);
+        _sweeper = new UploadPinSweeper(client, journal, _gate, pinset, new(timeProvider, lastRun), timeProvider, logger);
         Room = new RoomGuard(fetcher ?? client, timeProvider, logger);
     }
 

@@ -1,11 +1,13 @@
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clocks;
 using KuboRpc;
 
 namespace Cluster.Connector.Uploads;
 
 /// <summary>Ends the entries of the journal: leaves a pin to the tracker, or removes it when nothing needs it. Thread-safe.</summary>
 internal sealed class UploadPinSweeper(
-    KuboClient client, UploadJournal journal, PinGate gate, IPinsetReader pinset, TimeProvider timeProvider, ILogger logger)
+    KuboClient client, UploadJournal journal, PinGate gate, IPinsetReader pinset, ClockGuard clock, TimeProvider timeProvider,
+    ILogger logger)
 {
     /// <summary>Time within which the record of an upload normally arrives.</summary>
     public static readonly TimeSpan RecordDelay = TimeSpan.FromMinutes(1);
@@ -73,7 +75,7 @@ internal sealed class UploadPinSweeper(
 
     private async Task SweepOrphanAsync(UploadPin entry, CancellationToken cancellationToken)
     {
-        var hasExpired = timeProvider.GetUtcNow() - entry.Since >= OrphanTtl && timeProvider.GetElapsedTime(_started) >= CatchUpDelay;
+        var hasExpired = clock.GetSafeTime() - entry.Since >= OrphanTtl && timeProvider.GetElapsedTime(_started) >= CatchUpDelay;
         if ((hasExpired || entry.IsAbandoned) && await TryReleaseAsync(entry, cancellationToken) && hasExpired)
             ConnectorLog.UploadExpired(logger, entry.Root.IsDefined ? entry.Root : entry.Pin);
     }

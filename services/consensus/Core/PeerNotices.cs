@@ -12,6 +12,9 @@ public sealed class PeerNotices(ClockGuard guard, TimeProvider timeProvider)
     private static readonly TimeSpan ProblemTtl = TimeSpan.FromHours(1);
     private static readonly TimeSpan NoteTtl = TimeSpan.FromDays(7);
 
+    /// <summary>A machine that was off or asleep for a night or a weekend sees a jump ahead too, and that should raise no alarm.</summary>
+    private static readonly TimeSpan MaxOrdinaryPause = TimeSpan.FromDays(3);
+
     /// <summary>The record of an IPFS daemon that the operator runs.</summary>
     public IpfsDaemonEntry? IpfsDaemon { get; set; }
 
@@ -39,7 +42,7 @@ public sealed class PeerNotices(ClockGuard guard, TimeProvider timeProvider)
             : $"The clock has jumped back by {Format(-record.Jump)}, so everything expires that much later.";
         var cure = Invariant($"It shows {record.Time.UtcDateTime:yyyy-MM-dd HH:mm} UTC. Set it if that is wrong, and otherwise run ")
             + "\"ipfs-cluster-service confirm-clock\" on that machine.";
-        return Findings.Create("clocks", description, cure);
+        return Findings.Create("clocks", description, cure, isNote: record.Jump > TimeSpan.Zero && record.Jump <= MaxOrdinaryPause);
     }
 
     private static string Format(TimeSpan span) =>

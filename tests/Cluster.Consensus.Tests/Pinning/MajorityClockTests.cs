@@ -69,6 +69,14 @@ public sealed class MajorityClockTests
         Assert.Equal(GoTime.Now(wall).UnixSeconds, (await clock.GetAgreedTimeAsync(default))?.UnixSeconds);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(64, true)]
+    [InlineData(8 * 24, false)]
+    [InlineData(-1, false)]
+    public void A_jump_that_may_be_a_weekends_sleep_is_only_a_note(int hours, bool isNote) =>
+        Assert.Equal(isNote, PeerNotices.DescribeClock(new(DateTimeOffset.UnixEpoch, TimeSpan.FromHours(hours)))?.IsNote);
+
     private sealed class FakeClockCalls(bool isConnected, byte[] response) : IPeerCalls
     {
         public PeerId LocalPeer => Self;
