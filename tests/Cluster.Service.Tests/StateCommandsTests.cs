@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Cluster.Hosting.Stores;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Service.Tests;
@@ -59,6 +60,16 @@ public sealed class StateCommandsTests
         (_, _, log) = await RunAsync(folder, ["import", empty], "n\n");
         Assert.Contains("an empty pinset", log, StringComparison.Ordinal);
         Assert.StartsWith("{\"replication_factor_min\":-1,", (await RunAsync(folder, ["export"])).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_cleanup_and_an_import_without_keys_say_that_a_closed_peer_stays_closed()
+    {
+        var folder = await ServiceProcessFixture.InitialisedAsync();
+        Assert.DoesNotContain("open-apis", (await RunAsync(folder, ["cleanup", "-f"])).Errors);
+        new StoreRecordFile(folder).Update(static record => record with { IsClosed = true });
+        Assert.Contains("open-apis", (await RunAsync(folder, ["import", "-f"], Pin)).Errors);
+        Assert.Contains("open-apis", (await RunAsync(folder, ["cleanup", "-f"])).Errors);
     }
 
     [Fact]

@@ -36,6 +36,7 @@ internal static class StateCleanupCommand
         }
 
         StateCommandLog.Cleaned(run.Loggers.CreateLogger("service"));
+        peer.WarnIfClosed(run.Loggers.CreateLogger("service"));
         return 0;
     }
 }

@@ -69,6 +69,8 @@ internal static class StateImportCommand
         StateCommandLog.ImportedPins(logger, count);
         if (keys > 0)
             StateCommandLog.ImportedKeys(logger, keys);
+        else
+            peer.WarnIfClosed(logger);
         if (count == 0)
             StateCommandLog.EmptyInput(logger);
         return 0;

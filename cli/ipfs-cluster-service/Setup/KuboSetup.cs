@@ -112,10 +112,13 @@ internal sealed class KuboSetup(
         {
             if (!options.Init)
                 throw new StartupException(Operation, $"{_repository.Root} has no repository: add --init to create one");
-            if (key is null && configuration.Kubo.Network == IpfsNetworks.Private)
+
+            // The settings may not name the network of a replaced repository, and a public successor would publish private content.
+            var former = configuration.Kubo.Network.Length > 0 ? configuration.Kubo.Network : _stores.LastNetwork;
+            var chosen = wanted.Length > 0 ? wanted : former ?? IpfsNetworks.Public;
+            if (key is null && former == IpfsNetworks.Private)
                 RequireKeyOfMembers(joins);
-            await _repository.CreateAsync(
-                binary, wanted.Length > 0 ? wanted : IpfsNetworks.Public, key ?? RandomNumberGenerator.GetBytes(32), cancellationToken);
+            await _repository.CreateAsync(binary, chosen, key ?? RandomNumberGenerator.GetBytes(32), cancellationToken);
             _stores.Remember(isCreated: true);
         }
 

@@ -13,6 +13,9 @@ internal sealed class KuboStores(ClusterConfiguration configuration, IReadOnlyDi
     private readonly KuboRepository _repository = new(configuration);
     private readonly StoreRecordFile _file = new(configuration.Folder);
 
+    /// <summary>The network of the last recorded repository; null if there was none.</summary>
+    public string? LastNetwork => _file.Read().IpfsNetwork;
+
     /// <summary>Creates the datastores that were declared replaced and are empty.</summary>
     /// <exception cref="StartupException">Another datastore is empty. Kubo would create it without a word.</exception>
     public async Task RenewAsync(string binary, CancellationToken cancellationToken)
@@ -60,6 +63,7 @@ internal sealed class KuboStores(ClusterConfiguration configuration, IReadOnlyDi
                 _file.Update(static before => before with { CollectsByDefault = true });
             foreach (var store in ListDatastores().Where(static store => store.HasData).Prepend(root))
                 _file.Remember(store, isAdopted: !isOwn);
+            _file.Update(before => before with { IpfsNetwork = _repository.ReadNetwork() });
         }
         catch (IOException error) when (!isCreated && !record.Stores.ContainsKey(root.Name))
         {

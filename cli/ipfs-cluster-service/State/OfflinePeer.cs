@@ -109,6 +109,14 @@ internal sealed class OfflinePeer
         file.Remember(store, isAdopted: false);
     }
 
+    /// <summary>Tells the operator of a closed peer that a pinset without keys does not open it.</summary>
+    public void WarnIfClosed(ILogger service)
+    {
+        var file = new StoreRecordFile(Folder.Root);
+        if (file.Read().IsClosed)
+            StateCommandLog.StaysClosed(service, file.FormatCommand("open-apis"));
+    }
+
     private StartupException ToStartupException(Exception error) => error is StorageException { Kind: StorageErrorKind.Corruption }
         ? new StartupException("creating datastore", RecoveryAdvice.Create(error.Message, Configuration), error) { IsDamage = true }
         : new StartupException("creating datastore", error.Message, error);

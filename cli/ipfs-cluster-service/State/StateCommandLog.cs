@@ -60,6 +60,10 @@ internal static partial class StateCommandLog
     [LoggerMessage(8291, LogLevel.Warning, "imported {Count} keys. Any that were revoked since the export work again: check 'keys ls'")]
     internal static partial void ImportedKeys(ILogger service, int count);
 
+    [LoggerMessage(8292, LogLevel.Warning, "this peer was closed, so its APIs accept only passwords until it has keys again, as it will "
+        + "when it joins its cluster. To start over with APIs that are open to everybody, run: {Command}")]
+    internal static partial void StaysClosed(ILogger service, string command);
+
     [LoggerMessage(8216, LogLevel.Information, "imported {Count} pins")]
     internal static partial void ImportedPins(ILogger service, ulong count);
 

@@ -217,6 +217,17 @@ public sealed class SetupTests : IDisposable
     }
 
     [KuboFact]
+    public async Task A_replaced_repository_stays_private_although_the_settings_name_no_network()
+    {
+        Assert.Empty(Initialize(Options()).Configuration.Kubo.Network);
+        var repository = await PrepareAsync(Options() with { Network = "private" });
+        Directory.Delete(repository.Root, recursive: true);
+        await RunAsync(0, "stores", "replace", repository.Root);
+
+        Assert.Equal("private", (await PrepareAsync(Options())).ReadNetwork());
+    }
+
+    [KuboFact]
     public async Task The_default_collection_is_withheld_from_any_repository_but_the_own_one()
     {
         _environment["CLUSTER_KUBO_FOLDER"] = _elsewhere;

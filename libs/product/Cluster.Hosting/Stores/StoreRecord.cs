@@ -35,6 +35,9 @@ public sealed partial record StoreRecord(int Version, IReadOnlyDictionary<string
     /// <summary>Whether <c>daemon --init</c> has turned garbage collection on, as opposed to the operator.</summary>
     public bool CollectsByDefault { get; init; }
 
+    /// <summary>The network in which the peer's own Kubo has last run; null if it has not run.</summary>
+    public string? IpfsNetwork { get; init; }
+
     public IpfsDaemonEntry? IpfsDaemon { get; init; }
 
     /// <exception cref="FormatException">The content is damaged, or has a later format.</exception>
