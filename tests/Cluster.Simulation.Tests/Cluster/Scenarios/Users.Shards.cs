@@ -149,10 +149,13 @@ internal sealed partial class Users
         {
             var holders = FindDestinations(peer, allocations[index])
                 ?? throw new RpcException(new Status(StatusCode.Unavailable, "a destination of the blocks has gone"));
+            cluster.Uploads.Begin(shard);
             holders.ForEach(machine => Upload(machine.Repo, shard));
+            _oracle.OnBlocksChanged();
             var previous = index > 0 ? file.Shards[index - 1].Cid : Google.Protobuf.ByteString.Empty;
             var preset = new Pin { Type = PinType.Shard, MaxDepth = 1, Reference = previous, Allocations = { allocations[index].Peers } };
             await CommitAsync(shard, options, preset);
+            cluster.Uploads.CheckAcknowledged(peer, shard, GetMinCopies(options));
         }
 
         var direct = new PinOptions(options) { Mode = PinMode.Direct };

@@ -144,7 +144,7 @@ internal sealed partial class Users(SimCluster cluster)
 
     private static void Upload(SimRepo repo, Content content)
     {
-        Array.ForEach(content.Blocks, repo.Put);
+        Array.ForEach(content.Blocks, repo.Replace);
         repo.DirectPins.Remove(content);
         if (repo.Pins.Add(content))
             repo.Uploads.Add(content);
