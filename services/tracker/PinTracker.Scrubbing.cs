@@ -12,6 +12,9 @@ public sealed partial class PinTracker
     /// <inheritdoc cref="IPinIndex.Copies"/>
     public CopyTotals Copies => _index.Copies;
 
+    /// <summary>The number of damaged copies, without the pieces of unfinished uploads.</summary>
+    public long DamagedCount => Math.Max(0, Copies.Damaged - _index.CountPieces(static piece => piece.HasCopy && piece.IsDamaged));
+
     /// <summary>Completes when further copies are selected, urgent or damaged.</summary>
     internal Task ScrubWorkAdded
     {
@@ -43,6 +46,7 @@ public sealed partial class PinTracker
             return new ScrubResponse
             {
                 Copies = (ulong)Copies.Count,
+                Pieces = (ulong)_index.CountPieces(static piece => piece.HasCopy),
                 Bytes = (ulong)Copies.Bytes,
                 Remaining = (ulong)remaining.Sum(Copies.GetCount),
                 RemainingBytes = (ulong)remaining.Sum(Copies.GetBytes),

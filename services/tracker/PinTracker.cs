@@ -104,6 +104,9 @@ public sealed partial class PinTracker : IDisposable
     /// <summary>Items in a state, as the index has them: what is being pinned counts as queued.</summary>
     public long Count(TrackedPinState state) => _index.Count(state);
 
+    /// <inheritdoc cref="PinIndex.CountContent"/>
+    public long CountContent(TrackedPinState state) => _index.CountContent(state);
+
     /// <summary>Items of all states.</summary>
     public long Total => _index.Total;
 

@@ -15,7 +15,8 @@ internal static class TrackerMetrics
         Meter.CreateObservableGauge(
             "ipfscluster_pins_pinning", () => tracker.Counts.Pinning, description: "Current number of pins currently pinning");
         Meter.CreateObservableGauge(
-            "ipfscluster_pins_pin_error", () => tracker.Count(TrackedPinState.PinError), description: "Current number of pins in pin_error state");
+            "ipfscluster_pins_pin_error", () => tracker.CountContent(TrackedPinState.PinError),
+            description: "Current number of pins in pin_error state");
         Meter.CreateObservableGauge(
             "ipfscluster_pins_unpin_queued", () => tracker.Counts.UnpinQueued, description: "Current number of pins queued for unpinning");
         Meter.CreateObservableGauge(
@@ -24,7 +25,7 @@ internal static class TrackerMetrics
             "ipfscluster_pins_unpin_error", () => tracker.Count(TrackedPinState.UnpinError),
             description: "Current number of pins in unpin_error state");
         Meter.CreateObservableGauge(
-            "ipfscluster_pins_unexpectedly_unpinned", () => tracker.Count(TrackedPinState.UnexpectedlyUnpinned),
+            "ipfscluster_pins_unexpectedly_unpinned", () => tracker.CountContent(TrackedPinState.UnexpectedlyUnpinned),
             description: "Current number of pins that the IPFS daemon lost");
         Meter.CreateObservableGauge(
             "ipfscluster_copies_in_grace", () => tracker.Count(TrackedPinState.InGrace),
@@ -35,7 +36,8 @@ internal static class TrackerMetrics
         Meter.CreateObservableGauge(
             "ipfscluster_copies_retained_bytes", () => tracker.Copies.RetainedBytes, description: "Sum of the known sizes of retained copies");
         Meter.CreateObservableGauge(
-            "ipfscluster_copies_damaged", () => tracker.Copies.Damaged, description: "Current number of copies with missing or corrupt blocks");
+            "ipfscluster_copies_damaged", () => tracker.DamagedCount,
+            description: "Current number of copies with missing or corrupt blocks");
         Meter.CreateObservableGauge(
             "ipfscluster_scrub_oldest_seconds", () => (long)tracker.GetOldestCheckAge().TotalSeconds,
             description: "Longest time since a copy was fetched or hashed");

@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Storage;
@@ -64,7 +65,7 @@ public sealed class PinCursor : IDisposable
     {
         while (_rows is not null ? _rows.MoveNext() : FetchNext())
         {
-            if (_filter.OmitsPieces && PinRecordView.IsPiece(Record))
+            if (_filter.OmitsPieces && !PinRecordView.GetPurpose(Record).IsListed())
                 continue;
             if (_everything || Passes(new PinRecordView(Record)))
                 return true;

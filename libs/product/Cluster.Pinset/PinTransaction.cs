@@ -125,7 +125,7 @@ public sealed class PinTransaction : IDisposable
         _removals++;
         _staged[cid] = new StagedChange(number, null);
         _changes.Add(new StateChange(number, ChangeKind.Removed, record));
-        if (!PinRecordView.IsPiece(record))
+        if (PinRecordView.GetPurpose(record).IsListed())
             Events.Add(new JournalEntry(JournalKind.Removed, record) { Sequence = number });
         NotifyPinChanged(cid, CanBeRequested(record), null);
         return true;
@@ -195,7 +195,7 @@ public sealed class PinTransaction : IDisposable
         _counts[pin.Type.ToStoredIndex()]++;
         _staged[pin.Cid] = new StagedChange(number, record);
         _changes.Add(new StateChange(number, ChangeKind.Put, record));
-        if (PutClassifier.GetKind(old, record, isPlain) is { } kind && !UploadPiece.IsPiece(pin.Options.Metadata))
+        if (PutClassifier.GetKind(old, record, isPlain) is { } kind && pin.GetPurpose().IsListed())
             Events.Add(new JournalEntry(kind, record) { Sequence = number });
         NotifyPinChanged(pin.Cid, wasData, pin);
         return number;

@@ -54,6 +54,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
     {
         _database = database;
         ReadOwn();
+        ReadPieces();
         _omissions = ReadOmissions();
         _hasCopyTotals = TryReadCopyTotals();
         _nextRetry = FirstRetry();
@@ -160,6 +161,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
 
         ReplaceUpdates(cid, before?.NeededVersions ?? [], after?.NeededVersions ?? []);
         ReplaceCopy(buffer, before, after);
+        ReplacePiece(cid, after);
         _pending[cid] = after;
         _dirty = true;
     }

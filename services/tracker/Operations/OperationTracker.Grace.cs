@@ -1,4 +1,5 @@
 using Cluster.Contracts;
+using Cluster.Model.PinningService;
 using Ipld;
 
 namespace Cluster.Tracker.Operations;
@@ -49,7 +50,7 @@ public sealed partial class OperationTracker
             return false;
 
         // A piece cannot be restored, and its grace would keep the blocks of a file that has been purged.
-        if (before is not null && PieceStatus.IsPiece(before.Details.Span))
+        if (before is not null && !PieceStatus.GetPurpose(before.Details.Span).IsRestorable())
             return false;
         var row = new TrackedPin
         {

@@ -78,9 +78,9 @@ public sealed class TrackerService(
             UnpinQueued = (ulong)counts.UnpinQueued,
             Pinning = (ulong)counts.Pinning,
             Unpinning = (ulong)counts.Unpinning,
-            PinErrors = (ulong)tracker.Count(TrackedPinState.PinError),
+            PinErrors = (ulong)tracker.CountContent(TrackedPinState.PinError),
             UnpinErrors = (ulong)tracker.Count(TrackedPinState.UnpinError),
-            UnexpectedlyUnpinned = (ulong)tracker.Count(TrackedPinState.UnexpectedlyUnpinned),
+            UnexpectedlyUnpinned = (ulong)tracker.CountContent(TrackedPinState.UnexpectedlyUnpinned),
             Sequence = tracker.Sequence.Current,
         });
     }

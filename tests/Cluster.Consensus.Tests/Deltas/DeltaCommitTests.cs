@@ -185,6 +185,38 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_update_keeps_its_source_without_writing_that_pin()
+    {
+        await Alice.UploadAsync(_peer, 1, 72);
+        var update = TestPeer.Request(2, new() { PinUpdate = TestPeer.Cid(1) });
+
+        var write = _peer.Operations.Owned.PlanPin(Alice.Name, update, uploadedBytes: null);
+        await _peer.Operations.WriteAsync(Alice.GetScope(), write, default);
+        await Alice.UnpinAsync(_peer, 1);
+
+        Assert.DoesNotContain(write.Operations, operation => operation.Cid == TestPeer.Cid(1));
+        Assert.Equal([1, 2], _peer.GetPinned());
+    }
+
+    [Fact]
+    public async Task A_version_is_proven_only_by_its_minimum_of_sound_copies()
+    {
+        await _peer.AddSiteAsync();
+        var (version, prover) = (await _peer.PublishAsync(1), _peer.Get<IVersionProver>());
+        var holder = _peer.State.Find(version.Cid)!.Allocations![0];
+        Assert.Null(await prover.ProveAsync(version, default));
+
+        _peer.Copies.States[holder] = CopyState.Damaged;
+        var error = await Assert.ThrowsAsync<ClusterException>(() => prover.ProveAsync(version, default));
+        Assert.Equal(ErrorCause.CopyNotHealed, error.Cause);
+
+        _peer.Copies.States[holder] = CopyState.Waiting;
+        var proving = prover.ProveAsync(version, default);
+        _peer.Clock.Advance(VersionProver.ProofTimeout);
+        Assert.Contains("have not finished hashing", await proving);
+    }
+
+    [Fact]
     public async Task The_base_and_the_pieces_end_with_the_acknowledgement()
     {
         await CommitOnUnpinnedBaseAsync();

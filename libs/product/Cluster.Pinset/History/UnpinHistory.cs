@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.Keys;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -93,7 +94,7 @@ public sealed class UnpinHistory
     internal void Add(WriteBatch batch, ReadOnlySpan<byte> cid, ReadOnlySpan<byte> record, DateTimeOffset removedAt)
     {
         // An older version has stored system records as pins. A restore must not bring back a revoked key.
-        if (_store.Options.HistoryTtl <= TimeSpan.Zero || SystemRecordKinds.IsRecord(cid) || PinRecordView.IsPiece(record))
+        if (_store.Options.HistoryTtl <= TimeSpan.Zero || SystemRecordKinds.IsRecord(cid) || !PinRecordView.GetPurpose(record).IsRestorable())
             return;
         var timeKey = GetTimeKey(removedAt.UtcTicks, cid);
         batch.Put(timeKey, default);

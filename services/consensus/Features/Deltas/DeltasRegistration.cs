@@ -1,4 +1,5 @@
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Sites;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
 using V1 = Cluster.Contracts.V1;
@@ -17,6 +18,7 @@ internal static class DeltasRegistration
         services.AddSingleton<UploadStore>();
         services.AddSingleton<ICopyProver, CopyProver>();
         services.AddSingleton<UploadConfirmer>();
+        services.AddSingleton<IVersionProver, VersionProver>();
         services.AddSingleton<DeltaPlanner>();
         services.AddSingleton<DeltaCommitter>();
         services.AddGrpcService<DeltaApiService>();

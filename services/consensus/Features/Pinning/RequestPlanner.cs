@@ -8,7 +8,7 @@ using Cluster.Pinset.SystemRecords;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>
-/// Plans the writes of requests, whoever makes them. Each request is written together with a hold of its content, because a removal on
+/// Plans the writes of requests, whoever makes them. A new claim is written together with a hold of its content, because a removal on
 /// another peer covers only the writes that it has seen. Quotas are the matter of <see cref="OwnedPinPlanner"/>. Thread-safe.
 /// </summary>
 public sealed class RequestPlanner(PinStore state, PinPlanner planner)
@@ -86,9 +86,10 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
     }
 
     /// <summary>Plans writing a request as one that is hidden until a successor has its copies; nothing if its content is gone.</summary>
+    /// <remarks>The content has its hold already. A new one would undo an unpin that this peer has not heard of.</remarks>
     internal StateOperation[] PlanKeeping(PinningRequest request, PinningRequest successor) =>
-        state.Find(request.HeldCid) is { Type: PinType.Data } content
-            ? CreateWrite(request with { Parent = successor.Id.ToEntryCid() }, ClaimRule.MarkAsRequested(content)).Operations
+        state.Find(request.HeldCid) is { Type: PinType.Data }
+            ? [StateOperation.Put((request with { Parent = successor.Id.ToEntryCid() }).ToPin())]
             : [];
 
     // The request comes first, so that the pin is computed once, with it.

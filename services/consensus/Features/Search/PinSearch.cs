@@ -50,7 +50,7 @@ public sealed class PinSearch(
     }
 
     private bool Matches(Pin pin) =>
-        _query.Matches(pin) && _omitted?.Contains(pin) != true && (HasOwner || !UploadPiece.IsPiece(pin.Options.Metadata));
+        _query.Matches(pin) && _omitted?.Contains(pin) != true && (HasOwner || pin.GetPurpose().IsListed());
 
     private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
 

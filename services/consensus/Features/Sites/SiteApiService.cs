@@ -10,8 +10,8 @@ namespace Cluster.Consensus.Sites;
 /// <summary>The contract <c>ipfscluster.api.v1.SiteService</c>. The gateway checks the caller's role and relays it.</summary>
 internal sealed class SiteApiService(
     SiteStore sites, SiteAdministration administration, SitePublisher publisher, SiteMapper mapper, VersionCopies copies,
-    VersionChecker checker, OlderGateways olderGateways, IConsensus consensus, ISiteNames names, TimeProvider timeProvider)
-    : SiteService.SiteServiceBase
+    VersionChecker checker, OlderGateways olderGateways, IConsensus consensus, ISiteNames names, IVersionProver prover,
+    TimeProvider timeProvider) : SiteService.SiteServiceBase
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
@@ -52,11 +52,16 @@ internal sealed class SiteApiService(
             EndsUpload = request.EndUpload,
         };
         var publishing = publisher.PublishAsync(context.GetScope(), request.Name, draft, context.CancellationToken);
+        var message = await DescribeAsync(publishing, context);
 
         // People publish a site again when it is broken. An upload has had its copies hashed already, but a bare CID has not.
-        if (await publishing is { IsUnchanged: true } same && !request.EndUpload)
-            await copies.StartChecksAsync(same.Version, context.CancellationToken);
-        return await DescribeAsync(publishing, context);
+        if (await publishing is { IsUnchanged: true, Version.IsWaiting: false } same && !request.EndUpload
+            && await prover.ProveAsync(same.Version, context.CancellationToken) is { } warning)
+        {
+            message.Warnings.Add(warning);
+        }
+
+        return message;
     }
 
     public override Task<SiteVersion> RollBackSite(RollBackSiteRequest request, ServerCallContext context) =>

@@ -1,8 +1,5 @@
 using Cluster.Consensus.Census;
-using Cluster.Consensus.Copies;
-using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
-using Cluster.Contracts;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
 using Libp2p;
@@ -10,7 +7,7 @@ using Libp2p;
 namespace Cluster.Consensus.Sites;
 
 /// <summary>Asks the holders how far the contents of waiting versions are. Thread-safe.</summary>
-internal sealed class VersionCopies(IConsensus consensus, ICopyCensus census, IPeerCalls calls)
+internal sealed class VersionCopies(IConsensus consensus, ICopyCensus census)
 {
     /// <summary>The most versions in one call.</summary>
     public const int PageSize = 256;
@@ -38,14 +35,6 @@ internal sealed class VersionCopies(IConsensus consensus, ICopyCensus census, IP
         }
 
         return progress;
-    }
-
-    /// <summary>Has the holders of a version hash it now. They heal the damage that they find, or report it in their status.</summary>
-    public async Task StartChecksAsync(SiteVersion version, CancellationToken cancellationToken)
-    {
-        var request = new Contracts.V1.ScrubRequest { Cid = version.Cid.ToByteString(), Start = true };
-        var holders = (await CountAsync([version], cancellationToken)).SelectMany(static progress => progress.Holders);
-        await Task.WhenAll(holders.Select(holder => calls.CallAsync(holder, ScrubHandler.Method, request, cancellationToken)));
     }
 
     /// <summary>The good and the needed copies of a version, the error of a holder if there is one, and its trusted holders.</summary>

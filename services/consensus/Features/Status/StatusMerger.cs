@@ -1,6 +1,7 @@
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.RawMessages;
 using Cluster.Contracts;
+using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Ipld;
@@ -94,7 +95,7 @@ internal sealed class StatusMerger(PinInfoBuilder reports) : IAsyncDisposable
         }
 
         // System records are pins to peers that do not know them.
-        if (!SystemRecordKinds.IsRecord(cid) && !PieceStatus.IsPiece(first.Item))
+        if (!SystemRecordKinds.IsRecord(cid) && PieceStatus.GetPurpose(first.Item).IsListed())
             batch.Field(V1.GlobalPinInfoBatch.ItemsFieldNumber, _global.Span);
         foreach (var source in _sources)
         {

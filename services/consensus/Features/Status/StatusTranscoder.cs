@@ -1,6 +1,7 @@
 using Cluster.Consensus.RawMessages;
 using Cluster.Contracts;
 using Cluster.Model;
+using Cluster.Model.PinningService;
 using Google.Protobuf;
 using V1 = Cluster.Contracts.V1;
 
@@ -23,7 +24,7 @@ internal sealed class StatusTranscoder : IDisposable
         var fields = new ProtobufReader(page);
         while (fields.Next())
         {
-            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber && !PieceStatus.IsPiece(fields.Content))
+            if (fields.Field == V1.TrackerStatusAllResponse.ItemsFieldNumber && PieceStatus.GetPurpose(fields.Content).IsListed())
                 TranscodeItem(fields.Content, batch);
         }
     }

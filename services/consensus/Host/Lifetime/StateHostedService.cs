@@ -38,7 +38,7 @@ internal sealed class StateHostedService : IHostedService, IDisposable
         _departure = departure;
         _logger = logger;
         _meter.CreateObservableGauge(
-            "ipfscluster_pins", () => (long)_consensus.State.Totals.Count, description: "Total number of cluster pins");
+            "ipfscluster_pins", () => _consensus.State.CountListedPins(), description: "Total number of cluster pins");
         PeersetMetrics.Register(_meter, _consensus.State, metrics);
         BackupMetrics.Register(_meter, _consensus.State, TimeProvider.System);
     }

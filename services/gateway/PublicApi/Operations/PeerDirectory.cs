@@ -45,7 +45,7 @@ internal sealed class PeerDirectory(ServiceClients clients, CancellationToken st
 
     private static PeerCounts GetCounts(V1.PeerFigures peer) => new()
     {
-        Copies = peer.Counts.Scrub.Copies.ToApi(),
+        Copies = Math.Max(0, peer.Counts.Scrub.Copies.ToApi() - peer.Counts.Scrub.Pieces.ToApi()),
         Waiting = peer.Counts.Queue.PinQueued.ToApi(),
         Pinning = peer.Counts.Queue.Pinning.ToApi(),
         Unpinning = (peer.Counts.Queue.UnpinQueued + peer.Counts.Queue.Unpinning).ToApi(),

@@ -42,7 +42,7 @@ public sealed class UploadReader(StateSnapshot snapshot)
                 return false;
         }
 
-        return UploadPiece.IsPiece(pin.Options.Metadata) && ClaimRule.GetOwn(pin) is null;
+        return pin.GetPurpose() == PinPurpose.UploadPiece && ClaimRule.GetOwn(pin) is null;
     }
 
     private static bool IsBase(PinningRequest request) => request.GetPurpose() == RequestPurpose.UploadBase;
