@@ -32,6 +32,18 @@ public sealed class BlockComparisonTests
     }
 
     [Fact]
+    public async Task A_corrupt_block_that_Kubo_withholds_gets_a_spare()
+    {
+        var alias = BlockComparison.GetAlias(Blocks[0], Multicodec.Raw);
+        var (comparison, _) = await CompareAsync(Blocks[..1], number => number == 0
+            ? Step.Answer(500, """{"Message":"block in storage has different hash than requested","Code":0,"Type":"error"}""")
+            : Step.Answer(200, $$"""{"Key":"{{alias}}","Size":1}"""));
+
+        Assert.Equal(alias, Assert.Single(comparison.CreateRequest(End, knownRoots: [])!.Spares).StoredAs.ToCid());
+        Assert.Equal(UploadPinning.Blocks, comparison.LimitPinning(End)!.Pinning);
+    }
+
+    [Fact]
     public async Task An_upload_with_wrong_bytes_offers_no_spare()
     {
         KuboBlock[] forged = [Blocks[0] with { Data = "forged"u8.ToArray() }];

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Services;
 using Cluster.Connector.Uploads;
@@ -43,7 +44,8 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         StartAsync(KuboEndpoint.Tcp("127.0.0.1", daemon.Port), resolveTimeout: resolveTimeout);
 
     public static async Task<ConnectorFixture> StartAsync(
-        KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null, PinKeeper? pins = null, KuboClient? kubo = null)
+        KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null, PinKeeper? pins = null, KuboClient? kubo = null,
+        bool heals = false)
     {
         var stopping = new CancellationTokenSource();
         var meter = new Meter("connector tests");
@@ -52,9 +54,11 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         var health = new IpfsHealthWatcher(kubo, TimeProvider.System, NullLogger.Instance);
         var journal = Directory.CreateTempSubdirectory("uploads-").FullName;
         pins ??= new PinKeeper(kubo, new UploadJournal(journal, NullLogger.Instance), new FakePinset(), TimeProvider.System, NullLogger.Instance);
-        var service = new ConnectorService(kubo, health, observer, new UploadTracker(kubo.IsPinnedAsync, TimeProvider.System), pins, NullLogger.Instance, stopping.Token)
+        var uploads = new UploadTracker(kubo.IsPinnedAsync, TimeProvider.System);
+        var service = new ConnectorService(kubo, health, observer, uploads, pins, NullLogger.Instance, stopping.Token)
         {
             ResolveTimeout = resolveTimeout ?? TimeSpan.FromSeconds(50),
+            Healer = heals ? CreateHealer(kubo, new(kubo, uploads, pins.Fetches, TimeProvider.System), journal, meter) : null,
         };
         var server = await GrpcTestServer.StartAsync(service);
         return new ConnectorFixture(kubo, observer, health, server, stopping, meter) { JournalFolder = journal };
@@ -79,5 +83,17 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         Directory.Delete(JournalFolder, recursive: true);
         _meter.Dispose();
         _stopping.Dispose();
+    }
+
+    /// <summary>Creates a healer without other peers.</summary>
+    private static UploadHealer CreateHealer(KuboClient kubo, KuboBlockRepository repository, string folder, Meter meter)
+    {
+        var pins = new PinSuspender(repository, new HealingJournal(Path.Combine(folder, "healing"), NullLogger.Instance));
+        var spares = new SpareBlocks(repository);
+        return new(
+            new ContentVerifier(kubo, repository, pins, new ScrubThrottle(1 << 30, TimeProvider.System), meter),
+            new ContentHealer(repository, pins, spares.Before(static (_, _, _) => Task.FromResult<byte[]?>(null))),
+            spares,
+            static (_, _) => Task.CompletedTask);
     }
 }

@@ -34,14 +34,14 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
     public async Task DisposeAsync() => await _connector.DisposeAsync();
 
     [KuboFact]
-    public async Task An_upload_costs_two_lookups_and_one_import_until_the_tracker_has_its_pin()
+    public async Task An_upload_costs_three_lookups_and_one_import_until_the_tracker_has_its_pin()
     {
         var blocks = await CreateFileAsync();
         await _connector.Client.StoreUploadAsync(CreateUpload(blocks));
         Assert.Single(UploadJournalTests.ReadStored(_connector.JournalFolder));
         var size = await TrackAsync(blocks[^1].Cid);
 
-        Assert.Equal(["pin/ls", "pin/ls", "dag/import"], _requests.Commands);
+        Assert.Equal(["pin/ls", "pin/ls", "block/get", "dag/import"], _requests.Commands);
         Assert.Empty(UploadJournalTests.ReadStored(_connector.JournalFolder));
         Assert.True(await _kubo.IsPinnedAsync(blocks[^1].Cid));
         Assert.Equal(await _kubo.GetStatedSizeAsync(blocks[^1].Cid, missingOnly: false), size);
@@ -146,6 +146,51 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         Assert.Equal(calls, string.Join(' ', connector.Methods));
         Assert.True(await _kubo.IsPinnedAsync(blocks[0].Cid));
         Assert.Equal(data, await _kubo.ReadLocalBlockAsync(blocks[0].Cid, default));
+    }
+
+    [KuboTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_upload_heals_a_corrupt_block_whichever_pin_it_has(bool hashesOnRead)
+    {
+        await using var daemon = await IpfsDaemon.StartAsync(new()
+        {
+            Implementation = ipfs.Daemon.Implementation,
+            ConfigureKubo = json => json["Datastore"]!["HashOnRead"] = hashesOnRead,
+        });
+        var address = KuboEndpoint.Parse(daemon.ApiMultiaddress);
+        await using var connector = await ConnectorFixture.StartAsync(address, heals: true);
+        var kubo = new KuboClient(new KuboOptions { Address = address });
+        await using var sender = new LocalIpfsDaemon(kubo, connector.Client, TimeProvider.System, NullLogger.Instance);
+
+        // The third block is the root. A pin of the second stands for an older version that shares it.
+        foreach (var (pinned, corrupt) in ((int?, int)[])[(null, 1), (null, 2), (1, 1), (2, 1), (2, 2)])
+        {
+            await HealAsync(pinned, corrupt, (blocks, upload) => sender.ImportAsync(blocks.ToAsyncEnumerable(), () => upload.End, default));
+            await HealAsync(pinned, corrupt, async (blocks, upload) =>
+            {
+                using var call = connector.Client.PutBlocks();
+                await call.RequestStream.WriteAsync(upload);
+                await call.RequestStream.CompleteAsync();
+                Assert.Equal(blocks.Length, (await call.ResponseStream.ReadAllAsync().ToListAsync()).Sum(static each => each.Written));
+            });
+        }
+
+        async Task HealAsync(int? pinned, int corrupt, Func<KuboBlock[], PutBlocksRequest, Task> send)
+        {
+            var blocks = await CreateFileAsync();
+            foreach (var block in blocks)
+                await kubo.PutBlockAsync(block, default);
+            if (pinned is { } index)
+                await kubo.PinAsync(new KuboPinRequest { Cid = blocks[index].Cid }, null, default);
+            var files = Directory.GetFiles(Path.Combine(daemon.Repository, "blocks"), "*.data", SearchOption.AllDirectories);
+            await File.WriteAllTextAsync(files.Single(file => blocks[corrupt].Data.Span.SequenceEqual(File.ReadAllBytes(file))), "rotten");
+
+            await send(blocks, CreateUpload(blocks));
+
+            Assert.True(await kubo.IsPinnedAsync(blocks[2].Cid) && await kubo.IsPinnedAsync(blocks[pinned ?? 2].Cid));
+            Assert.Equal(blocks[corrupt].Data.ToArray(), await kubo.ReadLocalBlockAsync(blocks[corrupt].Cid, default));
+        }
     }
 
     [Theory]

@@ -18,7 +18,11 @@ public sealed partial class KuboClient
     }
 
     /// <summary>Replaces the content of a buffer by the stored bytes of a block. Returns false if it is missing or unreadable.</summary>
-    public async Task<bool> TryReadLocalBlockAsync(Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
+    public async Task<bool> TryReadLocalBlockAsync(Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken) =>
+        await InspectLocalBlockAsync(cid, buffer, cancellationToken) == LocalBlockState.Read;
+
+    /// <summary>Reads a block as <see cref="TryReadLocalBlockAsync"/> does, and tells a withheld block from a missing one.</summary>
+    public async Task<LocalBlockState> InspectLocalBlockAsync(Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
     {
         buffer.ResetWrittenCount();
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
@@ -26,11 +30,11 @@ public sealed partial class KuboClient
         {
             using var response = await _transport.PostAsync($"block/get?arg={cid}&offline=true", timeout);
             await response.ReadBytesAsync(buffer, MaxBlockSize);
-            return true;
+            return LocalBlockState.Read;
         }
         catch (KuboResponseException error) when (IsContentError(error))
         {
-            return false;
+            return error.Cause == KuboErrorCause.HashMismatch ? LocalBlockState.Corrupt : LocalBlockState.Missing;
         }
     }
 

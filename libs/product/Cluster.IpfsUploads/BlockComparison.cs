@@ -15,6 +15,8 @@ namespace Cluster.IpfsUploads;
 /// Kubo ignores a block that it has, even if its own bytes are corrupt, and it deletes no block while an import runs. The good bytes
 /// are therefore stored as a <i>spare</i>, under another hash, from which the connector heals the copy after the import.
 /// New content costs only a few requests, because the distance between two comparisons grows while the blocks are not found.
+/// Kubo cannot pin anything above a block that it fails to decode or hash. The import therefore pins only an anchor, in which the spare
+/// stands for the corrupt block. After the healing, a second import of those blocks makes the wanted pins.
 /// </remarks>
 public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider)
 {
@@ -34,6 +36,9 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
     private bool _hasTimedOut;
     private bool _isUnsupported;
 
+    /// <summary>Whether the upload needs a second import after its healing.</summary>
+    public bool HasSpares => _spares.Count > 0;
+
     /// <summary>Returns a CID of the same bytes under another hash function.</summary>
     public static Cid GetAlias(KuboBlock block, ulong codec)
     {
@@ -41,14 +46,35 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         return new CidPrefix(1, hash).Sum(codec, block.Data.Span);
     }
 
-    /// <summary>Passes the blocks on, each after its comparison.</summary>
+    /// <summary>Passes the blocks on, each after its comparison. A corrupt block is replaced by its spare.</summary>
     public async IAsyncEnumerable<KuboBlock> ObserveAsync(
         IAsyncEnumerable<KuboBlock> blocks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await foreach (var block in blocks.WithCancellation(cancellationToken))
         {
             await AddAsync(block, cancellationToken);
-            yield return block;
+            yield return _spares.TryGetValue(block.Cid, out var spare) ? block with { Cid = spare } : block;
+        }
+    }
+
+    /// <summary>Returns the end for the first import, which cannot pin a root above a corrupt block.</summary>
+    public UploadEnd? LimitPinning(UploadEnd? end) =>
+        HasSpares && end is { Pinning: UploadPinning.Roots } ? new(end) { Pinning = UploadPinning.Blocks } : end;
+
+    /// <summary>Returns the blocks for the second import.</summary>
+    /// <exception cref="KuboException">The good bytes of one are no longer stored.</exception>
+    public async IAsyncEnumerable<KuboBlock> ReadSparesAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        foreach (var (block, spare) in _spares)
+        {
+            // A garbage collection leaves the spare if an anchor was pinned, and the healed block if its root had a pin already.
+            if (!await client.TryReadLocalBlockAsync(spare, _stored, cancellationToken)
+                && !await client.TryReadLocalBlockAsync(block, _stored, cancellationToken))
+            {
+                throw new InvalidKuboResponseException($"the IPFS daemon has lost block {block} while it was healed: add it once more");
+            }
+
+            yield return new KuboBlock(block, _stored.WrittenMemory);
         }
     }
 
@@ -60,11 +86,12 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         _isUnsupported |= client.LacksImport;
         if (_isUnsupported || _hasTimedOut || _toSkip-- > 0)
             return;
-        var isStored = await TryReadAsync(block.Cid, cancellationToken);
+        var state = await ReadAsync(block.Cid, cancellationToken);
+        var isStored = state != LocalBlockState.Missing;
         _distance = isStored ? 1 : Math.Min(_distance * Growth, MaxDistance);
         _toSkip = _distance - 1;
         _hasDoubts |= !isStored;
-        if (!isStored || _stored.WrittenSpan.SequenceEqual(block.Data.Span))
+        if (!isStored || (state == LocalBlockState.Read && _stored.WrittenSpan.SequenceEqual(block.Data.Span)))
             return;
 
         // The upload's own bytes may be the wrong ones, and then the import rejects them.
@@ -95,24 +122,24 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         return request.Roots.Count > 0 ? request : null;
     }
 
-    private async Task<bool> TryReadAsync(Cid block, CancellationToken cancellationToken)
+    private async Task<LocalBlockState> ReadAsync(Cid block, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(ReadTimeout, timeProvider, cancellationToken);
         try
         {
-            return await client.TryReadLocalBlockAsync(block, _stored, deadline.Token);
+            return await client.InspectLocalBlockAsync(block, _stored, deadline.Token);
         }
         catch (OperationCanceledException) when (deadline.HasExpired)
         {
             // The IPFS daemon is overloaded, or searches the network although it was told not to. The upload must not wait again.
             _hasTimedOut = true;
-            return false;
+            return LocalBlockState.Missing;
         }
         catch (KuboException error) when (error is KuboResponseException or { IsDaemonAway: false })
         {
             // A proxy before the IPFS daemon may forbid the request. Its copies cannot be healed then, but uploads must still work.
             _isUnsupported = true;
-            return false;
+            return LocalBlockState.Missing;
         }
     }
 }

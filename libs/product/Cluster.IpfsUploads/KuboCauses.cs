@@ -13,6 +13,7 @@ public static class KuboCauses
         KuboException { Cause: KuboErrorCause.PathNotFound } => ErrorCause.PathNotFound,
         KuboException { Cause: KuboErrorCause.IsDirectory } => ErrorCause.IsDirectory,
         KuboException { Cause: KuboErrorCause.DiskFull } => ErrorCause.DiskFull,
+        InvalidKuboResponseException { Cause: KuboErrorCause.HashMismatch } => ErrorCause.CopyNotHealed,
         _ => ErrorCause.Unspecified,
     };
 }

@@ -115,7 +115,7 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         }
         catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.Aborted or StatusCode.Unavailable)
         {
-            // The connector is an older one, holds as many uploads as it may, or is restarting. A streamed upload copes with all three.
+            // The connector is an older one, is busy or restarting, or has met a corrupt block. A streamed upload copes with these.
             UploadLog.Streaming(logger, error.Status.Detail);
             return false;
         }
@@ -123,31 +123,45 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
 
     private async Task<long> StreamAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
     {
-        using var reporter = new UploadReporter(connector, time, logger);
-        await reporter.BeginAsync(cancellationToken).ConfigureAwait(false);
-        var claims = new UploadClaims(getEnd);
         var comparison = new BlockComparison(client, time);
-        KuboImportResult? stored = null;
-        try
-        {
-            stored = await client.ImportAsync(
-                comparison.ObserveAsync(claims.ObserveAsync(blocks, cancellationToken), cancellationToken),
-                (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
-                reporter,
-                cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            await reporter.EndAsync(stored).ConfigureAwait(false);
-        }
-
+        var claims = new UploadClaims(() => comparison.LimitPinning(getEnd()));
+        var compared = comparison.ObserveAsync(claims.ObserveAsync(blocks, cancellationToken), cancellationToken);
+        using var reporter = new UploadReporter(connector, time, logger);
+        long count = await SendAsync(compared, claims, reporter, cancellationToken).ConfigureAwait(false);
         if (comparison.CreateRequest(reporter.End, reporter.KnownRoots) is { } healing)
         {
             DateTime deadline = time.GetUtcNow().UtcDateTime + UploadReporter.Deadline;
             await connector.HealUploadAsync(healing, null, deadline, cancellationToken).ConfigureAwait(false);
         }
 
-        return stored.Value.Blocks;
+        if (comparison.HasSpares)
+        {
+            using var second = new UploadReporter(connector, time, logger);
+            var wanted = new UploadClaims(() => getEnd() ?? reporter.End);
+            await SendAsync(comparison.ReadSparesAsync(cancellationToken), wanted, second, cancellationToken).ConfigureAwait(false);
+        }
+
+        return count;
+    }
+
+    private async Task<long> SendAsync(
+        IAsyncEnumerable<KuboBlock> blocks, UploadClaims claims, UploadReporter reporter, CancellationToken cancellationToken)
+    {
+        await reporter.BeginAsync(cancellationToken).ConfigureAwait(false);
+        KuboImportResult? stored = null;
+        try
+        {
+            stored = await client.ImportAsync(
+                blocks,
+                (anchor, isLast, token) => reporter.ClaimAsync(claims.Create(anchor, isLast), token),
+                reporter,
+                cancellationToken).ConfigureAwait(false);
+            return stored.Value.Blocks;
+        }
+        finally
+        {
+            await reporter.EndAsync(stored).ConfigureAwait(false);
+        }
     }
 
     private async Task<(string? Obstacle, bool IsSilent)> FindObstacleAsync(CancellationToken cancellationToken)

@@ -121,8 +121,7 @@ public sealed class ConnectorService(
     public override Task PutBlocks(
         IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream, ServerCallContext context) => CallAsync(context, async cancelled =>
     {
-        var (end, healing) = await StoreBlocksAsync(requestStream, responseStream, cancelled);
-        await HealAsync(healing, cancelled);
+        var end = await StoreAndHealAsync(requestStream, responseStream, cancelled);
         if (end is not null)
             await responseStream.WriteAsync(new PutBlocksResponse { Pinned = true }, CancellationToken.None);
         return EmptyResponse;
@@ -323,32 +322,51 @@ public sealed class ConnectorService(
             call.StoreUpload is { } upload ? StoreUploadAsync(upload, token) : handler.HandleAsync(call, sendInterim, token);
     }
 
-    /// <returns>The end that the sender has named, and the healing that the stored copies need.</returns>
-    private async Task<(UploadEnd? End, HealUploadRequest? Healing)> StoreBlocksAsync(
+    /// <returns>The end that the sender has named.</returns>
+    private async Task<UploadEnd?> StoreAndHealAsync(
         IAsyncStreamReader<PutBlocksRequest> requests, IServerStreamWriter<PutBlocksResponse> responses, CancellationToken cancelled)
+    {
+        UploadEnd? end = null;
+        var comparison = new BlockComparison(client, TimeProvider.System);
+        var claims = new UploadClaims(() => comparison.LimitPinning(end));
+        var blocks = claims.ObserveAsync(ReadBlocksAsync(requests, received => end = received, cancelled), cancelled);
+        var knownRoots = await StoreBlocksAsync(comparison.ObserveAsync(blocks, cancelled), claims, responses, cancelled);
+        await HealAsync(comparison.CreateRequest(end, knownRoots), cancelled);
+        if (comparison.HasSpares)
+        {
+            var wanted = new UploadClaims(() => end);
+            await StoreBlocksAsync(wanted.ObserveAsync(comparison.ReadSparesAsync(cancelled), cancelled), wanted, null, cancelled);
+        }
+
+        return end;
+    }
+
+    /// <returns>The roots that the IPFS daemon had pinned before.</returns>
+    private async Task<IReadOnlyCollection<Cid>> StoreBlocksAsync(
+        IAsyncEnumerable<KuboBlock> blocks, UploadClaims claims, IServerStreamWriter<PutBlocksResponse>? responses,
+        CancellationToken cancelled)
     {
         using var upload = await Admission.BeginAsync(cancelled);
         using var session = pins.BeginUpload();
-        UploadEnd? end = null;
-        var claims = new UploadClaims(() => end);
-        var comparison = new BlockComparison(client, TimeProvider.System);
         try
         {
-            var blocks = claims.ObserveAsync(ReadBlocksAsync(requests, received => end = received, cancelled), cancelled);
             var storing = client.StoreBlocksAsync(
-                comparison.ObserveAsync(blocks, cancelled),
+                blocks,
                 (anchor, isLast, token) => ClaimAsync(session, claims.Create(anchor, isLast), upload.IsPaced, token),
                 upload,
                 cancelled);
             await foreach (var written in storing)
-                await responses.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
+            {
+                if (responses is not null)
+                    await responses.WriteAsync(new PutBlocksResponse { Written = (uint)written }, CancellationToken.None);
+            }
         }
         catch
         {
             await pins.FailAsync(session, stopping);
             throw;
         }
-        return (end, comparison.CreateRequest(end, session.KnownRoots));
+        return session.KnownRoots;
     }
 
     /// <summary>Heals the copies that an ended upload has met. The upload fails, and loses its pins, if one stays damaged.</summary>
@@ -386,10 +404,12 @@ public sealed class ConnectorService(
         {
             var import = small.CreateImport(await ClaimAsync(session, small.Claim, isPaced: false, cancellationToken));
 
-            // The roots are known before the import, so new content needs no comparison at all.
+            // Even content without a pin may be stored, because the blocks of a removed pin stay until a garbage collection.
             var comparison = new BlockComparison(client, TimeProvider.System);
-            foreach (var block in session.KnownRoots.Count > 0 ? small.Blocks : [])
+            foreach (var block in small.Blocks)
                 await comparison.AddAsync(block, cancellationToken);
+            if (comparison.HasSpares)
+                throw new RpcException(new Status(StatusCode.Aborted, "a stored block of this upload is corrupt: stream it"));
             if (small.CanShareImport)
                 await _imports.ImportAsync(import, cancellationToken);
             else

@@ -1,7 +1,9 @@
+using Cluster.Model.PinningService;
 using Cluster.Storage;
 using Cluster.Tracker.Index;
 using Cluster.Tracker.Operations;
 using Cluster.Tracker.Tests.Operations;
+using Google.Protobuf;
 using Ipld;
 
 namespace Cluster.Tracker.Tests.Index;
@@ -34,6 +36,24 @@ public sealed class PinIndexTests : IDisposable
                 AssertSame(row, read);
             }
         }
+    }
+
+    [Fact]
+    public void Pieces_do_not_count_as_content_even_after_a_restart()
+    {
+        var mark = new Contracts.V1.PinInfo { Metadata = { [UploadPiece.Key] = "1", [RequestedContent.Key] = "" } };
+        var piece = Random(new Random(1), 1) with { State = TrackedPinState.PinError, Details = mark.ToByteArray() };
+        using (var first = PinIndex.Open(Folder))
+        {
+            first.Replace(null, piece);
+            first.Commit();
+            Assert.Equal(0, first.CountContent(piece.State));
+        }
+
+        using var index = PinIndex.Open(Folder);
+        Assert.Equal((1, 0), (index.Count(piece.State), index.CountContent(piece.State)));
+        index.Replace(piece, piece with { Details = default });
+        Assert.Equal(1, index.CountContent(piece.State));
     }
 
     [Fact]

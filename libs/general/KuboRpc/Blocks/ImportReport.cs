@@ -47,7 +47,8 @@ internal sealed class ImportReport
         Roots++;
         if (JsonFields.Text(root, "PinErrorMsg") is not { Length: > 0 } reason)
             return;
-        var error = new InvalidKuboResponseException($"the daemon could not pin the root of the blocks: {reason}");
+        var advice = KuboErrorClassifier.Classify(reason) == KuboErrorCause.HashMismatch ? ". Add it once more to heal that block" : "";
+        var error = new InvalidKuboResponseException($"the daemon could not pin the root of the blocks: {reason}{advice}");
         if (JsonFields.Find(root, "Cid") is not { } link || !Cid.TryParse(JsonFields.Text(link, "/"), out var cid, out _))
             throw error;
         PinErrors[cid.ToV1()] = error;

@@ -56,4 +56,7 @@ public enum KuboErrorCause
 
     /// <summary>A dial has failed because <c>Swarm.AddrFilters</c> excludes the address.</summary>
     AddressFiltered,
+
+    /// <summary>A stored block is corrupt, which the IPFS daemon notices with <c>Datastore.HashOnRead</c>.</summary>
+    HashMismatch,
 }

@@ -31,6 +31,7 @@ public static class KuboErrorClassifier
         (KuboErrorCause.NotPinned, ["not pinned"]),
         (KuboErrorCause.PinnedIndirectly, ["is pinned indirectly"]),
         (KuboErrorCause.CorruptBlocksFound, ["verify complete"]),
+        (KuboErrorCause.HashMismatch, ["block in storage has different hash"]),
     ];
 
     /// <summary>Returns the cause of an error message of the IPFS daemon.</summary>

@@ -94,7 +94,8 @@ public sealed class UnpinHistory
     internal void Add(WriteBatch batch, ReadOnlySpan<byte> cid, ReadOnlySpan<byte> record, DateTimeOffset removedAt)
     {
         // An older version has stored system records as pins. A restore must not bring back a revoked key.
-        if (_store.Options.HistoryTtl <= TimeSpan.Zero || SystemRecordKinds.IsRecord(cid) || !PinRecordView.GetPurpose(record).IsRestorable())
+        if (_store.Options.HistoryTtl <= TimeSpan.Zero || SystemRecordKinds.IsRecord(cid)
+            || !PinRecordView.GetPurpose(record).IsRestorable())
             return;
         var timeKey = GetTimeKey(removedAt.UtcTicks, cid);
         batch.Put(timeKey, default);
