@@ -111,7 +111,7 @@ public readonly record struct PinStatus(TrackedPinState State, DateTimeOffset Si
 }
 
 /// <summary>The progress of a running pin.</summary>
-public sealed record RunningPin(int Attempts, long Bytes, long Blocks, DateTimeOffset ProgressAt);
+public sealed record RunningPin(int Attempts, long Bytes, long Blocks, DateTimeOffset ProgressAt, FetchRoute Route = default);
 
 /// <summary>Numbers of queued and active operations.</summary>
 public readonly record struct QueueCounts(int PriorityQueued, int NormalQueued, int UnpinQueued, int Pinning, int Unpinning, int Releasing);

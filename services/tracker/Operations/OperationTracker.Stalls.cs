@@ -15,7 +15,7 @@ public sealed partial class OperationTracker
     /// <summary>Returns the progress of the running pins.</summary>
     public Dictionary<Cid, RunningPin> GetRunningPins() => _running.Values
         .Where(o => o is { Kind: OperationType.Pin, Cancelled: false })
-        .ToDictionary(o => o.Cid, o => new RunningPin(o.Attempts, o.Bytes, o.Blocks, o.ProgressAt));
+        .ToDictionary(o => o.Cid, o => new RunningPin(o.Attempts, o.Bytes, o.Blocks, o.ProgressAt, o.Route));
 
     /// <summary>The IPFS daemon received content for a pin.</summary>
     public void Progressed(ulong id, DateTimeOffset now, long bytes = 0, long blocks = 0, bool isBatched = false, bool isTakenOver = false)

@@ -47,6 +47,7 @@ public static class CopyReportMapper
             Fetch = running is null
                 ? null
                 : new() { Bytes = running.Bytes, Blocks = running.Blocks, ProgressAt = running.ProgressAt.ToMessage() },
+            FetchRoute = running?.Route ?? (state == CopyState.Good ? pin.Route : default),
             Size = (ulong)pin.Size,
             CheckedAt = pin.Verification?.StartedAt.ToMessage(),
             Verified = state is CopyState.Good or CopyState.Retained && now - pin.Verification?.StartedAt < scrubInterval,

@@ -35,6 +35,8 @@ public sealed class StalledFetchTests
             Assert.Equal(options != "mode=direct", await target.Ipfs.HasFileAsync(cid, file));
             Assert.Equal("cluster", (string?)(await GetCopyAsync($"pins/{cid}", target))!["fetch_route"]);
             Assert.Null((await GetCopyAsync($"pins/{cid}", source))!["fetch_route"]);
+            var pin = await source.Peer.Http.GetStringAsync(new Uri(source.Peer.Rest, $"api/v1/pins/{cid}"));
+            Assert.Contains("PIN_COPY_ROUTE_CLUSTER", pin);
         }
 
         // A list travels between the peers in another format.

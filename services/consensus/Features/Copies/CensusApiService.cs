@@ -185,6 +185,7 @@ public sealed class CensusApiService(
             Verified = copy.IsVerified,
             Attempts = copy.Attempts,
             Fetch = copy.Fetch,
+            FetchRoute = copy.Route,
         },
     };
 }

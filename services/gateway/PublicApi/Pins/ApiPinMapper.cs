@@ -91,6 +91,7 @@ internal static class ApiPinMapper
         ErrorCause = OlderPeerErrors.RecognizeStatus(holder.Copy.Error).ToName(),
         UpdateTime = ToApi(holder.Copy.Since),
         Attempts = holder.Copy.Attempts,
+        FetchRoute = (PinCopyRoute)holder.Copy.FetchRoute,
         FetchedBytes = holder.Copy.Fetch?.Bytes ?? 0,
         FetchedBlocks = holder.Copy.Fetch?.Blocks ?? 0,
         ProgressTime = ToApi(holder.Copy.Fetch?.ProgressAt),

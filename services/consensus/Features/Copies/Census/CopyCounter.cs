@@ -118,6 +118,7 @@ public sealed class CopyCounter
             IsVerified = holder.Report.Current?.Verified ?? false,
             Attempts = holder.Report.Current?.Attempts ?? 0,
             Fetch = holder.Report.Current?.Fetch,
+            Route = holder.Report.Current?.FetchRoute ?? default,
         }),
     ];
 

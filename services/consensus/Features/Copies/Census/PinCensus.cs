@@ -49,4 +49,7 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
 
     /// <summary>The progress of the running attempt; null if there is none.</summary>
     public Contracts.V1.FetchProgress? Fetch { get; init; }
+
+    /// <summary>The way by which the blocks arrived after a stall.</summary>
+    public Contracts.V1.FetchRoute Route { get; init; }
 }
