@@ -121,7 +121,22 @@ public sealed class SiteCommandTests : IDisposable
             Json($$"""{"versions":[{"number":"7","shortNumber":2,"served":true,"message":"New\nb",{{Kept}}},{"number":"6",{{Kept}}}]}"""));
         Assert.Equal(0, (await CtlResult.OfAsync("-l", peer.Host, "sites", "promote", "--no-wait", "--version", "5", "docs")).Exit);
         Assert.Contains("\"version\": \"5\"", peer.Requests.ElementAt(1));
-        Assert.Matches(@"\n2 +7 +live .*New\n- +6 +kept ", (await CtlResult.OfAsync("-l", peer.Host, "sites", "versions", "docs")).Output);
+        Assert.Matches(@"\n7 +live .*New\n6 +kept ", (await CtlResult.OfAsync("-l", peer.Host, "sites", "versions", "docs")).Output);
+    }
+
+    [Theory]
+    [InlineData(120, @"^NO +VERSION .*\n3 +90 +live .* rollback to 1\n- +80 +kept .* - +rolled back; bad\n1 +70 +kept .*\n3: odd\n$")]
+    [InlineData(null, @"^VERSION +STATE .*\n90 +live .* rollback to 70\n80 +kept .* - +bad\n70 +kept .*\n90: odd\n$")]
+    public async Task Versions_have_short_numbers_only_on_a_terminal(int? width, string expected)
+    {
+        const string Kept = """ "state":"SITE_VERSION_STATE_LIVE","createTime":"2026-01-01T00:00:00Z" """;
+        await using var peer = new StubPeer(Json($$"""
+            {"versions":[
+              {"number":"90","shortNumber":3,"served":true,"restoredNumber":"70","warnings":["odd"],{{Kept}}},
+              {"number":"80","rolledBack":true,"message":"bad",{{Kept}}},
+              {"number":"70","shortNumber":1,{{Kept}}}]}
+            """));
+        Assert.Matches(expected, (await TerminalRun.InProcessAsync(peer, "sites versions docs", width)).Output);
     }
 
     [Theory]

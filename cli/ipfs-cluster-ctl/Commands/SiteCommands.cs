@@ -174,7 +174,8 @@ internal static class SiteCommands
     {
         var request = new ListSiteVersionsRequest { Name = GetName(invocation) };
         var list = await context.Client.CallAsync<ListSiteVersionsResponse>(request, cancellationToken);
-        await ApiCommand.PrintAsync(invocation, context, list, SiteOutput.Format(list.Versions));
+        var text = SiteOutput.Format(list.Versions, isTerminal: context.GetTableWidth(invocation) is not null);
+        await ApiCommand.PrintAsync(invocation, context, list, text);
     }
 
     private static async Task DropAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)

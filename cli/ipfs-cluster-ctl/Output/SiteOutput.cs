@@ -14,9 +14,16 @@ internal static class SiteOutput
         + ToLines(sites.SelectMany(site => ListRemarks(site).Select(line => $"{site.Name}: {line}")));
 
     /// <summary>Returns a table, followed by the addresses of the previews, and the warnings about those and the live version.</summary>
-    public static string Format(IReadOnlyCollection<SiteVersion> versions) =>
-        FormatTable(["NO", "VERSION", "STATE", "CID", "PUBLISHED", "BY", "NOTE"], versions.Select(each => GetCells(each, versions)))
-        + ToLines(versions.SelectMany(version => ListRemarks(version).Select(line => $"{GetShortest(version)}: {line}")));
+    public static string Format(IReadOnlyCollection<SiteVersion> versions, bool isTerminal)
+    {
+        // Scripts rely on the columns, the long numbers and the notes of release 2.1.0.
+        if (!isTerminal)
+            versions = [.. versions.Select(static version => new SiteVersion(version) { ShortNumber = 0, RolledBack = false })];
+        string[] titles = ["NO", "VERSION", "STATE", "CID", "PUBLISHED", "BY", "NOTE"];
+        var first = isTerminal ? 0 : 1;
+        return FormatTable(titles[first..], versions.Select(version => GetCells(version, versions)[first..]))
+            + ToLines(versions.SelectMany(version => ListRemarks(version).Select(line => $"{GetShortest(version)}: {line}")));
+    }
 
     /// <summary>Returns the result of a command that has added a version, with the addresses at which readers get it.</summary>
     public static string FormatPublication(Site site, SiteVersion version)
