@@ -122,10 +122,12 @@ public sealed class WebStyleTests
     [InlineData("/page.html", "", "404 ")]
     [InlineData("/page", "", "404 ")]
     [InlineData("/denied.js", "", "404 ")]
+    [InlineData("/robots.txt", "", "404 ")]
+    [InlineData("/%2Eenv", "", "404 ")]
     public async Task Only_an_asset_that_the_site_lacks_comes_from_an_earlier_version(string path, string rule, string expected)
     {
-        await using var content =
-            await StartAsync("old.js=old", "both.js=old", "page.html=page", "denied.js=denied", "_redirects=/* /page.html 200");
+        await using var content = await StartAsync(
+            "old.js=old", "both.js=old", "page.html=page", "denied.js=denied", "robots.txt=a", ".env=b", "_redirects=/* /page.html 200");
         content.Serving.EarlierRoots.Add(content.Serving.Sites["docs"]);
         content.Serving.EarlierRoots.Insert(0, content.AddSite("index.html=between"));
         content.Serving.Denied.Add(content.Stored.Paths["denied.js"]);

@@ -14,7 +14,7 @@ internal sealed class EarlierAssets(HolderFinder holders, RouteResolver routes, 
 {
     /// <summary>Returns whether a request is for an asset, and the live version answers it with a 404 or with a page.</summary>
     public static bool IsMissing(Download download, Route live) =>
-        live.LacksFile && download.Location.EarlierRoots.Count > 0 && download.Request.Origin is not null && !IsPage(download.Request.Path)
+        live.LacksFile && download.Location.EarlierRoots.Count > 0 && download.Request.Origin is not null && IsAsset(download.Request.Path)
         && download.Context.RequestHeaders["Sec-Fetch-Dest"] != "document" && (live is not FileRoute { Status: 200 } file || IsPage(file));
 
     /// <summary>Returns the asset in the newest version that has it, checked for takedowns; null if there is none.</summary>
@@ -47,6 +47,9 @@ internal sealed class EarlierAssets(HolderFinder holders, RouteResolver routes, 
 
         return null;
     }
+
+    // No open tab needs robots.txt, .well-known or a stray .env, and whoever removes them wants that to take effect at once.
+    private static bool IsAsset(string path) => !IsPage(path) && path != "/robots.txt" && !path.Contains("/.", StringComparison.Ordinal);
 
     private static bool IsPage(string name) => !Path.HasExtension(name) || IsHtml(ExtensionTypes.Find(name));
 
