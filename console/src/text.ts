@@ -531,7 +531,7 @@ export const text = {
       audience: (end: string) => `Anyone who has this link can open it until ${end}, unless your key is revoked or you remove the pin.`,
       noGateway: 'This peer has no content gateway for pins. Put the address of another one before this path.',
       gatewayOpen: 'Your gateway also serves the whole pin to anyone who knows its CID.',
-      publicNetwork: 'The IPFS network is public, so a reader can fetch the whole pin with IPFS, also after the link has expired.',
+      publicNetwork: 'The IPFS network is public, so a reader can fetch the content with IPFS, also after the link has expired.',
     },
   },
 

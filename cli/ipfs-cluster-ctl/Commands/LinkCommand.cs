@@ -40,7 +40,7 @@ internal static class LinkCommand
 
     private static async Task<string?> WarnOfNetworkAsync(CtlContext context, CancellationToken cancellationToken)
     {
-        const string Consequence = "anyone who has the link or the CID can fetch the whole pin with IPFS, also after the link has ended";
+        const string Consequence = "anyone who has the link or the CID can fetch the content with IPFS, also after the link has ended";
         try
         {
             var network = await context.Client.CallAsync<IpfsNetwork>(new GetIpfsNetworkRequest(), cancellationToken);

@@ -82,6 +82,10 @@ internal sealed class ContentGateway : IDisposable
             ResponseHead.Describe(download);
         }
 
+        // These errors may name the pin or another directory above the entry that a link shares.
+        if (status is 500 or 503 && download?.Request.Link is { Path.Length: > 0 })
+            message = "the content of this link cannot be read at the moment: try again later, or tell its sender";
+
         // A client that sends this header probes for content, and takes only this status for "not here".
         var isProbe = status == 404 && context.RequestHeaders.CacheControl == "only-if-cached";
         await context.Errors.SendAsync(context, isProbe ? 412 : status, message);

@@ -45,6 +45,16 @@ public sealed class SignedLinkTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_token_reveals_neither_its_pin_nor_the_directories_on_its_path()
+    {
+        var link = LinkToken.Parse(await CreateAsync(_issuer, path: "layoffs/a.pdf"))!;
+
+        Assert.Equal((-1, -1), (link.Terms.Span.IndexOf(TestPeer.Cid(1).Bytes), link.Terms.Span.IndexOf("layoffs"u8)));
+        Assert.Null(LinkCipher.Decrypt(link.Terms.Span, Key with { Hash = KeySecret.Hash("cmk_2") }));
+        Assert.Null(LinkCipher.Decrypt([], Key));
+    }
+
+    [Fact]
     public async Task A_link_ends_when_its_user_unpins_although_another_keeps_the_content()
     {
         var token = await CreateAsync(_issuer);

@@ -115,6 +115,18 @@ public sealed class PrivateReadingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_link_that_no_holder_can_serve_does_not_name_its_pin()
+    {
+        _content.First.Lost.Add(_pin);
+        _content.Second.Lost.Add(_pin);
+
+        var answer = await DescribeAsync(HttpMethod.Get, "/link/file/a.html");
+
+        Assert.StartsWith("503 ", answer);
+        Assert.DoesNotContain($"{_pin}", answer, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_hot_page_of_a_link_needs_no_other_process()
     {
         Assert.Equal("200 page", await _content.ReadAsync("/link/folder/a.html"));

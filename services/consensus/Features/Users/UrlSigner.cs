@@ -22,7 +22,7 @@ public sealed class UrlSigner(PrivateKey identity, ReadOnlyMemory<byte> clusterS
 
     public SignedUpload Sign(UploadTerms terms, ApiKey key) => Sign(UploadPurpose, terms.ToByteString(), key);
 
-    public SignedUpload Sign(LinkTerms terms, ApiKey key) => Sign(LinkPurpose, terms.ToByteString(), key);
+    public SignedUpload Sign(LinkTerms terms, ApiKey key) => Sign(LinkPurpose, LinkCipher.Encrypt(terms, key), key);
 
     /// <summary>Returns null unless a trusted peer has signed the upload for one of these keys and it has not expired.</summary>
     public VerifiedUpload? Verify(SignedUpload upload, IEnumerable<ApiKey> keys, DateTimeOffset now)
@@ -35,7 +35,8 @@ public sealed class UrlSigner(PrivateKey identity, ReadOnlyMemory<byte> clusterS
 
     /// <summary>Returns null unless a trusted peer has signed the link for this key and it has not expired.</summary>
     public LinkTerms? VerifyLink(SignedUpload link, ApiKey key, DateTimeOffset now) =>
-        IsSigned(LinkPurpose, link, key) && LinkTerms.Parser.ParseFrom(link.Terms) is var terms && now.ToUnixTimeSeconds() < terms.Expires
+        IsSigned(LinkPurpose, link, key) && LinkCipher.Decrypt(link.Terms.Span, key) is { } terms
+        && now.ToUnixTimeSeconds() < terms.Expires
             ? terms
             : null;
 
