@@ -76,7 +76,7 @@ public sealed class BackupCommandTests : IDisposable
     {
         Assert.EndsWith("1 pin, all content is intact\n", (await RunWithKeyAsync("verify", "--read-data")).Output);
         Assert.Contains("\nWould remove 1 backup and keep 1", (await RunWithKeyAsync("prune", "--dry-run", "--keep-daily", "1")).Output);
-        Assert.Matches(@"^\w+ 6 hello.txt\n\w+ 5 late.txt\n\w+ - link@\n\w+ - sub/\n$", (await RunWithKeyAsync("ls", Docs)).Output);
+        Assert.Matches(@"^\w+ 6 hello.txt\n\w+ 5 late.txt\n\w+ \d+ link\n\w+ - sub/\n$", (await RunWithKeyAsync("ls", Docs)).Output);
 
         Assert.Equal(0, (await RunWithKeyAsync("get", Docs, "-o", $"{_folder}/docs")).Exit);
         Assert.Equal(0, (await RunWithKeyAsync("get", $"{Docs}/sub/long.txt", "-o", _folder)).Exit);

@@ -65,8 +65,10 @@ public sealed class ContentArgumentTests
         Assert.StartsWith($"POST /pins/ipfs/{Cid}/a%3Fb%25?", peer.Requests.First());
     }
 
-    [Fact]
-    public async Task Ls_sorts_by_name_and_marks_symbolic_links()
+    [Theory]
+    [InlineData(null, "^y 0 a\nx 0 b\n$", "a is a symbolic link")]
+    [InlineData(120, "\ny +- +a@\nx .* b\n$", "^$")]
+    public async Task Ls_sorts_by_name_and_shows_links_without_changing_piped_names(int? width, string output, string error)
     {
         await using var peer = new StubPeer(Json("""{"type":"ENTRY_TYPE_DIRECTORY"}"""), Stream(
         [
@@ -74,7 +76,10 @@ public sealed class ContentArgumentTests
             """{"result":{"name":"a","cid":"y","type":"ENTRY_TYPE_SYMLINK"}}""",
         ]));
 
-        Assert.Equal("y - a@\nx 0 b\n", (await TerminalRun.InProcessAsync(peer, $"ls {Cid}", null)).Output);
+        var run = await TerminalRun.InProcessAsync(peer, $"ls {Cid}", width);
+
+        Assert.Matches(output, run.Output);
+        Assert.Matches(error, run.Error);
     }
 
     [Theory]

@@ -81,6 +81,32 @@ public sealed class NetworkTests
         Assert.Contains("NO_PROXY", run.Error);
     }
 
+    [Fact]
+    public async Task A_proxy_with_TLS_gets_the_whole_URL_and_its_password()
+    {
+        using var certificate = new TestCertificate();
+        using var listener = Listen();
+        var variables = new Dictionary<string, string> { ["HTTP_PROXY"] = $"https://me:p%40ss@{listener.LocalEndpoint}" };
+        var serving = ServeTlsAsync(listener, certificate);
+
+        var run = await CtlResult.OfAsync(["--ca-file", certificate.CertificatePath, "-l", "http://cluster.invalid", "version"], variables);
+
+        Assert.Equal("x\n", run.Output);
+        Assert.StartsWith("GET http://cluster.invalid/version ", await serving);
+        Assert.Contains($"Proxy-Authorization: Basic {Convert.ToBase64String("me:p@ss"u8)}\r\n", await serving);
+    }
+
+    [Theory]
+    [InlineData(200, 60_000)]
+    [InlineData(200_000, 1)]
+    public async Task Headers_that_are_too_long_or_too_many_are_rejected(int count, int length)
+    {
+        var text = string.Concat(Enumerable.Repeat($"a:{new string('b', length)}\r\n", count)) + "\r\n";
+        var reader = new LineReader(new MemoryStream(Encoding.ASCII.GetBytes(text)));
+
+        Assert.Contains("10 MiB", (await Assert.ThrowsAsync<IOException>(() => reader.ReadFieldsAsync(default).AsTask())).Message);
+    }
+
     [Theory]
     [InlineData("POST", 301, "http://a.test", "https://a.test:8443/cluster/pins?x=1", true, null)]
     [InlineData("GET", 302, "http://a.test", "http://b.test/pins?x=1", false, null)]

@@ -17,7 +17,8 @@ internal static class ListCommand
     {
         Description = """
             Prints the CID, the size and the name of each entry, sorted by name. A directory
-            ends in /, and a symbolic link in @. To list the pins themselves, use "pin ls".
+            ends in /. A symbolic link ends in @ on a terminal, and is otherwise named on
+            standard error. To list the pins themselves, use "pin ls".
 
             Example:
               ipfs-cluster-ctl ls bafy.../2026
@@ -59,8 +60,11 @@ internal static class ListCommand
 
         await foreach (var entry in entries)
         {
-            var size = HasSize(entry) ? $"{entry.SizeBytes}" : "-";
-            await ApiCommand.PrintAsync(invocation, context, entry, $"{entry.Cid} {size} {TerminalText.Escape(GetName(entry))}\n");
+            // Scripts pass these names on to "get", and could not tell a link's mark from an @ that belongs to the name.
+            var columns = entry.Type == EntryType.Directory ? $"- {entry.Name}/" : $"{entry.SizeBytes} {entry.Name}";
+            await ApiCommand.PrintAsync(invocation, context, entry, $"{entry.Cid} {TerminalText.Escape(columns)}\n");
+            if (entry.Type == EntryType.Symlink && !context.Json)
+                await invocation.NoteAsync($"{entry.Name} is a symbolic link.");
         }
     }
 
@@ -97,7 +101,6 @@ internal static class ListCommand
     private static string GetName(ContentEntry entry) =>
         entry.Name + entry.Type switch { EntryType.Directory => "/", EntryType.Symlink => "@", _ => "" };
 
-    private static bool HasSize(ContentEntry entry) => entry.Type is not (EntryType.Directory or EntryType.Symlink);
-
-    private static string FormatSize(ContentEntry entry) => HasSize(entry) ? HumanReadable.Bytes((ulong)entry.SizeBytes) : "-";
+    private static string FormatSize(ContentEntry entry) =>
+        entry.Type is EntryType.Directory or EntryType.Symlink ? "-" : HumanReadable.Bytes((ulong)entry.SizeBytes);
 }

@@ -8,6 +8,9 @@ internal sealed class LineReader(Stream stream)
     private const int MaxLineBytes = 64 * 1024;
     private const int MaxFieldsLength = 10 << 20;
 
+    /// <summary>Counted for each field, because millions of tiny ones would take far more memory than their text.</summary>
+    private const int FieldOverhead = 64;
+
     private readonly byte[] _buffer = new byte[32 * 1024];
     private int _start;
     private int _end;
@@ -38,8 +41,8 @@ internal sealed class LineReader(Stream stream)
         var length = 0;
         while (await ReadLineAsync(cancel) is { Length: > 0 } line)
         {
-            if ((length += line.Length) > MaxFieldsLength)
-                throw new IOException("the headers of the response are longer than 10 MiB");
+            if ((length += line.Length + FieldOverhead) > MaxFieldsLength)
+                throw new IOException("the headers of the response take more than 10 MiB");
             var colon = line.IndexOf(':', StringComparison.Ordinal);
             if (colon > 0)
                 fields.Add((line[..colon].Trim(), line[(colon + 1)..].Trim()));
