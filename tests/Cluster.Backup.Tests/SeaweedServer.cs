@@ -16,6 +16,23 @@ internal sealed class SeaweedServer : IDisposable
     private readonly StringBuilder _log = new();
     private Process? _server;
 
+    /// <summary>
+    /// Hides the developer's own settings for AWS from this process and its children. Some of them override the endpoint, or make the
+    /// SDK contact a proxy or the metadata service of a cloud.
+    /// </summary>
+    static SeaweedServer()
+    {
+        var names = Environment.GetEnvironmentVariables().Keys.Cast<string>();
+        foreach (var name in names.Where(name => name.StartsWith("AWS_", StringComparison.Ordinal)))
+            Environment.SetEnvironmentVariable(name, null);
+        var absent = Path.Combine(AppContext.BaseDirectory, "no-aws-profiles");
+        Environment.SetEnvironmentVariable("AWS_CONFIG_FILE", absent);
+        Environment.SetEnvironmentVariable("AWS_SHARED_CREDENTIALS_FILE", absent);
+        Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
+        var direct = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
+        Environment.SetEnvironmentVariable("no_proxy", direct == "*" ? direct : $"127.0.0.1,{direct}".TrimEnd(','));
+    }
+
     public string Url => $"http://127.0.0.1:{_ports.First + 6}";
 
     /// <summary>The assignments for a shell with which a client uses this server, and looks for no other settings.</summary>
