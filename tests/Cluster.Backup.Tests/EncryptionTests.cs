@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Ipld;
 
 namespace Cluster.Backup.Tests;
@@ -57,6 +58,33 @@ public sealed class EncryptionTests : IDisposable
         await Assert.ThrowsAsync<BackupException>(() => _location.CreateAsync(_cluster));
         await Assert.ThrowsAsync<BackupException>(() => BackupCreator.RunAsync(plain, _cluster, new() { NamesSecret = "1" }, default));
         Assert.Single(Store.GetNames("backups/"));
+    }
+
+    [Fact]
+    public async Task Later_backups_of_the_same_cluster_keep_the_last_secret_of_the_names()
+    {
+        (string Cluster, string? Secret)[] runs = [("a", "1"), ("a", "2"), ("b", null), ("a", null)];
+        foreach (var (cluster, secret) in runs)
+            await BackupCreator.RunAsync(_location.Context, _cluster, new() { Cluster = cluster, NamesSecret = secret }, default);
+
+        await _location.PruneAsync();
+
+        var kept = (await Catalog.ReadAsync(_location.Context.Store, default)).Backups;
+        Assert.Equal(["b:", "a:2"], kept.Select(backup => $"{backup.Cluster}:{backup.Manifest.NamesSecret}"));
+    }
+
+    [Fact]
+    [UnsupportedOSPlatform("windows")]
+    public async Task The_cache_is_private_on_a_machine_that_only_restores()
+    {
+        await _location.CreateAsync(_cluster.AddEverything());
+        var cache = _location.Context.CacheDirectory;
+        Directory.Delete(cache, recursive: true);
+
+        await _location.AssertRestoresAsync(_cluster);
+
+        string[] folders = [cache, Assert.Single(Directory.GetDirectories(cache))];
+        Assert.All(folders, folder => Assert.Equal("700", Convert.ToString((int)File.GetUnixFileMode(folder), 8)));
     }
 
     [Fact]

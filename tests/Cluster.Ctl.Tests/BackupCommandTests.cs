@@ -112,6 +112,8 @@ public sealed class BackupCommandTests : IDisposable
     [InlineData("ls ENCRYPTED", "is encrypted")]
     [InlineData("create --encrypt --key-file ENCRYPTED.new ENCRYPTED", "does not exist")]
     [InlineData("create --encrypt LOCATION.new", "needs --key-file")]
+    [InlineData("create --encrypt --key-file LOCATION.new/key LOCATION.new", "is inside the location")]
+    [InlineData("ls --key-file LOCATION ENCRYPTED", "is a directory")]
     [InlineData("create --key-file LOCATION.key LOCATION.new", "there is no key file")]
     [InlineData("restore --key-file ENCRYPTED.key LOCATION", "is not encrypted")]
     [InlineData("create --names-secret ENCRYPTED.key LOCATION", "64 hexadecimal digits")]

@@ -143,6 +143,8 @@ internal sealed class BackupSession : IDisposable
     private async Task UnlockAsync(bool encrypts, CancellationToken cancellationToken)
     {
         var (path, store) = (Invocation.Text("key-file"), Context.Store);
+        if (Directory.Exists(path))
+            throw new BackupException($"{path} is a directory. Name the key file itself");
         if (!File.Exists(path) && await EncryptedStore.IsEncryptedAsync(store, cancellationToken))
         {
             throw new BackupException($"{store.Location} is encrypted{(path.Length > 0 ? $", and {path} does not exist" : "")}. "
@@ -154,6 +156,8 @@ internal sealed class BackupSession : IDisposable
         if (path.Length == 0)
             return;
         NewKey = encrypts && !Path.Exists(path) ? AgeKey.Generate() : null;
+        if (NewKey is not null && Path.GetFullPath(path).StartsWith(store.Location + Path.DirectorySeparatorChar, StringComparison.Ordinal))
+            throw new BackupException($"{path} is inside the location, where a key protects nothing. Give --key-file another path");
         var encrypted = new EncryptedStore(store, NewKey ?? SecretFiles.ReadKey(path));
         await encrypted.CheckAsync(cancellationToken);
         Context = Context with { Store = encrypted };

@@ -73,6 +73,12 @@ public sealed class BackupCreator
 
         var continued = earlier.LastOrDefault(backup =>
             backup.Manifest.Cluster is null && (backup.Cluster == options.Cluster || options.OwnBackups.Contains(backup.Id)));
+
+        // The secret is often given only once, by hand, and a prune will remove that backup.
+        var namesSecret = options.NamesSecret ?? earlier
+            .Where(backup => backup.Cluster == (options.Cluster ?? StoredBackup.UnknownCluster) || backup == continued)
+            .Select(static backup => backup.Manifest.NamesSecret)
+            .LastOrDefault(static secret => secret is not null);
         var manifest = new Manifest
         {
             Version = Manifest.GetVersion(store),
@@ -90,7 +96,7 @@ public sealed class BackupCreator
             Cluster = options.Cluster,
             Continues = options.Cluster is null ? null : continued?.Manifest.Number,
             Partial = isPartial,
-            NamesSecret = options.NamesSecret,
+            NamesSecret = namesSecret,
         };
         return new(await creator.CommitAsync(store, manifest, cancellationToken), manifest, packs.AddedBlocks, packs.AddedBytes);
     }
