@@ -9,6 +9,7 @@ public sealed class SettingEffectsTests
     /// <summary>Every key of <c>service.json</c>. A new key needs a row here.</summary>
     private const string Table = """
         allocator.balanced.allocate_by                       effect
+        api.content.access                                   effect
         api.content.cache_bytes                              effect
         api.content.domain                                   effect
         api.content.idle_timeout                             effect

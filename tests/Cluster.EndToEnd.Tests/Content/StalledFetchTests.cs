@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Content;
 

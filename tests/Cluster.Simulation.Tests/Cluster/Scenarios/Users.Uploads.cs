@@ -45,7 +45,8 @@ internal sealed partial class Users
         var (content, isFirst) = (call.Content, call.Ledger.IsUnused);
         call.Text = $"{upload.Party} adds {content} with {Describe(upload.Options)}";
         var earlier = upload.Base?.Root.Cid ?? default;
-        await SendRootAsync(call, upload, new() { Options = upload.Options.ToModel(), Car = _random.OneIn(4), Base = earlier }, content.Blocks);
+        await SendRootAsync(
+            call, upload, new() { Options = upload.Options.ToModel(), Car = _random.OneIn(4), Base = earlier }, content.Blocks);
         if (isFirst && call.Peer.Consensus.State.Find(content.Root.Cid) is { } pin)
             _oracle.SetSettledHolders(content, cluster.Machines.Where(each => each.Repo.Keeps(content) && !pin.IsRemoteFor(each.Id)));
     });

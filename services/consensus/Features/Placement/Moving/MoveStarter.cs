@@ -101,7 +101,8 @@ public sealed class MoveStarter(
         var missing = holders.Except(live).ToList();
 
         // A follower that has failed a sample is replaced like a holder whose IPFS daemon is dead.
-        var ipfsDown = holders.Intersect(live).Where(peer => !metrics.IsServing(peer) || _ipfsDown.Contains(peer) || misses.IsFailing(peer));
+        var ipfsDown = holders.Intersect(live)
+            .Where(peer => !metrics.IsServing(peer) || _ipfsDown.Contains(peer) || misses.IsFailing(peer));
         faults.Observe(missing, ipfsDown, hasMajority: standing == Standing.Majority);
         var present = placement.CreateView() with { Standing = standing };
         PeerId[] lost = [.. holders.Where(peer => faults.IsOverdue(peer) || present.IsRemoved(peer))];
