@@ -155,6 +155,19 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Contains("has 2 pins already", result.Error);
     }
 
+    [MountFact]
+    public async Task A_full_cache_is_named_with_the_option_that_moves_it_and_does_not_stop_a_prune()
+    {
+        using var disk = SmallDisk.Mount(4096);
+        disk.Fill(4096);
+
+        var result = await RunWithKeyAsync("get", Docs, "--cache", disk.Folder, "-o", Path.Combine(_folder, "saved"));
+
+        Assert.Equal(1, result.Exit);
+        Assert.Contains($"{disk.Folder} is full. Name a directory on another one with --cache", result.Error);
+        Assert.Equal(0, (await RunWithKeyAsync("prune", "--keep-last", "2", "--cache", disk.Folder)).Exit);
+    }
+
     private Task<CtlResult> RunWithKeyAsync(string command, params string[] arguments) => CtlResult.OfAsync(
         ["backup", command, Encrypted, .. arguments],
         new Dictionary<string, string> { ["XDG_CACHE_HOME"] = _folder, ["CLUSTER_BACKUP_KEY_FILE"] = Encrypted + ".key" });

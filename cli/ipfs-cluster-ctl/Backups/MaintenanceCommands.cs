@@ -110,13 +110,10 @@ internal static class MaintenanceCommands
         {
             return await prune(session.Context);
         }
-        catch (IOException error)
-            when (error is not StoreFullException && BackupStores.IsFull(error.InnerException as IOException ?? error))
+        catch (CacheException error) when (error.IsFull && !session.Context.Store.IsRemote && Directory.Exists(SharedMemory))
         {
             // For a directory, the cache has only files without names, so nothing stays behind.
-            return !session.Context.Store.IsRemote && Directory.Exists(SharedMemory)
-                ? await prune(session.Context with { CacheDirectory = SharedMemory })
-                : throw new BackupException("the disk of the cache is full. Name a directory on another one with --cache", error);
+            return await prune(session.Context with { CacheDirectory = SharedMemory });
         }
     }
 

@@ -1,5 +1,3 @@
-using Microsoft.Win32.SafeHandles;
-
 namespace Cluster.Backup;
 
 /// <summary>
@@ -8,9 +6,7 @@ namespace Cluster.Backup;
 internal sealed class NodeReader(string folder, FileCache files) : IDisposable
 {
     private readonly Dictionary<Pack, (long Start, int Length)> _places = [];
-    private FileStream? _file;
-    private SafeFileHandle? _handle;
-    private long _end;
+    private ScratchFile? _file;
     private byte[] _buffer = [];
 
     /// <summary>The pack that is being filled, with its buffer.</summary>
@@ -18,10 +14,9 @@ internal sealed class NodeReader(string folder, FileCache files) : IDisposable
 
     public void Add(Pack pack, ReadOnlySpan<byte> bytes)
     {
-        _file ??= LocalFiles.CreateScratch(folder);
-        RandomAccess.Write(_handle ??= _file.SafeFileHandle, bytes, _end);
-        _places[pack] = (_end, bytes.Length);
-        _end += bytes.Length;
+        _file ??= new(folder);
+        _file.Append(bytes);
+        _places[pack] = (_file.Length - bytes.Length, bytes.Length);
     }
 
     /// <summary>Returns null if the block is damaged. Its bytes are valid until the next read.</summary>
@@ -42,7 +37,7 @@ internal sealed class NodeReader(string folder, FileCache files) : IDisposable
             return null;
         if (_buffer.Length < row.Length)
             _buffer = new byte[Math.Max(row.Length, 2 * _buffer.Length)];
-        LocalFiles.Read(_handle!, _buffer.AsSpan(0, row.Length), start + row.Offset);
+        _file!.Read(_buffer.AsSpan(0, row.Length), start + row.Offset);
         return PackFormat.Read(_buffer.AsMemory(0, row.Length), row);
     }
 

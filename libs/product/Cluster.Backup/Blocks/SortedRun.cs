@@ -1,5 +1,3 @@
-using Microsoft.Win32.SafeHandles;
-
 namespace Cluster.Backup;
 
 /// <summary>The state of a block during the walks.</summary>
@@ -47,19 +45,15 @@ internal sealed class SortedRun(string folder, long capacity, int level) : IDisp
     private const int PageRows = 128;
     private const int PageSize = PageRows * IndexRow.Size;
 
-    private readonly FileStream _file = LocalFiles.CreateScratch(folder);
+    private readonly ScratchFile _file = new(folder);
     private readonly List<UInt128> _firstKeys = new((int)(capacity / PageRows) + 1);
     private readonly MarkSet _marks = new(capacity);
     private readonly byte[] _page = new byte[PageSize];
-    private SafeFileHandle? _written;
 
     /// <summary>The number of merges that the rows have been through.</summary>
     public int Level => level;
 
     public long Count { get; private set; }
-
-    // Asking for the handle flushes the stream.
-    private SafeFileHandle Written => _written ??= _file.SafeFileHandle;
 
     /// <summary>Adds a row whose key is not below the last. All rows come before the first read.</summary>
     public void Append(IndexRow row, Mark mark)
@@ -67,7 +61,7 @@ internal sealed class SortedRun(string folder, long capacity, int level) : IDisp
         if (Count % PageRows == 0)
             _firstKeys.Add(row.Key);
         row.Write(_page);
-        _file.Write(_page, 0, IndexRow.Size);
+        _file.Append(_page.AsSpan(0, IndexRow.Size));
         _marks[Count++] = mark;
     }
 
@@ -76,7 +70,7 @@ internal sealed class SortedRun(string folder, long capacity, int level) : IDisp
         var page = _firstKeys.BinarySearch(key) is var found && found >= 0 ? found : ~found - 1;
         if (page < 0)
             return null;
-        var (low, high) = (0, (LocalFiles.Read(Written, _page.AsSpan(0, GetLength(page)), (long)page * PageSize) / IndexRow.Size) - 1);
+        var (low, high) = (0, (_file.Read(_page.AsSpan(0, GetLength(page)), (long)page * PageSize) / IndexRow.Size) - 1);
         while (low <= high)
         {
             var middle = (low + high) / 2;
@@ -97,7 +91,7 @@ internal sealed class SortedRun(string folder, long capacity, int level) : IDisp
         for (long i = 0; i < Count; i++)
         {
             if (i % BufferRows == 0)
-                LocalFiles.Read(Written, buffer, i * IndexRow.Size);
+                _file.Read(buffer, i * IndexRow.Size);
             yield return new(IndexRow.Read(buffer.AsSpan((int)(i % BufferRows) * IndexRow.Size)), _marks, i);
         }
     }

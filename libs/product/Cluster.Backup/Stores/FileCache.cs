@@ -50,11 +50,18 @@ internal sealed class FileCache(IBackupStore store, string? cacheDirectory)
         if (_folder is null)
             return;
 
-        // The mode applies only to the last folder of a path.
-        LocalFiles.CreatePrivateFolder(Path.GetDirectoryName(_folder)!);
-        LocalFiles.CreatePrivateFolder(_folder);
-        File.WriteAllBytes(GetPath(name), content);
-        File.AppendAllBytes(GetPath(name), SHA256.HashData(content));
+        try
+        {
+            // The mode applies only to the last folder of a path.
+            LocalFiles.CreatePrivateFolder(Path.GetDirectoryName(_folder)!);
+            LocalFiles.CreatePrivateFolder(_folder);
+            File.WriteAllBytes(GetPath(name), content);
+            File.AppendAllBytes(GetPath(name), SHA256.HashData(content));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new CacheException(_folder, error);
+        }
     }
 
     /// <summary>Deletes the copies of all other files than these.</summary>

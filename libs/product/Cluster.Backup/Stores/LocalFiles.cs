@@ -15,38 +15,18 @@ internal static class LocalFiles
             Directory.CreateDirectory(path, Private | UnixFileMode.UserExecute);
     }
 
-    public static FileStream CreatePrivate(string path, int bufferSize = 0, FileOptions flags = FileOptions.None)
+    public static FileStream CreatePrivate(string path, FileOptions flags = FileOptions.None)
     {
         var options = new FileStreamOptions
         {
             Mode = FileMode.CreateNew,
             Access = FileAccess.ReadWrite,
-            BufferSize = bufferSize,
+            BufferSize = 0,
             Options = flags,
         };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = Private;
         return new FileStream(path, options);
-    }
-
-    /// <summary>Creates a file that disappears when it is closed, even if the process is killed.</summary>
-    public static FileStream CreateScratch(string folder)
-    {
-        const int BufferSize = 64 << 10;
-        var path = Path.Combine(folder, $"scratch-{Guid.NewGuid():N}");
-        try
-        {
-            CreatePrivateFolder(folder);
-            if (OperatingSystem.IsWindows())
-                return CreatePrivate(path, BufferSize, FileOptions.DeleteOnClose);
-            var file = CreatePrivate(path, BufferSize);
-            File.Delete(path);
-            return file;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new IOException($"cannot write to the cache: {error.Message.TrimEnd('.')}. Name another directory with --cache", error);
-        }
     }
 
     /// <summary>Fills a buffer and returns the number of bytes, which is smaller only at the end of the file.</summary>
