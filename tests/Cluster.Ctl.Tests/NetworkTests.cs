@@ -81,6 +81,22 @@ public sealed class NetworkTests
         Assert.Contains("NO_PROXY", run.Error);
     }
 
+    [Theory]
+    [InlineData("http://me:hidden#1@proxy.invalid:3128", "", 1)]
+    [InlineData("proxy.invalid:hidden", "", 1)]
+    [InlineData("proxy.invalid:hidden", "*", 0)]
+    public async Task An_invalid_proxy_is_reported_once_without_its_value(string value, string excluded, int notes)
+    {
+        var variables = new Dictionary<string, string> { ["http_proxy"] = value, ["NO_PROXY"] = excluded };
+        var backups = Path.Combine(RepositoryPaths.Root, "tests", "data", "backups", "format-1");
+
+        // This command chooses the proxy like any other, but opens no connection.
+        var run = await CtlResult.OfAsync(["-l", "http://a.invalid,http://b.invalid", "backup", "ls", backups], variables);
+
+        Assert.Equal((0, notes), (run.Exit, run.Error.AsSpan().Count("(or http_proxy) is not a valid URL")));
+        Assert.DoesNotContain("hidden", run.Error);
+    }
+
     [Fact]
     public async Task A_proxy_with_TLS_gets_the_whole_URL_and_its_password()
     {

@@ -70,12 +70,18 @@ internal sealed record Connection(string Host, string Key, bool ForceHttp, bool 
 
         var hosts = Host.Split(',');
         var sendsSecret = credentials is not null || (key.Length > 0 && !hosts.All(IsLocal));
+        string? lastWarning = null;
         var options = new EndpointOptions
         {
             Https = invocation.Boolean("https") || (sendsSecret && !ForceHttp),
             SkipCertificateCheck = SkipCertificateCheck,
             Authorities = CaFile.Length > 0 ? AuthorityFile.Read(CaFile) : [],
             Environment = invocation.Channels.Environment,
+            Warn = text =>
+            {
+                if (Interlocked.Exchange(ref lastWarning, text) != text)
+                    invocation.Error.Write($"note: {text}\n");
+            },
         };
         var libp2p = new Lazy<Libp2pTransport>(() => secret.Length is 0 or 64
             ? Libp2pTransport.Create(secret)

@@ -16,4 +16,7 @@ public sealed record EndpointOptions
 
     /// <summary>For the proxy variables.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Receives a warning for each endpoint whose proxy variable is invalid.</summary>
+    public Action<string>? Warn { get; init; }
 }

@@ -78,7 +78,7 @@ public static class EndpointResolver
     {
         var shown = TcpDialer.FormatHost(host);
         var scheme = options.Https ? "https" : "http";
-        var proxy = HttpProxy.For(scheme, [host, resolvedName ?? host], port, options.Environment);
+        var proxy = HttpProxy.For(scheme, [host, resolvedName ?? host], port, options);
         return new RestEndpoint(scheme, withPort ? $"{shown}:{port}" : shown, cancel => DialAsync(host, port, proxy, options, cancel))
         {
             Options = options,

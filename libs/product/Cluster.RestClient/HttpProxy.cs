@@ -8,13 +8,20 @@ internal sealed record HttpProxy(string Scheme, string Host, int Port, string? A
     private const int MaxResponseBytes = 16 * 1024;
 
     /// <summary>Null where the peer is reached directly: always for this machine.</summary>
-    public static HttpProxy? For(string scheme, string[] namesOfHost, int port, IReadOnlyDictionary<string, string> environment)
+    public static HttpProxy? For(string scheme, string[] namesOfHost, int port, EndpointOptions options)
     {
-        var value = Variable(environment, scheme == "https" ? "HTTPS_PROXY" : "HTTP_PROXY");
+        var (environment, name) = (options.Environment, scheme == "https" ? "HTTPS_PROXY" : "HTTP_PROXY");
+        var value = Variable(environment, name);
         if (value.Length == 0 || namesOfHost.Any(host => ProxyExclusions.Contains(Variable(environment, "NO_PROXY"), host, port)))
             return null;
         if (!Uri.TryCreate(value.Contains("://", StringComparison.Ordinal) ? value : "http://" + value, UriKind.Absolute, out var url))
+        {
+            // Go also connects directly, so scripts may rely on that. The value is not shown because it may contain a password.
+            options.Warn?.Invoke($"{name} (or {name.ToLowerInvariant()}) is not a valid URL, so no proxy is used. "
+                + "Write it as http://HOST:PORT, and percent-encode special characters in a password.");
             return null;
+        }
+
         var authorization = url.UserInfo.Length == 0
             ? null
             : "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo)));
