@@ -45,8 +45,8 @@ internal sealed class JsPeer : IAsyncDisposable
     /// <summary>Starts a peer by a command that runs programs elsewhere.</summary>
     public static async Task<JsPeer> StartAsync(string[] command, NpmInstaller packages, NetworkSecret? secret, string script, params string[] arguments)
     {
-        await packages.EnsureAsync();
-        string[] line = [.. command, "node", "--import", "./node20.mjs", script, secret?.ToHex() ?? "", .. arguments];
+        var bundle = await packages.GetBundleAsync(script);
+        string[] line = [.. command, "node", "--import", "./node20.mjs", bundle, secret?.ToHex() ?? "", .. arguments];
         var start = new ProcessStartInfo(line[0], line[1..])
         {
             WorkingDirectory = packages.Folder,
