@@ -140,7 +140,7 @@ public sealed class ServingTests : IAsyncLifetime
         _peer.Get<SearchLimiter>().SearchAsync(new(default, cid), likelyPeer, default);
 
     /// <summary>Peers that each return one text for every block, or nothing.</summary>
-    private sealed class FakeBlockCalls : IPeerCalls
+    private sealed class FakeBlockCalls : FakePeerCalls
     {
         public Dictionary<PeerId, string> Blocks { get; } = [];
 
@@ -148,24 +148,16 @@ public sealed class ServingTests : IAsyncLifetime
 
         public PeerId Silent { get; set; }
 
-        public PeerId LocalPeer => TestPeer.Self;
-
-        public bool IsConnected(PeerId peer) => true;
-
-        public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+        public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class
         {
             Asked.Enqueue(peer);
             var block = Blocks.TryGetValue(peer, out var text) ? new V1.ReadBlockResponse { Data = ByteString.CopyFromUtf8(text) } : new();
             return Task.FromResult(peer == Silent ? new(PeerError.TimedOut) : new PeerResult<TResponse>((TResponse)(object)block));
         }
 
-        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class =>
+        public override IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
+            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken) =>
             new[] { new PeerResult<TResponse>(new PeerError(PeerFailure.Unsupported, "it sends only single blocks")) }.ToAsyncEnumerable();
     }
 }

@@ -86,7 +86,7 @@ public sealed class BackupBlocksTests : IAsyncLifetime
         }
     }
 
-    private sealed class FakePeers : IPeerCalls
+    private sealed class FakePeers : FakePeerCalls
     {
         private static readonly PeerError Unsupported = new(PeerFailure.Unsupported, "protocols not supported");
 
@@ -94,21 +94,14 @@ public sealed class BackupBlocksTests : IAsyncLifetime
 
         public int Fetches { get; set; }
 
-        public PeerId LocalPeer => TestPeer.Self;
-
-        public bool IsConnected(PeerId peer) => true;
-
-        public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class => Task.FromResult<PeerResult<TResponse>>(Holders[peer] is Holder.Go or Holder.Dead
+        public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken) =>
+            Task.FromResult<PeerResult<TResponse>>(Holders[peer] is Holder.Go or Holder.Dead
                 ? new(Unsupported)
                 : new((TResponse)(object)new V1.ReadBlockResponse { Data = Holders[peer] == Holder.Older ? Data : ByteString.Empty }));
 
-        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
+        public override IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class
         {
             var fetches = request is V1.StoredBlocksRequest { Fetch: true };
             Fetches += fetches ? 1 : 0;

@@ -146,7 +146,7 @@ public sealed class ClusterBlockReaderTests : IAsyncLifetime
         .ReadAsync([.. Blocks.Keys.Select(cid => new WantedBlock(TestPeer.Cid(1), cid))], options ?? new(), default)
         .SelectMany(reads => reads).OrderBy(read => read.Index).ToListAsync();
 
-    private sealed class FakePeers : IPeerCalls
+    private sealed class FakePeers : FakePeerCalls
     {
         public Func<PeerId, Cid, Answer> Respond { get; set; } = (_, _) => Answer.Lacks;
 
@@ -156,14 +156,8 @@ public sealed class ClusterBlockReaderTests : IAsyncLifetime
 
         public List<PeerId> Scrubbed { get; } = [];
 
-        public PeerId LocalPeer => TestPeer.Self;
-
-        public bool IsConnected(PeerId peer) => true;
-
-        public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+        public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class
         {
             var response = Activator.CreateInstance<TResponse>();
             if (request is V1.ScrubRequest)
@@ -175,13 +169,11 @@ public sealed class ClusterBlockReaderTests : IAsyncLifetime
             return Task.FromResult(new PeerResult<TResponse>(response));
         }
 
-        public async IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
+        public override async IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
             PeerId peer,
             PeerMethod<TRequest, TResponse> method,
             TRequest request,
             [EnumeratorCancellation] CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class
         {
             Asked.Enqueue(peer);
             foreach (var (index, cid) in ((V1.StoredBlocksRequest)(object)request).Cids.Select(cid => cid.ToCid()).Index())

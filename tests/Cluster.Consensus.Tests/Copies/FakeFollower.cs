@@ -9,7 +9,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Tests.Copies;
 
 /// <summary>A peer that confirms every copy and reports it as <see cref="Reported"/>, whichever blocks it has.</summary>
-internal sealed class FakeFollower : IPeerCalls
+internal sealed class FakeFollower : FakePeerCalls
 {
     public Dictionary<Cid, byte[]> Blocks { get; } = [];
 
@@ -22,8 +22,6 @@ internal sealed class FakeFollower : IPeerCalls
 
     public HashSet<Cid> Scrubbed { get; } = [];
 
-    public PeerId LocalPeer => TestPeer.Self;
-
     /// <summary>Stores a node with so many new leaves, and returns its CID.</summary>
     public Cid AddFile(int leaves)
     {
@@ -32,17 +30,13 @@ internal sealed class FakeFollower : IPeerCalls
         return Add(Multicodec.DagPb, DagPbNode.Encode(links, new UnixFsNode { Type = UnixFsType.File }.Encode()));
     }
 
-    public bool IsConnected(PeerId peer) => true;
+    public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+        PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken) =>
+        Task.FromResult(Respond<TResponse>(request));
 
-    public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
-        PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-        where TRequest : class
-        where TResponse : class => Task.FromResult(Respond<TResponse>(request));
-
-    public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-        PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-        where TRequest : class
-        where TResponse : class => new[] { Respond<TResponse>(request) }.ToAsyncEnumerable();
+    public override IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
+        PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken) =>
+        new[] { Respond<TResponse>(request) }.ToAsyncEnumerable();
 
     private PeerResult<T> Respond<T>(object request)
         where T : class

@@ -93,28 +93,17 @@ public sealed class ProofTests
         return _proof.Stage;
     }
 
-    private sealed class FakeScrubs : IPeerCalls
+    private sealed class FakeScrubs : FakePeerCalls
     {
         public V1.ScrubResponse Response { get; } = new() { Copies = 1, Remaining = 1, QueuedUnixMillis = Now.ToUnixTimeMilliseconds() };
 
         public int Starts { get; private set; }
 
-        public PeerId LocalPeer => TestPeer.Self;
-
-        public bool IsConnected(PeerId peer) => true;
-
-        public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+        public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class
         {
             Starts += request is V1.ScrubRequest { Start: true } ? 1 : 0;
             return Task.FromResult(new PeerResult<TResponse>((TResponse)(object)Response));
         }
-
-        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class => throw new NotSupportedException();
     }
 }

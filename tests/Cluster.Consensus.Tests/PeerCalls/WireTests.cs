@@ -110,7 +110,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
         await CheckAsync("census", CopyReportHandler.Method, new() { Cids = { cid } }, PeerFailure.NotTrusted);
         await CheckAsync("coordinator", RankHandler.Method, [], null);
         await CheckAsync("scrub", ScrubHandler.Method, new() { Start = true }, PeerFailure.NotTrusted);
-        await CheckAsync("block", BlockHandler.Method, new() { Cid = cid, Pin = cid }, null);
+        await CheckAsync("block", StoredBlocksHandler.SingleMethod, new() { Cid = cid, Pin = cid }, null);
         await CheckAsync("counts", TrackerCountsHandler.Method, new(), PeerFailure.NotTrusted);
         await CheckAsync("gc-turn", CollectionTurn.Method, new(), null);
         await CheckAsync("site-styles", OlderGateways.Method, new(), null);

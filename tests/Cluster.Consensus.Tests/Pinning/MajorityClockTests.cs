@@ -77,20 +77,12 @@ public sealed class MajorityClockTests
     public void A_jump_that_may_be_a_weekends_sleep_is_only_a_note(int hours, bool isNote) =>
         Assert.Equal(isNote, PeerNotices.DescribeClock(new(DateTimeOffset.UnixEpoch, TimeSpan.FromHours(hours)))?.IsNote);
 
-    private sealed class FakeClockCalls(bool isConnected, byte[] response) : IPeerCalls
+    private sealed class FakeClockCalls(bool isConnected, byte[] response) : FakePeerCalls
     {
-        public PeerId LocalPeer => Self;
+        public override bool IsConnected(PeerId peer) => isConnected;
 
-        public bool IsConnected(PeerId peer) => isConnected;
-
-        public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class => Task.FromResult(new PeerResult<TResponse>((TResponse)(object)response));
-
-        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class => throw new NotSupportedException();
+        public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken) =>
+            Task.FromResult(new PeerResult<TResponse>((TResponse)(object)response));
     }
 }

@@ -5,7 +5,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Tests.Reach;
 
 /// <summary>Peers that report on their IPFS daemons. A peer without a report lacks the protocol.</summary>
-internal sealed class FakeExposures : IPeerCalls
+internal sealed class FakeExposures : FakePeerCalls
 {
     public Dictionary<PeerId, V1.Exposure> Reports { get; } = [];
 
@@ -16,14 +16,8 @@ internal sealed class FakeExposures : IPeerCalls
 
     public List<PeerId> Searchers { get; } = [];
 
-    public PeerId LocalPeer => TestPeer.Self;
-
-    public bool IsConnected(PeerId peer) => true;
-
-    public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+    public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
         PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-        where TRequest : class
-        where TResponse : class
     {
         if (!Reports.TryGetValue(peer, out var report))
             return Task.FromResult(new PeerResult<TResponse>(new PeerError(PeerFailure.Unsupported, "protocols not supported")));
@@ -36,9 +30,4 @@ internal sealed class FakeExposures : IPeerCalls
 
         return Task.FromResult(new PeerResult<TResponse>((TResponse)(object)response));
     }
-
-    public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-        PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-        where TRequest : class
-        where TResponse : class => throw new NotSupportedException();
 }

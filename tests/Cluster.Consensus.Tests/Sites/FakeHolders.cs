@@ -9,7 +9,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Tests.Sites;
 
 /// <summary>Peers that all have the same blocks. They answer any other call with an empty message.</summary>
-internal sealed class FakeHolders : IPeerCalls
+internal sealed class FakeHolders : FakePeerCalls
 {
     public Dictionary<Cid, byte[]> Blocks { get; } = [];
 
@@ -18,8 +18,6 @@ internal sealed class FakeHolders : IPeerCalls
 
     /// <summary>The peers whose blocks have other bytes than their CIDs say.</summary>
     public HashSet<PeerId> Rotten { get; } = [];
-
-    public PeerId LocalPeer => TestPeer.Self;
 
     /// <summary>Stores a site with a front page and a file <c>_redirects</c>, and returns its root.</summary>
     public Cid AddSite(string redirects)
@@ -32,12 +30,8 @@ internal sealed class FakeHolders : IPeerCalls
         return Add(Multicodec.DagPb, DagPbNode.Encode(links, new UnixFsNode { Type = UnixFsType.Directory }.Encode()));
     }
 
-    public bool IsConnected(PeerId peer) => true;
-
-    public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+    public override Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
         PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-        where TRequest : class
-        where TResponse : class
     {
         if (Older.Contains(peer))
             return Task.FromResult(new PeerResult<TResponse>(new PeerError(PeerFailure.Unsupported, "protocols not supported")));
@@ -48,10 +42,8 @@ internal sealed class FakeHolders : IPeerCalls
         return Task.FromResult(new PeerResult<TResponse>(response));
     }
 
-    public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-        PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-        where TRequest : class
-        where TResponse : class =>
+    public override IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
+        PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken) =>
         new[] { new PeerResult<TResponse>(new PeerError(PeerFailure.Unsupported, "it sends only single blocks")) }.ToAsyncEnumerable();
 
     private Cid Add(ulong codec, byte[] block)

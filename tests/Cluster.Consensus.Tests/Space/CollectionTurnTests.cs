@@ -25,7 +25,7 @@ public sealed class CollectionTurnTests : IAsyncLifetime
             Consensus.Trust(id);
             var ping = new Metric { Name = "ping", Peer = id, Value = """{"ipfs_id":"ipfs"}""", Valid = true, Expire = long.MaxValue };
             _peer.Metrics.Update([ping], []);
-            _turns[id] = new CollectionTurn(new FakePeerCalls(id, this), Consensus, _peer.Metrics);
+            _turns[id] = new CollectionTurn(new FakeTurnCalls(id, this), Consensus, _peer.Metrics);
         }
 
         return Task.CompletedTask;
@@ -82,26 +82,17 @@ public sealed class CollectionTurnTests : IAsyncLifetime
 
     private Task<bool> TryFirstAsync() => _turns[_ids[0]].TryRunAsync(static () => Task.CompletedTask, default);
 
-    private sealed class FakePeerCalls(PeerId self, CollectionTurnTests cluster) : IPeerCalls
+    private sealed class FakeTurnCalls(PeerId self, CollectionTurnTests cluster) : FakePeerCalls
     {
-        public PeerId LocalPeer => self;
+        public override PeerId LocalPeer => self;
 
-        public bool IsConnected(PeerId peer) => true;
-
-        public async Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
+        public override async Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
             PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class
         {
             await Task.Yield();
             return cluster._failures.TryGetValue(peer, out var failure)
                 ? new(new PeerError(failure, "failed"))
                 : new((TResponse)(object)await cluster._turns[peer].HandleAsync(self, new V1.Empty(), cancellationToken));
         }
-
-        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class => throw new NotSupportedException();
     }
 }

@@ -1,4 +1,3 @@
-using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Space;
 using Cluster.Contracts;
@@ -204,20 +203,8 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
         public Task<bool> MoveNext(CancellationToken cancellationToken) => Task.FromResult(_reads++ == 0);
     }
 
-    private sealed class FakeLonePeerCalls : IPeerCalls
+    private sealed class FakeLonePeerCalls : FakePeerCalls
     {
-        public PeerId LocalPeer => TestPeer.Self;
-
-        public bool IsConnected(PeerId peer) => false;
-
-        public Task<PeerResult<TResponse>> CallAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class => throw new NotSupportedException();
-
-        public IAsyncEnumerable<PeerResult<TResponse>> StreamAsync<TRequest, TResponse>(
-            PeerId peer, PeerMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)
-            where TRequest : class
-            where TResponse : class => throw new NotSupportedException();
+        public override bool IsConnected(PeerId peer) => false;
     }
 }

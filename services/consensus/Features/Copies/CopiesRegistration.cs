@@ -57,7 +57,10 @@ internal static class CopiesRegistration
     private static void AddBlockReader(IServiceCollection services)
     {
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.StoredBlockService.StoredBlockServiceClient(channel));
+        services.AddServiceClient(ServiceName.Connector, static channel => new V1.HealingService.HealingServiceClient(channel));
         services.AddSingleton<StoredBlocksHandler>();
+        services.AddPeerHandler(
+            StoredBlocksHandler.SingleMethod, static provider => provider.GetRequiredService<StoredBlocksHandler>().HandleSingleAsync);
         services.AddPeerStreamHandler(
             StoredBlocksHandler.Method, static provider => provider.GetRequiredService<StoredBlocksHandler>().HandleAsync);
         services.AddPeerHandler(
@@ -86,11 +89,8 @@ internal static class CopiesRegistration
     private static void AddScrubbing(IServiceCollection services)
     {
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.ScrubService.ScrubServiceClient(channel));
-        services.AddServiceClient(ServiceName.Connector, static channel => new V1.HealingService.HealingServiceClient(channel));
         services.AddSingleton<ScrubHandler>();
         services.AddPeerHandler(ScrubHandler.Method, static provider => provider.GetRequiredService<ScrubHandler>().HandleAsync);
-        services.AddSingleton<BlockHandler>();
-        services.AddPeerHandler(BlockHandler.Method, static provider => provider.GetRequiredService<BlockHandler>().HandleAsync);
         services.AddGrpcService<ClusterScrubApiService>();
         services.AddGrpcService<HolderApiService>();
     }

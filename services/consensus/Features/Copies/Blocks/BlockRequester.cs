@@ -106,7 +106,7 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
             {
                 var pin = block.Wanted.Pin.IsDefined ? block.Wanted.Pin : block.Cid;
                 var request = new V1.ReadBlockRequest { Cid = block.Cid.ToByteString(), Pin = pin.ToByteString() };
-                var result = await calls.CallAsync(peer, BlockHandler.Method, request, cancellationToken);
+                var result = await calls.CallAsync(peer, StoredBlocksHandler.SingleMethod, request, cancellationToken);
                 if (result is { Succeeded: true, Value.HasData: true })
                     return Verify(block, result.Value.Data, null, isHashedThere: false);
                 if (result.Succeeded)

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -7,7 +9,11 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Reads blocks from the local IPFS daemon for the <see cref="ClusterBlockReader"/> of any peer. Thread-safe.</summary>
-internal sealed class StoredBlocksHandler(PeerId localPeer, V1.StoredBlockService.StoredBlockServiceClient connector)
+internal sealed class StoredBlocksHandler(
+    PeerId localPeer,
+    IConsensus consensus,
+    V1.StoredBlockService.StoredBlockServiceClient connector,
+    V1.HealingService.HealingServiceClient healing)
 {
     public static PeerMethod<V1.StoredBlocksRequest, V1.StoredBlocks> Method { get; } = new()
     {
@@ -28,6 +34,29 @@ internal sealed class StoredBlocksHandler(PeerId localPeer, V1.StoredBlockServic
         MaxResponseBytes = 2 << 20,
         MaxStreamsPerPeer = 32,
     };
+
+    /// <summary>Reads one block, for an older or an untrusted peer.</summary>
+    public static PeerMethod<V1.ReadBlockRequest, V1.ReadBlockResponse> SingleMethod { get; } = new()
+    {
+        Protocol = "/cluster-micro/block/1.0.0",
+        Request = FrameCodec.Of(V1.ReadBlockRequest.Parser),
+        Response = FrameCodec.Of(V1.ReadBlockResponse.Parser),
+
+        // This is twice the largest block that IPFS daemons exchange.
+        MaxResponseBytes = 4 << 20,
+        MaxStreamsPerPeer = 4,
+        Access = PeerAccess.Anyone,
+    };
+
+    /// <summary>Returns the block. A caller that may not read it gets the same response as for a missing block.</summary>
+    public async Task<V1.ReadBlockResponse> HandleSingleAsync(
+        PeerId caller, V1.ReadBlockRequest request, CancellationToken cancellationToken)
+    {
+        // An untrusted peer that stores pins fetches from the IPFS daemon anyway, which serves any block by its hash.
+        var mayRead = consensus.IsTrusted(caller)
+            || (consensus.State.Find(request.Pin.ToCid()) is { } pin && (pin.IsOnAllPeers || (pin.Allocations ?? []).Contains(caller)));
+        return mayRead ? await healing.ReadBlockAsync(request, cancellationToken: cancellationToken) : new V1.ReadBlockResponse();
+    }
 
     public async Task<V1.ReadPathsResponse> HandlePathsAsync(
         PeerId caller, V1.ReadPathsRequest request, CancellationToken cancellationToken) =>
