@@ -102,8 +102,6 @@ internal sealed class TestPeer : IAsyncDisposable
 
     public GlobalStatusListing Listing => Get<GlobalStatusListing>();
 
-    public ClosestPeerSelector Responsibility => Get<ClosestPeerSelector>();
-
     public FakeCopies Copies { get; }
 
     public PlacementReader Placement => Get<PlacementReader>();

@@ -96,12 +96,8 @@ public sealed class DatabaseTests : IDisposable
         Assert.True(cursor.Seek("c"u8));
         Assert.Equal("d"u8.ToArray(), cursor.Key.ToArray());
         Assert.False(cursor.MoveNext());
-        Assert.True(cursor.SeekForPrevious("c"u8));
-        Assert.Equal("b"u8.ToArray(), cursor.Key.ToArray());
         Assert.True(cursor.SeekToLast());
         Assert.Equal("d"u8.ToArray(), cursor.Key.ToArray());
-        Assert.True(cursor.SeekToFirst());
-        Assert.Equal("b"u8.ToArray(), cursor.Key.ToArray());
         Assert.False(cursor.Seek("z"u8));
         Assert.Throws<InvalidOperationException>(() => cursor.Key.Length);
     }
@@ -131,21 +127,6 @@ public sealed class DatabaseTests : IDisposable
     }
 
     [Fact]
-    public void Many_keys_are_looked_up_at_once()
-    {
-        using var database = Open();
-        database.Put("a"u8, "1"u8, Durability.Buffered);
-        database.Put("c"u8, ""u8, Durability.Buffered);
-        var seen = new List<(int Index, bool Found, string Value)>();
-
-        database.MultiGet(
-            [Bytes("a"), Bytes("b"), Bytes("c")],
-            (index, found, value) => seen.Add((index, found, Encoding.UTF8.GetString(value))));
-
-        Assert.Equal([(0, true, "1"), (1, false, ""), (2, true, "")], seen);
-    }
-
-    [Fact]
     public void A_checkpoint_is_a_database_of_its_own()
     {
         var copy = Path.Combine(_folder.Path, "copy");
@@ -161,7 +142,7 @@ public sealed class DatabaseTests : IDisposable
     }
 
     [Fact]
-    public void Sizes_and_properties_are_available_after_a_flush()
+    public void Properties_are_available_after_a_flush()
     {
         using var database = Open();
         var value = new byte[4096];
@@ -172,7 +153,6 @@ public sealed class DatabaseTests : IDisposable
         database.Sync();
         database.Compact();
 
-        Assert.True(database.ApproximateSize("s"u8, "t"u8) > 400_000);
         Assert.NotNull(database.Property("rocksdb.estimate-num-keys"));
         Assert.Null(database.Property("rocksdb.no-such-thing"));
     }
@@ -223,7 +203,6 @@ public sealed class DatabaseTests : IDisposable
         // Reuses memory that was freed too early.
         using var other = database.CreateCursor(CursorRange.All);
         Assert.Equal("old"u8.ToArray(), database.GetBytes("key"u8, snapshot));
-        database.MultiGet(["key"u8.ToArray()], (_, found, value) => Assert.Equal("old"u8.ToArray(), value.ToArray()), snapshot);
     }
 
     [Fact]

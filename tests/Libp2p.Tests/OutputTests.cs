@@ -44,7 +44,6 @@ public sealed class OutputTests
     /// <summary>A stream whose writes complete synchronously or on another thread.</summary>
     private sealed class MixedCompletionStream() : AsyncStreamDecorator(Null)
     {
-        private readonly Random _random = new(1);
         private readonly int[] _counts = new int[Writers];
 
         public List<(uint Stream, uint Value)> Frames { get; } = [];

@@ -122,23 +122,6 @@ public sealed class Cursor : IDisposable
         return CheckPosition(iterator);
     }
 
-    /// <summary>Moves to the last key at or before the given one.</summary>
-    public unsafe bool SeekForPrevious(ReadOnlySpan<byte> key)
-    {
-        var iterator = Native;
-        fixed (byte* k = key)
-            RocksDb.rocksdb_iter_seek_for_prev(iterator, k, (nuint)key.Length);
-        return CheckPosition(iterator);
-    }
-
-    /// <summary>Moves to the first key.</summary>
-    public bool SeekToFirst()
-    {
-        var iterator = Native;
-        RocksDb.rocksdb_iter_seek_to_first(iterator);
-        return CheckPosition(iterator);
-    }
-
     /// <summary>Moves to the last key.</summary>
     public bool SeekToLast()
     {

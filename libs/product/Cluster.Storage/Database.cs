@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -15,12 +14,6 @@ public enum Durability
     /// <summary>It is on disk: survives both.</summary>
     Synced,
 }
-
-/// <summary>Receives the results of <see cref="Database.MultiGet"/>.</summary>
-/// <param name="index">Index of the key.</param>
-/// <param name="found">Whether it exists.</param>
-/// <param name="value">The value; valid during the call only.</param>
-public delegate void MultiGetVisitor(int index, bool found, ReadOnlySpan<byte> value);
 
 /// <summary>
 /// An ordered map of byte strings on disk (RocksDB). For several threads. Keys that begin with a zero byte are the library's own.
@@ -145,55 +138,6 @@ public sealed partial class Database : IDisposable
         return value.Found;
     }
 
-    /// <summary>Looks up many keys; the visitor is called for each, in order.</summary>
-    public unsafe void MultiGet(IReadOnlyList<ReadOnlyMemory<byte>> keys, MultiGetVisitor visitor, Snapshot? snapshot = null)
-    {
-        var count = keys.Count;
-        if (count == 0)
-            return;
-        var pins = new MemoryHandle[count];
-        var pointers = new nint[count];
-        var lengths = new nuint[count];
-        var values = new nint[count];
-        var valueLengths = new nuint[count];
-        var errors = new nint[count];
-        try
-        {
-            for (var i = 0; i < count; i++)
-            {
-                pins[i] = keys[i].Pin();
-                pointers[i] = (nint)pins[i].Pointer;
-                lengths[i] = (nuint)keys[i].Length;
-            }
-
-            using (var reading = new SnapshotUse(_handle, snapshot))
-            {
-                fixed (nint* k = pointers, v = values, e = errors)
-                fixed (nuint* kl = lengths, vl = valueLengths)
-                    RocksDb.rocksdb_multi_get(_handle, reading.Options, (nuint)count, (byte**)k, kl, (byte**)v, vl, e);
-            }
-
-            for (var i = 0; i < count; i++)
-            {
-                var error = errors[i];
-                errors[i] = 0;
-                RocksDb.Check(error, Path);
-                visitor(i, values[i] != 0, new ReadOnlySpan<byte>((void*)values[i], (int)valueLengths[i]));
-            }
-        }
-        finally
-        {
-            for (var i = 0; i < count; i++)
-            {
-                pins[i].Dispose();
-                if (values[i] != 0)
-                    RocksDb.rocksdb_free(values[i]);
-                if (errors[i] != 0)
-                    RocksDb.rocksdb_free(errors[i]);
-            }
-        }
-    }
-
     /// <summary>Writes one key.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Durability durability)
     {
@@ -238,23 +182,6 @@ public sealed partial class Database : IDisposable
         {
             RocksDb.rocksdb_checkpoint_object_destroy(checkpoint);
         }
-    }
-
-    /// <summary>Roughly how many bytes the files hold for a range; what is still in memory does not count.</summary>
-    public unsafe long ApproximateSize(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
-    {
-        ulong size;
-        fixed (byte* s = start, e = end)
-        {
-            var starts = s;
-            var ends = e;
-            var startLength = (nuint)start.Length;
-            var endLength = (nuint)end.Length;
-            RocksDb.rocksdb_approximate_sizes(_handle, 1, &starts, &startLength, &ends, &endLength, &size, out var error);
-            RocksDb.Check(error, Path);
-        }
-
-        return (long)size;
     }
 
     /// <summary>Writes what is in memory to files and waits for it.</summary>

@@ -43,10 +43,6 @@ internal static unsafe partial class RocksDb
     internal static partial void rocksdb_pinnableslice_destroy(nint slice);
 
     [LibraryImport(Lib)]
-    internal static partial void rocksdb_multi_get(
-        DatabaseHandle db, nint options, nuint count, byte** keys, nuint* keyLengths, byte** values, nuint* valueLengths, nint* errors);
-
-    [LibraryImport(Lib)]
     internal static partial void rocksdb_write(DatabaseHandle db, nint options, nint batch, out nint error);
 
     [LibraryImport(Lib)]
@@ -63,10 +59,6 @@ internal static unsafe partial class RocksDb
 
     [LibraryImport(Lib, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint rocksdb_property_value(DatabaseHandle db, string name);
-
-    [LibraryImport(Lib)]
-    internal static partial void rocksdb_approximate_sizes(
-        DatabaseHandle db, int ranges, byte** starts, nuint* startLengths, byte** limits, nuint* limitLengths, ulong* sizes, out nint error);
 
     [LibraryImport(Lib)]
     internal static partial void rocksdb_flush(DatabaseHandle db, nint options, out nint error);
@@ -106,9 +98,6 @@ internal static unsafe partial class RocksDb
 
     [LibraryImport(Lib)]
     internal static partial void rocksdb_iter_seek(nint iterator, byte* key, nuint length);
-
-    [LibraryImport(Lib)]
-    internal static partial void rocksdb_iter_seek_for_prev(nint iterator, byte* key, nuint length);
 
     [LibraryImport(Lib)]
     internal static partial void rocksdb_iter_next(nint iterator);
