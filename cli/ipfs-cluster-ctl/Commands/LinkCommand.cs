@@ -7,7 +7,7 @@ namespace Cluster.Ctl.Commands;
 /// <summary><c>link</c>, which prints a signed link. Only the URL goes to standard output, so that a script can use it.</summary>
 internal static class LinkCommand
 {
-    public static Command Command { get; } = new("link", "Print a link with which somebody without a key can read a file or directory")
+    public static Command Command { get; } = new("link", "Print a link with which a person without a key can read a file or directory")
     {
         Description = """
             The link works on the content gateway of every peer, and opens nothing above its

@@ -102,7 +102,7 @@ internal sealed partial class KuboConfiguration(JsonNode? root)
         if (configuration.Kubo.SwarmPort is > 0 and var port)
             SetTexts("Addresses.Swarm", GetTexts("Addresses.Swarm").Select(text => Port().Replace(text, Invariant($"{port}"))));
 
-        // Nobody must get a damaged block as if it were good.
+        // A damaged block must never be served as if it were good.
         Set("Datastore.HashOnRead", true);
 
         // Readers of the content gateway must cause no fetch.

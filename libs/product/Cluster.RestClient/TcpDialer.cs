@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Cluster.RestClient;
 
-/// <summary>Opens TCP connections that fail within a minute when the network goes silent, instead of waiting for ever.</summary>
+/// <summary>Opens TCP connections that fail within a minute when the network goes silent, instead of waiting indefinitely.</summary>
 internal static class TcpDialer
 {
     private const int IdleSeconds = 15;

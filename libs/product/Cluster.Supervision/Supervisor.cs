@@ -119,7 +119,7 @@ internal sealed class Supervisor
         {
             while (Stores is not null)
             {
-                // A network file system may block for ever, and that must not hold up a stop.
+                // A network file system may block indefinitely, and that must not hold up a stop.
                 await Task.Run(Stores.Require, stopping).WaitAsync(stopping);
                 await Task.Delay(StoreCheck.Interval, clock, stopping);
             }

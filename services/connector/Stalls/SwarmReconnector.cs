@@ -10,7 +10,7 @@ internal sealed class SwarmReconnector(KuboClient kubo, TimeProvider timeProvide
 {
     private const int MaxAddresses = 16;
 
-    // A fetch can also stall because the link is full, and then each new connection costs the blocks that were under way.
+    // A fetch can also stall because the link is full, and then each new connection costs the blocks that were in transit.
     private static readonly TimeSpan MinInterval = TimeSpan.FromMinutes(2);
 
     // Before Kubo 0.43, Bitswap can miss a disconnection that a new connection follows at once (ipfs/boxo#1164).

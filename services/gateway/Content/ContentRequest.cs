@@ -21,7 +21,7 @@ internal sealed record ContentRequest(Cid Cid, string Name, string Path, Content
 
     public bool IsSite => !Cid.IsDefined;
 
-    /// <summary>Whether every reader gets the same answer for ever, so that any cache may keep it.</summary>
+    /// <summary>Whether every reader always gets the same answer, so that any cache may keep it.</summary>
     public bool IsImmutable => !IsSite && !IsPrivate;
 
     /// <summary>The content path of the root as the reader knows it.</summary>

@@ -6,7 +6,7 @@ namespace KuboRpc;
 /// <summary>The result of AutoNAT, by which other nodes dial the IPFS daemon back.</summary>
 /// <param name="IsPublic">Whether the node as a whole can be dialled; null until AutoNAT has a verdict.</param>
 /// <param name="Reachable">The addresses that were dialled with success.</param>
-/// <param name="Unreachable">The addresses that were dialled in vain.</param>
+/// <param name="Unreachable">The addresses that could not be dialled.</param>
 public sealed record KuboReachability(bool? IsPublic, IReadOnlyList<string> Reachable, IReadOnlyList<string> Unreachable);
 
 /// <summary>The state of Kubo's sweeping provider, which announces CIDs to the DHT.</summary>

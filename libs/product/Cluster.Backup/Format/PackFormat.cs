@@ -18,7 +18,7 @@ internal readonly record struct Block(Cid Cid, ReadOnlyMemory<byte> Data, IReadO
     /// <summary>A block that our decoder rejects counts too, so that a walk reads it and fails.</summary>
     public bool HasLinks => Links is null ? !IsListed : Links.Count > 0;
 
-    /// <summary>Returns a block with the links that were listed for it. A list is also empty if nobody has looked for links.</summary>
+    /// <summary>Returns a block with the links that were listed for it. A list is also empty if the links were never read.</summary>
     /// <param name="cid">Its CID.</param>
     /// <param name="data">Its bytes.</param>
     /// <param name="links">The list.</param>

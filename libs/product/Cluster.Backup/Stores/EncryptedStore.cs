@@ -32,7 +32,7 @@ public sealed class EncryptedStore(IBackupStore store, AgeKey key) : IBackupStor
     /// <summary>Fails unless the location is new, or encrypted for this key.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
     {
-        // Whoever can write to a location could replace it with a plain one of their own, so a command with a key reads none.
+        // Anyone who can write to a location could replace it with a plain one of their own, so a command with a key reads none.
         if (!await IsEncryptedAsync(store, cancellationToken)
             && await store.ListAsync(string.Empty, cancellationToken).AnyAsync(static file => IsSecret(file.Name), cancellationToken))
         {

@@ -269,7 +269,7 @@ public sealed class UserAdministration(
         return owned;
     }
 
-    /// <summary>Nobody could finish the uploads of a removed user, so they go even if the pins stay.</summary>
+    /// <summary>The uploads of a removed user can never be finished, so they go even if the pins stay.</summary>
     private async Task DiscardUploadsAsync(Caller? caller, string user, CancellationToken cancellationToken)
     {
         using var snapshot = consensus.State.CreateSnapshot();

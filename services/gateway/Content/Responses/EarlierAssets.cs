@@ -48,7 +48,7 @@ internal sealed class EarlierAssets(HolderFinder holders, RouteResolver routes, 
         return null;
     }
 
-    // No open tab needs robots.txt, .well-known or a stray .env, and whoever removes them wants that to take effect at once.
+    // No open tab needs robots.txt, .well-known or a stray .env, and a user who removes them wants that to take effect at once.
     private static bool IsAsset(string path) => !IsPage(path) && path != "/robots.txt" && !path.Contains("/.", StringComparison.Ordinal);
 
     private static bool IsPage(string name) => !Path.HasExtension(name) || IsHtml(ExtensionTypes.Find(name));

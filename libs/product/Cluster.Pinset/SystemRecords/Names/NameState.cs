@@ -21,7 +21,7 @@ public sealed class NameState
     public IpnsRecord? FindRecord(Guid site, NameUse use) =>
         (_entries.GetValueOrDefault(NameEntryCodec.GetSignedCid(site, use)) as SignedName)?.Record;
 
-    /// <summary>Returns whether the record of a site's own name comes from a backup, and has not been signed anew.</summary>
+    /// <summary>Returns whether the record of a site's own name comes from a backup, and has not been signed again.</summary>
     public bool IsRestored(Guid site) =>
         _entries.GetValueOrDefault(NameEntryCodec.GetSignedCid(site, NameUse.Own)) is SignedName { IsRestored: true };
 

@@ -48,7 +48,7 @@ public sealed record SiteVersion(PinningRequestId Id, Guid SiteId, long Number, 
 
     /// <summary>
     /// The numbers of the kept versions that had been rolled back at its publication, separated by spaces. They thus stay rolled back when
-    /// somebody drops the rollback itself.
+    /// the rollback itself is dropped.
     /// </summary>
     public string RolledBackNumbers { get; init; } = string.Empty;
 

@@ -46,7 +46,7 @@ public sealed record BlockMiss(PeerId Peer, BlockMissKind Kind, string Reason)
 /// <summary>The result for one wanted block.</summary>
 /// <param name="Index">Its position in the request.</param>
 /// <param name="Outcome">Whether it was found.</param>
-/// <param name="Misses">The peers that were asked in vain.</param>
+/// <param name="Misses">The peers that were asked without success.</param>
 public sealed record BlockRead(int Index, BlockOutcome Outcome, IReadOnlyList<BlockMiss> Misses)
 {
     /// <summary>The hashed bytes, if it was found.</summary>

@@ -45,7 +45,7 @@ internal sealed class BlockRequester(IPeerCalls calls, IConsensus consensus, Pee
         {
             error = result.Error ?? error;
 
-            // Messages without news would let a peer keep the read open for ever.
+            // Messages without news would let a peer keep the read open indefinitely.
             if (!result.Succeeded || result.Value.Blocks.Where(TryMarkAnswered).ToList() is not [_, ..] results)
                 break;
             answered += results.Count;

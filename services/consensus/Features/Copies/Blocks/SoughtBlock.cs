@@ -31,7 +31,7 @@ internal sealed class SoughtBlock(int index, WantedBlock wanted, Pin? pin, IRead
 
     public bool IsCompleted { get; private set; }
 
-    /// <summary>Whether every peer has been asked in vain.</summary>
+    /// <summary>Whether every peer has been asked without success.</summary>
     public bool IsExhausted => !IsCompleted && _misses.Count == Math.Min(peers.Count, MaxPeers) + (_isFetched ? 1 : 0);
 
     /// <summary>Returns whether the pin obliges a peer to have the block.</summary>
