@@ -193,7 +193,9 @@ public class ClientTests
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         // Two timers that expire together must not decide about the message.
-        for (var i = 0; i < 3; i++)
+        await Task.WhenAll(CheckAsync(), CheckAsync(), CheckAsync());
+
+        async Task CheckAsync()
         {
             var run = await CtlResult.OfAsync(["--host", $"/ip4/127.0.0.1/tcp/{((IPEndPoint)silent.LocalEndpoint).Port}", "--timeout", "1", .. command]);
             Assert.Equal(1, run.Exit);

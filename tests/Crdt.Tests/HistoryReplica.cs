@@ -6,6 +6,7 @@ namespace Crdt.Tests;
 internal sealed class HistoryReplica(History history)
 {
     private readonly Dictionary<BlockId, int> _numbers = history.Ids.Select((id, i) => (id, i)).ToDictionary(x => x.id, x => x.i);
+    private readonly Dictionary<BlockId, BlockId[]> _links = [];
     private DeltaBuilder? _batch;
 
     public MemoryStore Store { get; } = new();
@@ -80,22 +81,23 @@ internal sealed class HistoryReplica(History history)
         var actual = Core.Heads.Select(head => (_numbers[head.Key], head.Value)).ToArray();
         if (Departed) return;
         // After an interrupted traversal v1.1.6 may keep a head that is an ancestor of a later one.
-        var minimal = expected.Where(head => !expected.Any(other => other != head && IsAncestor(head.Item1, other.Item1))).ToArray();
+        var ancestors = expected.Length > 1 ? FindAncestors(expected.Select(head => history.Ids[head.Item1])) : [];
+        var minimal = expected.Where(head => !ancestors.Contains(history.Ids[head.Item1])).ToArray();
         Departed = minimal.Length != expected.Length;
         Assert.Equal(minimal, actual);
     }
 
-    private bool IsAncestor(int block, int of)
+    private HashSet<BlockId> FindAncestors(IEnumerable<BlockId> heads)
     {
         HashSet<BlockId> seen = [];
-        Stack<BlockId> open = new([history.Ids[of]]);
+        Stack<BlockId> open = new(heads);
         while (open.TryPop(out var id))
-            foreach (var link in DagNode.Parse(history.Blocks[_numbers[id]]).Links)
-            {
-                if (link == history.Ids[block]) return true;
+        {
+            if (!_links.TryGetValue(id, out var links)) _links[id] = links = [.. DagNode.Parse(history.Blocks[_numbers[id]]).Links];
+            foreach (var link in links)
                 if (seen.Add(link)) open.Push(link);
-            }
-        return false;
+        }
+        return seen;
     }
 
     private static DeltaBuilder NewBatch() => new(keepDuplicates: true);

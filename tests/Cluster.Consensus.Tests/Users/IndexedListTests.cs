@@ -39,8 +39,11 @@ public sealed class IndexedListTests : IAsyncLifetime
             await _peer.Consensus.CommitAsync([.. Enumerable.Range(0, 12).Select(_ => CreateChange(random, ids))], default);
             if (round > 5)
                 _peer.State.Lists.BuildPage(maxRows: 3);
-            for (var i = 0; i < 10 && round > 20; i++)
-                await CompareAsync(Owners[random.Next(3)], CreateFilter(random));
+            if (round <= 20)
+                continue;
+            var scanned = Scan();
+            for (var i = 0; i < 10; i++)
+                await CompareAsync(scanned, Owners[random.Next(3)], CreateFilter(random));
         }
     }
 
@@ -108,10 +111,10 @@ public sealed class IndexedListTests : IAsyncLifetime
         return [.. requests, .. pins.Select(snapshot.Find).OfType<Pin>().Select(pin => new PinningEntry(pin))];
     }
 
-    private async Task CompareAsync(string owner, PinningFilter filter)
+    private async Task CompareAsync(List<PinningEntry> scanned, string owner, PinningFilter filter)
     {
         var list = CreateList();
-        var matching = Scan().Where(entry => (owner == "" || entry.Request?.Owner == owner) && filter.Matches(entry)
+        var matching = scanned.Where(entry => (owner == "" || entry.Request?.Owner == owner) && filter.Matches(entry)
             && entry.Microseconds >= filter.From && entry.Microseconds < filter.To
             && (filter.Cids.Count == 0 || filter.Cids.Contains(entry.Cid)));
         var expected = (await Task.WhenAll(matching.Select(entry => list.DescribeAsync(entry, default))))

@@ -18,8 +18,10 @@ internal sealed class LeafReader(IBackupStore store)
             // The cluster sends the blocks of a batch in any order, so a block that is merely near counts as the next one.
             var follows = pack == _range.Pack && Math.Abs(row.Offset - end) <= _range.Length + row.Length;
             var wanted = Math.Max(row.Length, follows && row.Offset >= _range.Offset ? Math.Min(2 * _range.Length, MaxRange) : MinRange);
+
+            // The large buffer causes a full garbage collection, which a few small reads do not need.
             if (_buffer.Length < wanted)
-                _buffer = GC.AllocateUninitializedArray<byte>(Math.Max(wanted, MaxRange));
+                _buffer = GC.AllocateUninitializedArray<byte>(wanted <= MinRange ? MinRange : Math.Max(wanted, MaxRange));
             _range = default;
             var length = await store.ReadAsync(pack.File!.Name, row.Offset, _buffer.AsMemory(0, wanted), cancellationToken);
             _range = (pack, row.Offset, length);

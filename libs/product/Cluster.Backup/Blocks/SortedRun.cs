@@ -87,7 +87,7 @@ internal sealed class SortedRun(string folder, long capacity, int level) : IDisp
     public IEnumerable<FoundRow> ReadAll()
     {
         const int BufferRows = 8 * PageRows;
-        var buffer = new byte[BufferRows * IndexRow.Size];
+        var buffer = new byte[Math.Min(Count, BufferRows) * IndexRow.Size];
         for (long i = 0; i < Count; i++)
         {
             if (i % BufferRows == 0)
