@@ -50,7 +50,7 @@ public sealed partial class PinTracker
                 Bytes = (ulong)Copies.Bytes,
                 Remaining = (ulong)remaining.Sum(Copies.GetCount),
                 RemainingBytes = (ulong)remaining.Sum(Copies.GetBytes),
-                Damaged = (ulong)Copies.Damaged,
+                Damaged = (ulong)DamagedCount,
                 OldestCheckUnixSeconds = GetNextScrub(new ScrubPosition(ScrubQueue.Routine)) is { } oldest
                     ? new DateTimeOffset(oldest.Order, TimeSpan.Zero).ToUnixTimeSeconds()
                     : 0,

@@ -65,7 +65,7 @@ public sealed class PinCursor : IDisposable
     {
         while (_rows is not null ? _rows.MoveNext() : FetchNext())
         {
-            if (_filter.OmitsPieces && !PinRecordView.GetPurpose(Record).IsListed())
+            if (_filter.OmitsPieces && !PinRecordView.GetPurpose(Record).IsListed() && _snapshot.Uploads.IsOnlyPiece(Current))
                 continue;
             if (_everything || Passes(new PinRecordView(Record)))
                 return true;

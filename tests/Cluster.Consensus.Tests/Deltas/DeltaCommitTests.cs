@@ -324,6 +324,44 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         Assert.False(snapshot.Uploads.IsOnlyPiece(snapshot.Find(TestPeer.Cid(2))!));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_piece_that_a_user_pins_loses_its_mark_and_outlives_its_upload_as_content(bool isSender)
+    {
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        await (isSender ? Alice : Bob).PinAsync(_peer, 1, new() { Metadata = UploadPiece.CreateMark(1) });
+        AssertListedAndSaved(1, PinPurpose.Content);
+
+        await Pieces.DiscardAsync(Alice.GetScope(), Key, default);
+        AssertListedAndSaved(1, PinPurpose.Content);
+    }
+
+    [Fact]
+    public async Task A_pin_that_was_planned_before_the_piece_arrived_is_listed_and_saved_despite_the_mark()
+    {
+        var planner = _peer.Operations.Requests;
+        var request = new PinningRequest { Id = planner.CreateId(), Cid = TestPeer.Cid(1), Owner = Bob.Name, Replication = new(1, 1) };
+        var write = planner.Plan(request, TestPeer.Request(1), existing: null, oldVersion: null);
+        await AddPieceAsync(Alice.GetScope(), 1, 10);
+        await _peer.Operations.WriteAsync(Bob.GetScope(), write, default);
+
+        AssertListedAndSaved(1, PinPurpose.UploadPiece);
+    }
+
+    private void AssertListedAndSaved(int number, PinPurpose marked)
+    {
+        using var snapshot = _peer.State.CreateSnapshot();
+        using var listed = snapshot.List(new() { OmitsPieces = true });
+        Assert.True(listed.MoveNext());
+        Assert.Equal((TestPeer.Cid(number), marked), (listed.Current.Cid, listed.Current.GetPurpose()));
+
+        var saved = BackupLines.Write(snapshot).SelectMany(BackupLines.Read).ToList();
+        Assert.Contains(saved, line => line.Cid == TestPeer.Cid(number));
+        var requests = saved.Select(line => PinningRequest.TryFromPin(line, out var request) ? request : null).OfType<PinningRequest>();
+        Assert.Equal(RequestPurpose.Pin, Assert.Single(requests).GetPurpose());
+    }
+
     private async Task CommitOnUnpinnedBaseAsync()
     {
         await Alice.UploadAsync(_peer, 1, 50);

@@ -80,7 +80,10 @@ public static class BackupLines
             using var requests = snapshot.Requests.ListFor(pin.Cid);
             while (requests.MoveNext())
             {
-                yield return (snapshot.Requests.Find(requests.Id)!, pin, true);
+                var entry = snapshot.Requests.Find(requests.Id)!;
+                if (PinningRequest.TryFromPin(entry, out var request) && !request!.KeepsContent())
+                    continue;
+                yield return (entry, pin, true);
                 if (versions.TryGetValue(requests.Id, out var version))
                     yield return (versionLines[version.RecordCid], pin, false);
             }

@@ -47,11 +47,14 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     {
         var parent = upload.Length > 0 ? GetKey(scope, upload).Cid : throw CreateKeyError();
         var sender = GetSender(scope);
-        var present = List(sender).SelectMany(static each => each.Pieces).ToList();
-        if (present.Exists(piece => piece.Cid == uploaded.Cid))
-            return;
-        if (present.Count >= MaxPieces)
-            throw DeltaErrors.NeedsFullUpload($"unfinished uploads have reached their limit of {MaxPieces} pieces");
+        using (var snapshot = consensus.State.CreateSnapshot())
+        {
+            if (snapshot.Uploads.HasPiece(sender, uploaded.Cid))
+                return;
+            if (snapshot.Uploads.CountPieces(sender) >= MaxPieces)
+                throw DeltaErrors.NeedsFullUpload($"unfinished uploads have reached their limit of {MaxPieces} pieces");
+        }
+
         if (uploaded.Allocations?.Any(consensus.IsTrusted) != true)
             throw DeltaErrors.NeedsFullUpload("only untrusted peers would hold the pieces");
 

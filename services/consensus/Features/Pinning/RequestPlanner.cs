@@ -54,6 +54,11 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
         var followsOld = requested.Allocations is not { Count: > 0 } && holders.Length >= request.Replication.Minimum;
         var isOwned = request.Owner.Length > 0;
         var metadata = UploadPiece.RemoveFalseMark(request);
+
+        // A metered hold leaves the metadata of a pin alone, and the mark of a piece would hide this content. A piece needs no metering,
+        // because the gateway has written the sizes in its links.
+        var adoptsPiece = existing?.GetPurpose() == PinPurpose.UploadPiece && request.KeepsContent();
+        var isMetered = isOwned && !adoptsPiece;
         var content = requested with
         {
             Allocations = followsOld ? [.. holders.Take(request.Replication.Maximum)] : requested.Allocations,
@@ -64,13 +69,13 @@ public sealed class RequestPlanner(PinStore state, PinPlanner planner)
                 Name = request.Name,
                 Origins = request.Origins,
                 ShardSize = requested.Options.ShardSize,
-                Metadata = isOwned ? RequestedContent.MarkMetered(metadata, request.Cid) : metadata,
+                Metadata = isMetered ? RequestedContent.MarkMetered(metadata, request.Cid) : metadata,
 
                 // Trackers keep an old version that an unfinished pin names, and no quota would count that.
                 PinUpdate = isOwned ? default : old?.Cid ?? default,
             },
         };
-        return CreateWrite(request, planner.PlanHold(isOwned ? content : RequestedContent.Mark(content), existing));
+        return CreateWrite(request, planner.PlanHold(isMetered ? content : RequestedContent.Mark(content), existing));
     }
 
     /// <summary>Plans the end of a request that another one replaces. Its content stays until the successor has its copies.</summary>

@@ -50,7 +50,8 @@ public sealed class PinSearch(
     }
 
     private bool Matches(Pin pin) =>
-        _query.Matches(pin) && _omitted?.Contains(pin) != true && (HasOwner || pin.GetPurpose().IsListed());
+        _query.Matches(pin) && _omitted?.Contains(pin) != true
+        && (HasOwner || pin.GetPurpose().IsListed() || !snapshot.Uploads.IsOnlyPiece(pin));
 
     private Pin? Find(Cid cid) => HasOwner ? snapshot.Owned.Find(request.Owner, cid) : snapshot.Find(cid);
 

@@ -50,10 +50,22 @@ public readonly struct RequestReader(StateSnapshot snapshot)
         Read(new KeyBuilder().Begin(Generation, RequestKeys.ByParent).Add(1).Span.ToArray());
 
     /// <summary>Lists the requests for the pieces of one sender's uploads, or with null for those of all senders.</summary>
-    internal IEnumerable<PinningRequest> ListPieces(string? sender = null)
+    internal IEnumerable<PinningRequest> ListPieces(string? sender = null) => Read(GetPiecePrefix(sender));
+
+    /// <summary>Counts the pieces of one sender without reading their requests.</summary>
+    internal int CountPieces(string sender)
+    {
+        using var rows = Database.CreateCursor(CursorRange.Prefix(GetPiecePrefix(sender)), Native);
+        var count = 0;
+        while (rows.MoveNext())
+            count++;
+        return count;
+    }
+
+    private byte[] GetPiecePrefix(string? sender)
     {
         var key = new KeyBuilder().BeginParent(Generation, UploadPiece.GetParent(sender ?? string.Empty, string.Empty));
-        return Read(key.Span[..^(UploadPiece.HashBytes * (sender is null ? 2 : 1))].ToArray());
+        return key.Span[..^(UploadPiece.HashBytes * (sender is null ? 2 : 1))].ToArray();
     }
 
     /// <summary>Lists the IDs of the hidden requests that keep versions of sites.</summary>

@@ -32,6 +32,13 @@ public sealed class UploadReader(StateSnapshot snapshot)
     public IEnumerable<UnfinishedUpload> ListOfUser(string name) =>
         List(new(name, IsCharged: true)).Concat(List(new(name, IsCharged: false)));
 
+    /// <summary>Counts the pieces in all uploads of a sender.</summary>
+    public int CountPieces(UploadSender sender) => snapshot.Requests.CountPieces(sender.StoredName);
+
+    /// <summary>Returns whether any upload of a sender has this piece.</summary>
+    public bool HasPiece(UploadSender sender, Cid cid) =>
+        snapshot.Requests.CountFor(cid.Bytes) > 0 && snapshot.Requests.ListPieces(sender.StoredName).Any(piece => piece.Cid == cid);
+
     /// <summary>Returns whether a pin exists only as a piece. Its mark alone does not tell, because others may pin its CID too.</summary>
     public bool IsOnlyPiece(Pin pin)
     {
