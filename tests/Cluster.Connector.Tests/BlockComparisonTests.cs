@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.IpfsUploads;
@@ -13,21 +14,24 @@ public sealed class BlockComparisonTests
     private static readonly UploadEnd End = new() { Roots = { Blocks[^1].Cid.ToByteString() }, Pinning = UploadPinning.Roots };
 
     [Fact]
-    public async Task New_content_costs_a_few_reads_and_has_only_an_old_copy_verified()
+    public async Task New_content_costs_one_request_for_each_batch_and_has_only_an_old_copy_verified()
     {
-        var (comparison, reads) = await CompareAsync(Blocks, _ => Step.Answer(500, """{"Message":"not found","Code":0,"Type":"error"}"""));
+        var (comparison, reads) = await CompareAsync(Blocks, number => ReportMissing(Blocks.Skip(64 * number).Take(64)));
 
-        Assert.Equal(6, reads);
+        Assert.Equal(32, reads);
         Assert.Null(comparison.CreateRequest(End, knownRoots: []));
         Assert.Equal(End.Roots, comparison.CreateRequest(End, [Blocks[^1].Cid])!.Roots);
     }
 
-    [Fact]
-    public async Task A_copy_whose_blocks_are_all_equal_needs_no_verification()
+    [Theory]
+    [InlineData(200)]
+    [InlineData(403)]
+    public async Task Each_block_that_is_not_reported_missing_is_read_and_an_equal_copy_needs_no_verification(int status)
     {
-        var (comparison, reads) = await CompareAsync(Blocks[..5], number => Step.Answer(200, $"{number}", "text/plain"));
+        var (comparison, reads) = await CompareAsync(
+            Blocks[..5], number => number == 0 ? Step.Answer(status, "") : Step.Answer(200, $"{number - 1}", "text/plain"));
 
-        Assert.Equal(5, reads);
+        Assert.Equal(6, reads);
         Assert.Null(comparison.CreateRequest(End, [Blocks[^1].Cid]));
     }
 
@@ -53,13 +57,59 @@ public sealed class BlockComparisonTests
     }
 
     [Fact]
-    public async Task An_IPFS_daemon_that_forbids_the_read_is_asked_once_and_fails_no_upload()
+    public async Task An_IPFS_daemon_that_forbids_both_reads_is_asked_once_for_each_and_fails_no_upload()
     {
         var (comparison, reads) = await CompareAsync(Blocks, _ => Step.Answer(403, "forbidden", "text/plain"));
 
-        Assert.Equal(1, reads);
+        Assert.Equal(2, reads);
         Assert.Null(comparison.CreateRequest(End, [Blocks[^1].Cid]));
     }
+
+    [Fact]
+    public async Task One_corrupt_block_among_new_ones_gets_a_spare()
+    {
+        var (comparison, _) = await CompareAsync(Blocks[..50], number => number switch
+        {
+            0 => ReportMissing([.. Blocks[..37], .. Blocks[38..50]]),
+            1 => Step.Answer(200, "", "text/plain"),
+            _ => Step.Answer(200, $$"""{"Key":"{{BlockComparison.GetAlias(Blocks[37], Multicodec.Raw)}}","Size":2}"""),
+        });
+
+        Assert.Equal(Blocks[37].Cid, Assert.Single(comparison.CreateRequest(End, knownRoots: [])!.Spares).Block.ToCid());
+    }
+
+    [Fact]
+    public Task An_overloaded_IPFS_daemon_fails_the_upload() => Assert.ThrowsAsync<KuboResponseException>(
+        () => CompareAsync(Blocks, _ => Step.Answer(500, """{"Message":"too many open files","Code":0,"Type":"error"}""")));
+
+    [Fact]
+    public async Task Batches_keep_the_bytes_of_a_source_that_reuses_its_memory()
+    {
+        var memory = new byte[700_000];
+        var source = AsyncEnumerable.Range(0, 10).Select(number =>
+        {
+            Array.Fill(memory, (byte)number);
+            return Blocks[number] with { Data = memory };
+        });
+        var batches = BlockBatches.ReadAsync(source, new FakeTimeProvider());
+
+        var seen = await batches.Select(batch => string.Concat(batch.Select(block => block.Data.Span[^1]))).ToListAsync();
+        Assert.Equal(["012", "345", "678", "9"], seen);
+    }
+
+    [Fact]
+    public async Task The_blocks_of_a_stalled_sender_are_passed_on_and_the_reader_can_leave()
+    {
+        var (sender, clock) = (Channel.CreateUnbounded<KuboBlock>(), new FakeTimeProvider());
+        await sender.Writer.WriteAsync(Blocks[0]);
+        var first = BlockBatches.ReadAsync(sender.Reader.ReadAllAsync(), clock).FirstAsync();
+        clock.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(Blocks[0].Cid, Assert.Single(await first).Cid);
+    }
+
+    private static IEnumerable<Step> ReportMissing(IEnumerable<KuboBlock> blocks) =>
+        Step.Answer(200, string.Join('\n', blocks.Select(block => $$"""{"Ref":"","Err":"ipld: could not find {{block.Cid}}"}""")));
 
     private static KuboBlock CreateBlock(int number)
     {

@@ -41,7 +41,7 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         Assert.Single(UploadJournalTests.ReadStored(_connector.JournalFolder));
         var size = await TrackAsync(blocks[^1].Cid);
 
-        Assert.Equal(["pin/ls", "pin/ls", "block/get", "dag/import"], _requests.Commands);
+        Assert.Equal(["dag/import", "pin/ls", "pin/ls", "refs"], _requests.Commands.Order(StringComparer.Ordinal));
         Assert.Empty(UploadJournalTests.ReadStored(_connector.JournalFolder));
         Assert.True(await _kubo.IsPinnedAsync(blocks[^1].Cid));
         Assert.Equal(await _kubo.GetStatedSizeAsync(blocks[^1].Cid, missingOnly: false), size);
@@ -179,7 +179,9 @@ public sealed class SmallUploadTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipf
         async Task HealAsync(int? pinned, int corrupt, Func<KuboBlock[], PutBlocksRequest, Task> send)
         {
             var blocks = await CreateFileAsync();
-            foreach (var block in blocks)
+
+            // Unless the whole file is pinned, its first block is new.
+            foreach (var block in pinned == 2 ? blocks : blocks[1..])
                 await kubo.PutBlockAsync(block, default);
             if (pinned is { } index)
                 await kubo.PinAsync(new KuboPinRequest { Cid = blocks[index].Cid }, null, default);

@@ -257,7 +257,7 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
     {
         var timeProvider = new RecordingTimeProvider();
         var kubo = new KuboClient(_options, null, timeProvider);
-        await using var direct = new LocalIpfsDaemon(kubo, _connector.Client, new FakeTimeProvider(DateTime.UtcNow), NullLogger.Instance);
+        await using var direct = new LocalIpfsDaemon(kubo, _connector.Client, TimeProvider.System, NullLogger.Instance);
         using var leaving = new CancellationTokenSource();
         var source = Channel.CreateUnbounded<KuboBlock>();
 

@@ -28,7 +28,13 @@ public sealed partial class KuboClient
         using var timeout = _transport.Limit(_options.RequestTimeout, cancellationToken);
         try
         {
-            using var response = await _transport.PostAsync($"block/get?arg={cid}&offline=true", timeout);
+            // Each small upload of new content asks for a missing block, so that case must not cost an exception.
+            using var response = await _transport.PostOrDefaultAsync(
+                $"block/get?arg={cid}&offline=true",
+                timeout,
+                static error => IsContentError(error) && error.Cause != KuboErrorCause.HashMismatch);
+            if (response is null)
+                return LocalBlockState.Missing;
             await response.ReadBytesAsync(buffer, MaxBlockSize);
             return LocalBlockState.Read;
         }

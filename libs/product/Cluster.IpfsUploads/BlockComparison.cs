@@ -1,8 +1,8 @@
 using System.Buffers;
+using System.Net;
 using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
-using Cluster.Hosting.Workers;
 using Ipld;
 using KuboRpc;
 
@@ -14,7 +14,7 @@ namespace Cluster.IpfsUploads;
 /// <remarks>
 /// Kubo ignores a block that it has, even if its own bytes are corrupt, and it deletes no block while an import runs. The good bytes
 /// are therefore stored as a <i>spare</i>, under another hash, from which the connector heals the copy after the import.
-/// New content costs only a few requests, because the distance between two comparisons grows while the blocks are not found.
+/// One request finds the missing blocks of a whole batch, and only the others are read back.
 /// Kubo cannot pin anything above a block that it fails to decode or hash. The import therefore pins only an anchor, in which the spare
 /// stands for the corrupt block. After the healing, a second import of those blocks makes the wanted pins.
 /// </remarks>
@@ -23,17 +23,10 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
     /// <summary>Maximum number of spares of an upload, whose CIDs must fit into one message. Repeating the upload heals more.</summary>
     public const int MaxSpares = 16_384;
 
-    private const int Growth = 4;
-    private const int MaxDistance = 1024;
-
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
-
     private readonly ArrayBufferWriter<byte> _stored = new();
     private readonly Dictionary<Cid, Cid> _spares = [];
-    private int _distance = 1;
-    private int _toSkip;
-    private bool _hasDoubts;
-    private bool _hasTimedOut;
+    private bool _hasMissingBlocks;
+    private bool _readsSingly;
     private bool _isUnsupported;
 
     /// <summary>Whether the upload needs a second import after its healing.</summary>
@@ -50,10 +43,11 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
     public async IAsyncEnumerable<KuboBlock> ObserveAsync(
         IAsyncEnumerable<KuboBlock> blocks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await foreach (var block in blocks.WithCancellation(cancellationToken))
+        await foreach (var batch in BlockBatches.ReadAsync(blocks, timeProvider, cancellationToken))
         {
-            await AddAsync(block, cancellationToken);
-            yield return _spares.TryGetValue(block.Cid, out var spare) ? block with { Cid = spare } : block;
+            await AddAsync(batch, cancellationToken);
+            foreach (var block in batch)
+                yield return _spares.TryGetValue(block.Cid, out var spare) ? block with { Cid = spare } : block;
         }
     }
 
@@ -78,20 +72,65 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         }
     }
 
-    /// <summary>Takes the next block of the upload, and compares it if its turn has come.</summary>
-    /// <exception cref="KuboException">The IPFS daemon is away, or cannot store a spare.</exception>
-    public async ValueTask AddAsync(KuboBlock block, CancellationToken cancellationToken)
+    /// <summary>Compares the next batch of the upload.</summary>
+    /// <exception cref="KuboException">The IPFS daemon is away or overloaded, or cannot store a spare.</exception>
+    public async Task AddAsync(IReadOnlyList<KuboBlock> batch, CancellationToken cancellationToken)
     {
         // An IPFS daemon that is too old to import would search the network for a block that it lacks.
         _isUnsupported |= client.LacksImport;
-        if (_isUnsupported || _hasTimedOut || _toSkip-- > 0)
-            return;
+        var missing = await FindMissingAsync(batch, cancellationToken);
+        _hasMissingBlocks |= missing.Count > 0;
+        foreach (var block in batch.DistinctBy(static block => block.Cid))
+        {
+            if (!_isUnsupported && !missing.Contains(block.Cid))
+                await CompareAsync(block, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns the request that makes the stored copies whole after the import; null if nothing speaks against them.</summary>
+    /// <param name="end">The end of the upload; null if it was not reached.</param>
+    /// <param name="knownRoots">The roots that the IPFS daemon had pinned before the upload.</param>
+    public HealUploadRequest? CreateRequest(UploadEnd? end, IEnumerable<Cid> knownRoots)
+    {
+        if (end is null || (_spares.Count == 0 && (_isUnsupported || !_hasMissingBlocks)))
+            return null;
+
+        // A pinned copy that lacked blocks was damaged, and its tracker must learn whether it is whole now.
+        var request = new HealUploadRequest
+        {
+            UploadId = end.UploadId,
+            Roots = { _spares.Count > 0 ? end.Roots : knownRoots.Select(static root => root.ToByteString()) },
+        };
+        foreach (var (block, spare) in _spares)
+            request.Spares.Add(new HealUploadRequest.Types.Spare { Block = block.ToByteString(), StoredAs = spare.ToByteString() });
+        return request.Roots.Count > 0 ? request : null;
+    }
+
+    /// <summary>Returns false for a temporary failure, which must fail the upload because its blocks would stay unchecked.</summary>
+    private static bool IsRefusal(KuboException error) =>
+        error is KuboResponseException { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden }
+            or ({ IsDaemonAway: false, Cause: not KuboErrorCause.OutOfResources } and not KuboTimeoutException);
+
+    private async Task<HashSet<Cid>> FindMissingAsync(IReadOnlyList<KuboBlock> batch, CancellationToken cancellationToken)
+    {
+        if (_isUnsupported || _readsSingly || batch.Count == 1)
+            return [];
+        try
+        {
+            return await client.FindMissingBlocksAsync(batch.Select(static block => block.Cid), cancellationToken);
+        }
+        catch (KuboException error) when (IsRefusal(error))
+        {
+            _readsSingly = true;
+            return [];
+        }
+    }
+
+    private async Task CompareAsync(KuboBlock block, CancellationToken cancellationToken)
+    {
         var state = await ReadAsync(block.Cid, cancellationToken);
-        var isStored = state != LocalBlockState.Missing;
-        _distance = isStored ? 1 : Math.Min(_distance * Growth, MaxDistance);
-        _toSkip = _distance - 1;
-        _hasDoubts |= !isStored;
-        if (!isStored || (state == LocalBlockState.Read && _stored.WrittenSpan.SequenceEqual(block.Data.Span)))
+        _hasMissingBlocks |= state == LocalBlockState.Missing;
+        if (state == LocalBlockState.Missing || (state == LocalBlockState.Read && _stored.WrittenSpan.SequenceEqual(block.Data.Span)))
             return;
 
         // The upload's own bytes may be the wrong ones, and then the import rejects them.
@@ -103,39 +142,13 @@ public sealed class BlockComparison(KuboClient client, TimeProvider timeProvider
         }
     }
 
-    /// <summary>Returns the request that makes the stored copies whole after the import; null if nothing speaks against them.</summary>
-    /// <param name="end">The end of the upload; null if it was not reached.</param>
-    /// <param name="knownRoots">The roots that the IPFS daemon had pinned before the upload.</param>
-    public HealUploadRequest? CreateRequest(UploadEnd? end, IEnumerable<Cid> knownRoots)
-    {
-        if (end is null || (_spares.Count == 0 && (_isUnsupported || !_hasDoubts)))
-            return null;
-
-        // Blocks that were skipped may be corrupt too. That matters only for old copies, because new content has no stored blocks.
-        var request = new HealUploadRequest
-        {
-            UploadId = end.UploadId,
-            Roots = { _spares.Count > 0 ? end.Roots : knownRoots.Select(static root => root.ToByteString()) },
-        };
-        foreach (var (block, spare) in _spares)
-            request.Spares.Add(new HealUploadRequest.Types.Spare { Block = block.ToByteString(), StoredAs = spare.ToByteString() });
-        return request.Roots.Count > 0 ? request : null;
-    }
-
     private async Task<LocalBlockState> ReadAsync(Cid block, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(ReadTimeout, timeProvider, cancellationToken);
         try
         {
-            return await client.InspectLocalBlockAsync(block, _stored, deadline.Token);
+            return await client.InspectLocalBlockAsync(block, _stored, cancellationToken);
         }
-        catch (OperationCanceledException) when (deadline.HasExpired)
-        {
-            // The IPFS daemon is overloaded, or searches the network although it was told not to. The upload must not wait again.
-            _hasTimedOut = true;
-            return LocalBlockState.Missing;
-        }
-        catch (KuboException error) when (error is KuboResponseException or { IsDaemonAway: false })
+        catch (KuboException error) when (IsRefusal(error))
         {
             // A proxy before the IPFS daemon may forbid the request. Its copies cannot be healed then, but uploads must still work.
             _isUnsupported = true;

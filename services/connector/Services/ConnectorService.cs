@@ -402,12 +402,11 @@ public sealed class ConnectorService(
         observer.BlockStreamOpened();
         try
         {
-            var import = small.CreateImport(await ClaimAsync(session, small.Claim, isPaced: false, cancellationToken));
-
             // Even content without a pin may be stored, because the blocks of a removed pin stay until a garbage collection.
             var comparison = new BlockComparison(client, TimeProvider.System);
-            foreach (var block in small.Blocks)
-                await comparison.AddAsync(block, cancellationToken);
+            var claiming = ClaimAsync(session, small.Claim, isPaced: false, cancellationToken);
+            await Task.WhenAll(claiming, comparison.AddAsync(small.Blocks, cancellationToken));
+            var import = small.CreateImport(await claiming);
             if (comparison.HasSpares)
                 throw new RpcException(new Status(StatusCode.Aborted, "a stored block of this upload is corrupt: stream it"));
             if (small.CanShareImport)

@@ -33,13 +33,12 @@ public sealed class HealingAddTests
             await HealAsync(other);
         }
 
-        // A missing first block makes the upload look new, so the corrupt one behind it is not compared. That add must fail.
+        // A missing first block makes the upload look new, but the corrupt one behind it is healed all the same.
         file = IpfsContent.CreateFile();
         cid = await AddAsync(contacted, file);
         await UntilAsync(contacted, "pinned");
         File.Delete(contacted.Ipfs.GetBlockFile(await contacted.Ipfs.AddFileAsync(file[..262_144], "only-hash=true")));
         await RotAsync(contacted, await contacted.Ipfs.AddFileAsync(file[262_144..524_288], "only-hash=true"));
-        Assert.Contains("Add it once more", (await Assert.ThrowsAsync<HttpRequestException>(() => AddAsync(contacted, file))).Message);
         await HealAsync(contacted);
 
         async Task HealAsync(ClusterMember holder)

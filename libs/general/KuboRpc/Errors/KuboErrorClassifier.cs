@@ -57,6 +57,10 @@ public static class KuboErrorClassifier
             ? block
             : (Cid?)null;
 
+    /// <summary>Returns the block that an error names as not stored, or null for any other error.</summary>
+    internal static Cid? FindMissingBlock(string message) =>
+        message.Split("ipld: could not find ") is [_, var text] && Cid.TryParse(text, out var block, out _) ? block : (Cid?)null;
+
     /// <summary>Returns the pin that an error of <c>block/rm</c> names as the holder of a block, or null for any other error.</summary>
     internal static Cid? FindHoldingPin(string message, Cid block) => message.Split(' ') switch
     {

@@ -1,0 +1,54 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using KuboRpc.Blocks;
+
+namespace KuboRpc;
+
+/// <summary>Groups a stream of blocks, so that one request can ask about several of them.</summary>
+public static class BlockBatches
+{
+    // The CIDs of a batch must fit into a URL that common proxies accept.
+    private const int MaxBlocks = 64;
+    private const int BufferBytes = 2 << 20;
+
+    /// <summary>Time without a further block after which a batch ends, so that the blocks of a stalled sender are passed on.</summary>
+    private static readonly TimeSpan MaxIdle = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Returns the blocks in order. As with the blocks, the memory of a batch is valid until the next one is requested.</summary>
+    public static async IAsyncEnumerable<IReadOnlyList<KuboBlock>> ReadAsync(
+        IAsyncEnumerable<KuboBlock> blocks, TimeProvider timeProvider,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await using var source = new PeekableBlockSource(blocks.GetAsyncEnumerator(stop.Token), timeProvider, stop.Token);
+        using var buffer = MemoryPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            while (await source.PeekAsync())
+                yield return await FillAsync(source, buffer.Memory);
+        }
+        finally
+        {
+            // The source may still be waiting for its next block.
+            await stop.CancelAsync();
+        }
+    }
+
+    private static async Task<List<KuboBlock>> FillAsync(PeekableBlockSource source, Memory<byte> free)
+    {
+        var batch = new List<KuboBlock>();
+        do
+        {
+            var block = source.Current;
+            source.Take();
+
+            // The last block needs no copy, because the source stays at it while the batch is in use.
+            if (batch.Count == MaxBlocks - 1 || !block.Data.TryCopyTo(free))
+                return [.. batch, block];
+            batch.Add(block with { Data = free[..block.Data.Length] });
+            free = free[block.Data.Length..];
+        }
+        while (await source.PeekAsync(MaxIdle));
+        return batch;
+    }
+}
