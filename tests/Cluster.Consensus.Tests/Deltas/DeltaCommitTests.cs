@@ -313,7 +313,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_piece_becomes_content_when_somebody_pins_its_CID()
+    public async Task A_piece_becomes_content_when_a_user_pins_its_CID()
     {
         await AddPieceAsync(Alice.GetScope(), 1, 10);
         await AddPieceAsync(Alice.GetScope(), 2, 10);
@@ -340,9 +340,7 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     [Fact]
     public async Task A_pin_that_was_planned_before_the_piece_arrived_is_listed_and_saved_despite_the_mark()
     {
-        var planner = _peer.Operations.Requests;
-        var request = new PinningRequest { Id = planner.CreateId(), Cid = TestPeer.Cid(1), Owner = Bob.Name, Replication = new(1, 1) };
-        var write = planner.Plan(request, TestPeer.Request(1), existing: null, oldVersion: null);
+        var write = _peer.Operations.Owned.PlanPin(Bob.Name, TestPeer.Request(1), uploadedBytes: null);
         await AddPieceAsync(Alice.GetScope(), 1, 10);
         await _peer.Operations.WriteAsync(Bob.GetScope(), write, default);
 

@@ -8,7 +8,7 @@ using Cluster.Pinset.SystemRecords;
 namespace Cluster.Consensus.Pinning;
 
 /// <summary>
-/// Plans the writes of requests, whoever makes them. A new claim is written together with a hold of its content, because a removal on
+/// Plans the writes of the requests of all callers. A new claim is written together with a hold of its content, because a removal on
 /// another peer covers only the writes that it has seen. Quotas are the matter of <see cref="OwnedPinPlanner"/>. Thread-safe.
 /// </summary>
 public sealed class RequestPlanner(PinStore state, PinPlanner planner)
