@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cluster.Testing.LocalIpfs;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.Services;
 using Xunit.Abstractions;
 
@@ -15,8 +15,8 @@ public sealed class ConsulAndDaprTests(ITestOutputHelper output)
         await using var agent = await FakeConsulAgent.StartAsync();
         var sidecar = new FakeSidecar();
         await using var sidecarServer = await GrpcTestServer.StartAsync(sidecar);
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().CreateAsync();
+        var peer = cluster.Peer;
         peer.Variables["CLUSTER_CONSUL_ADDR"] = agent.Address;
         peer.Variables["CONSUL_HTTP_TOKEN"] = FakeConsulAgent.Token;
         peer.Variables["DAPR_GRPC_PORT"] = sidecarServer.Channel.Target[(sidecarServer.Channel.Target.LastIndexOf(':') + 1)..];

@@ -20,7 +20,7 @@ public sealed class FollowerTests : IAsyncLifetime
     {
         _clusterIpfs = await IpfsDaemon.StartAsync();
         _followerIpfs = await IpfsDaemon.StartAsync();
-        _peer = await PeerProcess.InitialiseAsync(_clusterIpfs.ApiMultiaddress);
+        _peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(_clusterIpfs.ApiMultiaddress);
         await _peer.ConfigureAsync(json => json["consensus"]!["crdt"]!["trusted_peers"] = new JsonArray(_peer.Id));
         await _peer.StartDaemonAsync();
     }

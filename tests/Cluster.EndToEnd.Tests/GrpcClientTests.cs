@@ -1,3 +1,4 @@
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 using Ipld;
 
@@ -10,8 +11,8 @@ public sealed class GrpcClientTests
     [Fact]
     public async Task A_client_in_another_language_pins_watches_and_lists_through_the_contracts()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var peer = cluster.Peer;
         var folder = Path.Combine(AppContext.BaseDirectory, "grpc-client");
         await NpmInstaller.EnsureAsync(folder);
         var cid = Convert.ToHexStringLower(Cid.Parse(InlineCids.Create(500, 1)).Bytes);

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cluster.Testing.LocalIpfs;
+using Cluster.EndToEnd.Tests.Clusters;
 using Ipld;
 
 namespace Cluster.EndToEnd.Tests;
@@ -10,8 +10,8 @@ public sealed class GrpcurlTests
     [ProgramFact("grpcurl")]
     public async Task A_header_makes_identifiers_text_and_reflection_has_both_names()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var peer = cluster.Peer;
         var (socket, cid) = ($"unix://{peer.Folder}/run/consensus.sock", InlineCids.Create(31, 0));
         var request = $$"""{"cid":"{{cid}}"}""";
         Assert.Equal(peer.Id, (string?)JsonNode.Parse(await CallAsync("Cluster/Id", "{}"))!["id"]);

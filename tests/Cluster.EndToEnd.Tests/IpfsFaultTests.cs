@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.FakeIpfs;
 
 namespace Cluster.EndToEnd.Tests;
@@ -19,7 +20,7 @@ public sealed class IpfsFaultTests
 
         // A repository on a slow disk: the peer is READY without its size.
         ipfs.Silent["repo/stat"] = 0;
-        await using var peer = await PeerProcess.StartAsync($"/ip4/127.0.0.1/tcp/{ipfs.Daemon.Port}");
+        await using var peer = await ClusterBuilder.DefaultPeers().StartPeerAsync($"/ip4/127.0.0.1/tcp/{ipfs.Daemon.Port}");
         ipfs.PinTakes = TimeSpan.FromMilliseconds(20);
         var poster = new PinPoster(peer, family: 90, connections: 16, limit: Pins - 100);
         await poster.RunAsync(CancellationToken.None);

@@ -2,9 +2,9 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.FakeIpfs;
 using Cluster.Gateway.Tests.Http;
-using Cluster.Testing.LocalIpfs;
 using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests;
@@ -17,7 +17,6 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
 {
     private const string SeveralArguments = "v1.1.6 ignores all arguments but the first (marked as its fault)";
     private const string ListOptions = "v1.1.6 ignores the options of pin/ls (marked as its fault)";
-    private const string OriginCheck = "v1.1.6 does not apply the IPFS daemon's check of origins (marked as its fault)";
     private const string ErrorType = "v1.1.6 passes text errors on as JSON (marked as its fault)";
     private const string OnlyHash = "v1.1.6 adds in spite of the error (marked as its fault)";
     private const string AddOptions = "v1.1.6 ignores options of add, and gives another result than Kubo without a word";
@@ -77,8 +76,10 @@ public sealed class IpfsProxyRecordingTests(ITestOutputHelper output)
         // Three peers with failing daemons are covered by tests of their own; the other two clients use the REST API.
         files = [.. files.Where(file => Path.GetFileName(file) is not ("three-peers.json" or "ipfs-cluster-api.json" or "nftstorage-ipfs-cluster.json"))];
         await using var kubo = new RecordedKubo();
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, json => json["api"]!["ipfsproxy"]!["node_multiaddress"] = kubo.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers()
+            .With(json => json["api"]!["ipfsproxy"]!["node_multiaddress"] = kubo.ApiMultiaddress)
+            .StartAsync();
+        var peer = cluster.Peer;
         var differences = new List<string>();
         var compared = 0;
         foreach (var file in files)

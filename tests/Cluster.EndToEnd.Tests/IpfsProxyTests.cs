@@ -20,8 +20,8 @@ public sealed class IpfsProxyTests(ITestOutputHelper output)
     public async Task A_cluster_serves_as_the_IPFS_daemon_of_another_cluster()
     {
         await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var lower = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
-        await using var upper = await PeerProcess.StartAsync($"/ip4/127.0.0.1/tcp/{lower.Proxy.Port}");
+        await using var lower = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
+        await using var upper = await ClusterBuilder.DefaultPeers().StartPeerAsync($"/ip4/127.0.0.1/tcp/{lower.Proxy.Port}");
 
         var root = await AddAsync(new Uri(upper.Proxy, "api/v0/add?cid-version=1"), 3 * Megabyte);
         await PinnedAsync(upper, root, "pinned");
@@ -52,7 +52,7 @@ public sealed class IpfsProxyTests(ITestOutputHelper output)
     {
         const long allowed = 60 * Megabyte;
         await using var ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { StorageMax = 10L * 1024 * Megabyte });
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
         // The first requests load code; that is not memory of a transfer.
         var small = await AddAsync(new Uri(peer.Proxy, "api/v0/add"), Megabyte);
         await DownloadAsync(new Uri(peer.Proxy, $"api/v0/cat?arg={small}"));

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 using Xunit.Abstractions;
 
@@ -17,8 +18,8 @@ public sealed class JavaScriptClientTests(ITestOutputHelper output)
     {
         var recording = GoldenFiles.GetPath("kubo", "js-clients", "nftstorage-ipfs-cluster.json");
         await NpmInstaller.EnsureAsync(Folder);
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var peer = cluster.Peer;
         var (code, text) = await RunAsync("node", ["nftstorage.mjs", recording, peer.Rest.ToString()]);
         output.WriteLine(text);
         Assert.True(code == 0, $"{text}\n{peer.Log}");
@@ -31,8 +32,8 @@ public sealed class JavaScriptClientTests(ITestOutputHelper output)
     {
         var recording = GoldenFiles.GetCommittedPath("kubo", "js-clients", client + ".json");
         await NpmInstaller.EnsureAsync(Folder);
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var peer = cluster.Peer;
         var (code, text) = await RunAsync("node", ["ipfs-proxy.mjs", client, peer.Proxy.ToString().TrimEnd('/'), recording]);
         output.WriteLine(text);
         Assert.True(code == 0, $"{text}\n{peer.Log}");

@@ -23,7 +23,7 @@ public sealed class KillTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task InitializeAsync()
     {
         ipfs = await IpfsDaemon.StartAsync();
-        peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
     }
 
     public async Task DisposeAsync()

@@ -18,7 +18,7 @@ public sealed class KuboCommandTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo });
-        _peer = await PeerProcess.StartAsync(_ipfs.ApiMultiaddress);
+        _peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(_ipfs.ApiMultiaddress);
     }
 
     public async Task DisposeAsync()

@@ -31,7 +31,7 @@ public sealed class KuboFaultTests
             Implementation = IpfsImplementation.Kubo,
             ConfigureKubo = static json => json["API"]!["Authorizations"] = JsonNode.Parse("""{"peer":{"AuthSecret":"bearer:secret-token","AllowedPaths":["/api/v0"]}}"""),
         });
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        await using var peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(ipfs.ApiMultiaddress);
         peer.Variables["CLUSTER_IPFSHTTP_APIAUTH"] = "bearer:secret-token";
         await peer.StartDaemonAsync();
         await AddAsync(peer, Distinct(1), TimeSpan.Zero);
@@ -46,7 +46,7 @@ public sealed class KuboFaultTests
         const int pins = 5000;
         var kubo = new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo };
         await using var ipfs = await IpfsDaemon.StartAsync(kubo);
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
         var poster = new PinPoster(peer, family: 96, connections: 16, limit: pins);
         await poster.RunAsync(CancellationToken.None);
         Assert.Equal(pins, poster.Acknowledged.Count);
@@ -65,7 +65,7 @@ public sealed class KuboFaultTests
     {
         const int pins = 5000;
         await using var ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo });
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        await using var peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(ipfs.ApiMultiaddress);
         var file = Path.Combine(peer.Folder, "pins.json");
         await File.WriteAllLinesAsync(file, Enumerable.Range(0, pins).Select(static i =>
             $$"""{"cid":"{{InlineCids.Create(97, i)}}","type":"pin","mode":"recursive","max_depth":-1,"replication_factor_min":-1,"replication_factor_max":-1}"""));
@@ -90,7 +90,7 @@ public sealed class KuboFaultTests
     {
         using var disk = SmallDisk.Mount(40 * Megabyte);
         await using var ipfs = await IpfsDaemon.StartAsync(new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo, Repository = Path.Combine(disk.Folder, "ipfs") });
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
         disk.Fill(30 * Megabyte);
         Assert.Contains("the disk of the IPFS daemon is full", await TryAddAsync(peer, Distinct(20), TimeSpan.Zero), StringComparison.Ordinal);
         disk.Free();
@@ -111,7 +111,7 @@ public sealed class KuboFaultTests
                 json["Datastore"]!["StorageGCWatermark"] = 1;
             },
         });
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
         var content = Distinct(20);
         var root = isCar
             ? await AddAsync(peer, await ExportAsync(content), pause, "format=car")

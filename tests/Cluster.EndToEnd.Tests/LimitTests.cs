@@ -30,7 +30,7 @@ public sealed class LimitTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _ipfs = await IpfsDaemon.StartAsync();
-        _peer = await PeerProcess.InitialiseAsync(_ipfs.ApiMultiaddress);
+        _peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(_ipfs.ApiMultiaddress);
 
         // Hexadecimal. Native programs ignore a value that begins with 0x.
         _peer.Variables["DOTNET_GCHeapHardLimit"] = "10000000";

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Cluster.Testing.LocalIpfs;
+using Cluster.EndToEnd.Tests.Clusters;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -13,8 +13,8 @@ public sealed class MemoryTests
     [Fact]
     public async Task Six_idle_processes_share_112_MB()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var peer = cluster.Peer;
         using var answer = await peer.Http.PostAsync(new Uri($"pins/{InlineCids.Create(92, 0)}", UriKind.Relative), null);
         Assert.True(answer.IsSuccessStatusCode);
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cluster.Testing.LocalIpfs;
+using Cluster.EndToEnd.Tests.Clusters;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -21,8 +21,8 @@ public sealed class NuGetPackageTests : IDisposable
         var ping = await BuildAsync("ping", feed);
         Assert.True(File.Exists(await BuildAsync("csharp", feed)));
 
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var peer = cluster.Peer;
         Assert.EndsWith("Pinned\n", await RunAsync("dotnet", [pin, peer.Folder, InlineCids.Create(91, 0)]), StringComparison.Ordinal);
         var settings = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(peer.Folder, "service.json")))!;
         var output = await RunAsync("dotnet", [ping, $"/ip4/127.0.0.1/tcp/{peer.SwarmPort}/p2p/{peer.Id}", settings["cluster"]!["secret"]!.GetValue<string>()]);

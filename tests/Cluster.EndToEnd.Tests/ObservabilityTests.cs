@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.FakeIpfs;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -12,15 +12,15 @@ public sealed partial class ObservabilityTests
     public async Task A_pin_is_one_trace_through_five_services_and_the_metrics_page_is_complete()
     {
         using var receiver = new TraceReceiver();
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress, json =>
+        await using var cluster = await ClusterBuilder.DefaultPeers().With(json =>
         {
             var tracing = json["observations"]!["tracing"]!;
             tracing["jaeger_agent_endpoint"] = receiver.Multiaddress;
             tracing["sampling_prob"] = 1;
             // After each pin the connector has the monitor publish metrics.
             json["ipfs_connector"]!["ipfshttp"]!["informer_trigger_interval"] = 1;
-        });
+        }).CreateAsync();
+        var peer = cluster.Peer;
         await peer.StartDaemonAsync("--tracing", "--stats");
 
         // The tracker may load the pinset after READY, and a pin in that load carries no trace.

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cluster.Testing.LocalIpfs;
+using Cluster.EndToEnd.Tests.Clusters;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -15,12 +15,12 @@ public sealed class OpenApiTests
     [KuboFact]
     public async Task Every_operation_responds_as_the_served_OpenAPI_file_says()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, json =>
+        await using var cluster = await ClusterBuilder.DefaultPeers().With(json =>
         {
             foreach (var api in new[] { "restapi", "pinsvcapi" })
                 json["api"]![api]!["basic_auth_credentials"] = new JsonObject { ["user"] = "password" };
-        });
+        }).StartAsync();
+        var peer = cluster.Peer;
         var url = $"http://user:password@{peer.Rest.Authority}";
         await RunAsync("--against", url, "openapi-pinning.json", peer.PinningService.AbsoluteUri);
         await RunAsync("--against", url, "openapi-proxy.json", peer.Proxy.AbsoluteUri);

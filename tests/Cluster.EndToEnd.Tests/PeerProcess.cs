@@ -14,6 +14,8 @@ namespace Cluster.EndToEnd.Tests;
 /// </summary>
 public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
 {
+    internal const int GatewayPortOffset = 5;
+
     private static readonly TimeSpan ReadyDeadline = TimeSpan.FromMinutes(4);
 
     private readonly StringBuilder log = new();
@@ -55,8 +57,11 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
 
     public HttpClient Http { get; private set; }
 
-    /// <summary>Time from the start until READY.</summary>
-    public TimeSpan TimeToReady { get; private set; }
+    /// <summary>The URL of its content gateway, if it has one.</summary>
+    public string Gateway => $"http://127.0.0.1:{RestPort + GatewayPortOffset}";
+
+    /// <summary>The multiaddress at which other peers reach it directly.</summary>
+    public string Address => $"/ip4/127.0.0.1/tcp/{SwarmPort}/p2p/{Id}";
 
     /// <summary>Variables of the environment for the next start.</summary>
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
@@ -75,16 +80,8 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
         }
     }
 
-    /// <summary>Initialises a configuration folder for a peer with the IPFS daemon at <paramref name="ipfsApi"/> (a multiaddress), and starts it.</summary>
-    public static async Task<PeerProcess> StartAsync(string ipfsApi, Action<JsonObject>? configure = null)
-    {
-        var peer = await InitialiseAsync(ipfsApi, configure);
-        await peer.StartDaemonAsync();
-        return peer;
-    }
-
-    /// <summary>Initialises a folder for a peer that does not run yet.</summary>
-    public static async Task<PeerProcess> InitialiseAsync(string ipfsApi, Action<JsonObject>? configure = null, string? program = null)
+    /// <summary>Initialises a folder for a peer that does not run yet. Tests call <see cref="ClusterBuilder"/>.</summary>
+    internal static async Task<PeerProcess> InitialiseAsync(string ipfsApi, string? program, Action<JsonObject> configure)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-peer-").FullName;
         var peer = new PeerProcess(folder, PortReservation.Take()) { Program = program ?? PublishedPrograms.Service };
@@ -93,8 +90,7 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
         await peer.ConfigureAsync(json =>
         {
             peer.UseOwnPorts(json, ipfsApi);
-            json["cluster"]!["peername"] = "peer1";
-            configure?.Invoke(json);
+            configure(json);
         });
         await peer.ReadIdentityAsync();
         return peer;
@@ -121,7 +117,6 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
     /// <summary>Starts the peer and waits until it is READY.</summary>
     public async Task StartDaemonAsync(params string[] options)
     {
-        var begin = Stopwatch.GetTimestamp();
         while (lines.Reader.TryRead(out _)) { } // output of the last run
         daemon = PublishedPrograms.Start(Program, ["--config", Folder, "daemon", .. options], Take, Take, variables: Variables);
         using var deadline = new CancellationTokenSource(ReadyDeadline);
@@ -130,7 +125,6 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
             await foreach (var line in lines.Reader.ReadAllAsync(deadline.Token))
             {
                 if (!line.Contains("IPFS Cluster is READY", StringComparison.Ordinal)) continue;
-                TimeToReady = Stopwatch.GetElapsedTime(begin);
                 return;
             }
         }
@@ -138,6 +132,16 @@ public sealed class PeerProcess : IProxiedPeer, IAsyncDisposable
         {
             Assert.Fail($"The peer was not READY within {ReadyDeadline}. It said:\n{Log}");
         }
+    }
+
+    /// <summary>Starts the peer, which joins the cluster of another one.</summary>
+    public Task JoinAsync(PeerProcess member) => StartDaemonAsync("--bootstrap", member.Address);
+
+    /// <summary>Runs a command of this version on the data of the stopped peer.</summary>
+    public async Task RunOfflineAsync(params string[] command)
+    {
+        var run = await PublishedPrograms.RunAsync(PublishedPrograms.Service, ["--config", Folder, .. command]);
+        Assert.True(run.ExitCode == 0, run.Output);
     }
 
     /// <summary>The five services: process name to process id.</summary>

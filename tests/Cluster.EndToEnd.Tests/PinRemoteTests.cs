@@ -29,7 +29,7 @@ public sealed class PinRemoteTests
         var file = GoldenFiles.GetPath("kubo", "cli-through-proxy", "pin-remote.json");
         var cases = JsonNode.Parse(await File.ReadAllTextAsync(file))!["cases"]!.AsArray();
         await using var ipfs = new FakeIpfsDaemon(Answer);
-        await using var peer = await PeerProcess.StartAsync($"/ip4/127.0.0.1/tcp/{ipfs.Port}");
+        await using var peer = await ClusterBuilder.DefaultPeers().StartPeerAsync($"/ip4/127.0.0.1/tcp/{ipfs.Port}");
 
         // Pins that the cluster had before.
         const int before = 22;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Users;
 using Cluster.Testing.LocalIpfs;
 using Xunit.Abstractions;
@@ -27,8 +28,9 @@ public sealed class PinningClientTests(ITestOutputHelper output) : IAsyncLifetim
     {
         await NpmInstaller.EnsureAsync(Folder);
         _ipfs = await IpfsDaemon.StartAsync();
-        _peer = await PeerProcess.StartAsync(
-            _ipfs.ApiMultiaddress, json => json["api"]!["pinsvcapi"]!["basic_auth_credentials"] = new JsonObject { ["user"] = "password" });
+        _peer = await ClusterBuilder.DefaultPeers()
+            .With(json => json["api"]!["pinsvcapi"]!["basic_auth_credentials"] = new JsonObject { ["user"] = "password" })
+            .StartPeerAsync(_ipfs.ApiMultiaddress);
     }
 
     public async Task DisposeAsync()

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
@@ -14,8 +15,8 @@ public sealed partial class PrometheusTests
     [Fact]
     public async Task Prometheus_has_data_for_every_alert_and_panel()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().CreateAsync();
+        var peer = cluster.Peer;
         await peer.StartDaemonAsync("--stats");
         using (var answer = await peer.Http.PostAsync(new Uri($"pins/{InlineCids.Create(90, 0)}", UriKind.Relative), null))
             Assert.True(answer.IsSuccessStatusCode);

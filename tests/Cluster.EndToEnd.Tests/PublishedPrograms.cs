@@ -17,6 +17,13 @@ internal static class PublishedPrograms
 
     public static string Follow => Existing("ipfs-cluster-follow");
 
+    /// <summary>
+    /// Variables that hide the system's root certificates. Parsing them takes over a third of the start of consensus, and no peer of a
+    /// test contacts a public host.
+    /// </summary>
+    public static IReadOnlyDictionary<string, string> NoRootCertificates { get; } =
+        new Dictionary<string, string> { ["SSL_CERT_FILE"] = "/dev/null", ["SSL_CERT_DIR"] = "/nonexistent" };
+
     public static Process Start(string program, IEnumerable<string> arguments, Action<string> output, Action<string> error, string? folder = null, IReadOnlyDictionary<string, string>? variables = null)
     {
         var start = new ProcessStartInfo(program, arguments)

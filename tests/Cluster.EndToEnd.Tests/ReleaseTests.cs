@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cluster.Testing.LocalIpfs;
+using Cluster.EndToEnd.Tests.Clusters;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -8,8 +8,8 @@ public sealed class ReleaseTests
     [Fact]
     public async Task A_peer_names_its_release_and_commit_and_tells_clients_version_1_1_6()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var peer = cluster.Peer;
 
         var id = JsonNode.Parse(await peer.Http.GetStringAsync(new Uri("id", UriKind.Relative)))!;
         var release = (await PublishedPrograms.RunAsync(PublishedPrograms.Service, ["version", "--release"])).Output.Trim();

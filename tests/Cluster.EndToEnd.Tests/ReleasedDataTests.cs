@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
@@ -57,8 +58,8 @@ public sealed class ReleasedDataTests
     public async Task The_backup_of_a_released_version_restores_whole()
     {
         var folder = Released["ee916624-crdt"];
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().CreateAsync();
+        var peer = cluster.Peer;
         await KeepPreviewsAliveAsync(peer, folder);
         await peer.StartDaemonAsync();
         await RunAsync("tar", "-xf", Path.Combine(folder, "backup.tar.xz"));

@@ -19,8 +19,8 @@ public sealed class ReverseProxyTests : IDisposable
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "a"), "its line is ready before the upload ends");
         await File.WriteAllBytesAsync(Path.Combine(_folder, "b"), RandomNumberGenerator.GetBytes(8_000_000));
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().StartAsync();
+        var (peer, ipfs) = (cluster.Peer, cluster.Ipfs);
         await using var rest = await NginxProcess.StartAsync(peer.RestPort);
         await using var proxy = await NginxProcess.StartAsync(peer.Proxy.Port);
         await using var pinning = await NginxProcess.StartAsync(peer.PinningService.Port);

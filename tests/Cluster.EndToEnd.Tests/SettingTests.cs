@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
@@ -14,7 +15,7 @@ public sealed class SettingTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _ipfs = await IpfsDaemon.StartAsync();
-        _peer = await PeerProcess.InitialiseAsync(_ipfs.ApiMultiaddress);
+        _peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(_ipfs.ApiMultiaddress);
     }
 
     public async Task DisposeAsync()

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests;
@@ -15,7 +16,7 @@ public sealed class SmokeTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         ipfs = await IpfsDaemon.StartAsync();
-        peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress);
+        peer = await ClusterBuilder.DefaultPeers().StartPeerAsync(ipfs.ApiMultiaddress);
     }
 
     public async Task DisposeAsync()

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Cluster.Backup.Tests;
 using Cluster.EndToEnd.Tests.Clusters;
-using Cluster.EndToEnd.Tests.Serving;
 
 namespace Cluster.EndToEnd.Tests;
 
@@ -26,7 +25,7 @@ public sealed class WindowsClientTests : IAsyncLifetime
     public async Task The_Windows_client_adds_gets_publishes_and_shows_statuses()
     {
         _client = RepositoryPaths.FromVariable("CLUSTER_WINDOWS_CLIENT") ?? await PublishAsync();
-        await using var cluster = await LocalCluster.StartAsync(1, ServingFixture.AddGateway);
+        await using var cluster = await ClusterBuilder.Peers(1).WithGateway().StartAsync();
         var peer = cluster.Members[0].Peer;
         _url = $"http://127.0.0.1:{peer.RestPort}";
         await RunAsync("mkdir -p site/css site/empty && echo '<h1>Grüße</h1>' >site/index.html && echo a >site/css/é.css");
@@ -63,7 +62,7 @@ public sealed class WindowsClientTests : IAsyncLifetime
     public async Task The_Windows_client_shares_a_backup_location_with_the_one_for_Linux()
     {
         _client = RepositoryPaths.FromVariable("CLUSTER_WINDOWS_CLIENT") ?? await PublishAsync();
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         _url = $"http://127.0.0.1:{cluster.Members[0].Peer.RestPort}";
         await RunAsync("head -c 40M /dev/urandom >kept && head -c 20M /dev/urandom >dropped");
         var (kept, dropped) = (await RunAsync("linux add -Q --wait kept"), await RunAsync("linux add -Q --wait dropped"));
@@ -79,7 +78,7 @@ public sealed class WindowsClientTests : IAsyncLifetime
         Assert.Contains("is replaced by what was still good", await RunAsync($"{Backup("verify --repair")} 2>&1; {Backup("create")}"));
         Assert.EndsWith("1 pin, all content is intact", await RunAsync(Backup("verify --read-data")));
 
-        await using var fresh = await LocalCluster.StartAsync(1);
+        await using var fresh = await ClusterBuilder.Peers(1).StartAsync();
         _url = $"http://127.0.0.1:{fresh.Members[0].Peer.RestPort}";
         Assert.StartsWith("Restored 1 pin", await RunAsync(Backup("restore")));
         await RunAsync($"linux cat {kept} | cmp - kept");
@@ -93,7 +92,7 @@ public sealed class WindowsClientTests : IAsyncLifetime
     public async Task Each_client_restores_from_a_backup_that_the_other_has_written_to_S3()
     {
         _client = RepositoryPaths.FromVariable("CLUSTER_WINDOWS_CLIENT") ?? await PublishAsync();
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         _url = $"http://127.0.0.1:{cluster.Members[0].Peer.RestPort}";
         using var server = new SeaweedServer();
         await server.StartAsync($"{_folder}/weed");

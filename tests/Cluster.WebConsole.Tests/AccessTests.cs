@@ -18,7 +18,7 @@ public sealed class AccessTests(BrowserFixture browser)
                 for (const [path, body] of requests) await fetch(peer + path, { method: 'POST', mode: 'no-cors', body });
             }
             """;
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         var peer = cluster.Members[0].Peer;
         var kept = await cluster.StoreAsync("kept");
         await using var tab = await browser.OpenAsync(peer, BrowserFixture.LanHost);
@@ -52,7 +52,7 @@ public sealed class AccessTests(BrowserFixture browser)
     [BrowserFact]
     public async Task Users_get_keys_and_see_only_what_their_role_allows()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         var peer = cluster.Members[0].Peer;
         var cid = await cluster.StoreAsync("internal");
         await using var tab = await browser.OpenAsync(peer);
@@ -120,9 +120,10 @@ public sealed class AccessTests(BrowserFixture browser)
     [BrowserFact]
     public async Task A_password_gives_a_token_whose_end_keeps_what_was_typed()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.StartAsync(
-            ipfs.ApiMultiaddress, json => json["api"]!["restapi"]!["basic_auth_credentials"] = new JsonObject { ["zoë"] = "pä:ss" });
+        await using var cluster = await ClusterBuilder.DefaultPeers()
+            .With(json => json["api"]!["restapi"]!["basic_auth_credentials"] = new JsonObject { ["zoë"] = "pä:ss" })
+            .StartAsync();
+        var peer = cluster.Peer;
         await using var tab = await browser.OpenAsync(peer);
         tab.ExpectedErrors.Add("status of 401");
         await tab.LoadAsync("/add");

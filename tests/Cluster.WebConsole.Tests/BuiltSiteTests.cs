@@ -1,4 +1,3 @@
-using Cluster.EndToEnd.Tests.Serving;
 using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.WebConsole.Tests;
@@ -92,7 +91,7 @@ public sealed class BuiltSiteTests(BrowserFixture browser, SiteFixture sites) : 
 
         var cid = (string)(await sites.Peer.CallAsync("SiteService/GetSite", new { name }))["served"]!["cid"]!;
         var pin = await sites.Peer.Http.GetStringAsync(new Uri($"allocations/{cid}", UriKind.Relative));
-        var reader = Assert.Single(sites.Gateways.Cluster.Members, member => !pin.Contains(member.Id));
-        return $"http://{name}.test:{new Uri(ServingFixture.GetUrl(reader)).Port}";
+        var reader = Assert.Single(sites.Cluster.Members, member => !pin.Contains(member.Id));
+        return $"http://{name}.test:{new Uri(reader.Peer.Gateway).Port}";
     }
 }

@@ -100,7 +100,7 @@ public sealed class FaultTests(ClusterFixture fixture, BrowserFixture browser) :
     [BrowserFact]
     public async Task A_follower_says_why_it_offers_no_change()
     {
-        await using var cluster = await LocalCluster.StartAsync(1, json => json["cluster"]!["follower_mode"] = true);
+        await using var cluster = await ClusterBuilder.Peers(1).With(json => json["cluster"]!["follower_mode"] = true).StartAsync();
         await using var tab = await browser.OpenAsync(cluster.Members[0].Peer);
 
         await tab.LoadAsync();

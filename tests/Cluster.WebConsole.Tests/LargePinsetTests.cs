@@ -19,7 +19,7 @@ public sealed class LargePinsetTests(BrowserFixture browser, ITestOutputHelper o
         using var daemon = PublishedPrograms.Start("node", [Daemon, "serve", $"{_count}", $"{ports.First}"], _ => { }, output.WriteLine);
         try
         {
-            await using var peer = await PeerProcess.InitialiseAsync($"/ip4/127.0.0.1/tcp/{ports.First}");
+            await using var peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync($"/ip4/127.0.0.1/tcp/{ports.First}");
             await ImportAndStartAsync(peer);
             await using var tab = await browser.OpenAsync(peer);
             await tab.Page.AddInitScriptAsync("""

@@ -1,5 +1,4 @@
 using System.Text;
-using Cluster.EndToEnd.Tests.Serving;
 
 namespace Cluster.WebConsole.Tests;
 
@@ -43,7 +42,7 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
         await sites.WaitForPageAsync(name, "200 version 0");
 
         var publishing = ChangeAsync();
-        await Task.WhenAll([publishing, .. sites.Gateways.Cluster.Members.Select(member => ReadUntilPrunedAsync(member, publishing))]);
+        await Task.WhenAll([publishing, .. sites.Cluster.Members.Select(member => ReadUntilPrunedAsync(member, publishing))]);
         await sites.WaitForPageAsync(name, "200 version 50");
 
         async Task ChangeAsync()
@@ -109,7 +108,7 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
         async Task<string> VisitAsync()
         {
             await tab.Page.GotoAsync("about:blank");
-            await tab.Page.GotoAsync($"http://{name}.test:{new Uri(ServingFixture.GetUrl(sites.Peer)).Port}/");
+            await tab.Page.GotoAsync($"http://{name}.test:{new Uri(sites.Peer.Gateway).Port}/");
             return await tab.Page.TitleAsync();
         }
     }
@@ -117,7 +116,7 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
     [BrowserFact]
     public async Task A_folder_that_is_shared_in_the_console_opens_on_another_peer()
     {
-        var cid = await sites.Gateways.AddAsync(
+        var cid = await sites.AddAsync(
             ("index.html", "<link rel=stylesheet href=a.css><h1>Plan</h1>"u8.ToArray()), ("a.css", "h1 { color: green }"u8.ToArray()));
         await using var tab = await browser.OpenAsync(sites.Peer);
         tab.ExpectedErrors.Add("status of 404");
@@ -129,7 +128,7 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
         var link = new Uri(await tab.Dialog.GetByRole(AriaRole.Status).Locator("code").InnerTextAsync());
         Assert.Empty(await tab.AuditLooksAsync("share-link"));
 
-        await tab.Page.GotoAsync(ServingFixture.GetUrl(sites.Gateways.Relay) + link.AbsolutePath);
+        await tab.Page.GotoAsync(sites.Relay.Peer.Gateway + link.AbsolutePath);
         await Expect(tab.Page.Locator("h1")).ToHaveCSSAsync("color", "rgb(0, 128, 0)");
     }
 
@@ -156,7 +155,7 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
         await tab.LoadAsync();
         await tab.SignInAsync(sites.AdminKey);
         var (page, heading) = (tab.Page, tab.Page.Locator("h1"));
-        var origin = $"http://docs.test:{new Uri(ServingFixture.GetUrl(sites.Gateways.Relay)).Port}";
+        var origin = $"http://docs.test:{new Uri(sites.Relay.Peer.Gateway).Port}";
         await page.GotoAsync($"{origin}/old");
         Assert.Equal($"{origin}/guide/", page.Url);
         await Expect(heading).ToHaveCSSAsync("color", "rgb(0, 128, 0)");
@@ -172,7 +171,7 @@ public sealed class ServedSiteTests(BrowserFixture browser, SiteFixture sites) :
 
         var cid = (string)(await sites.Peer.CallAsync("SiteService/GetSite", new { name = "docs" }))["served"]!["cid"]!;
         var car = files.Create("site.car");
-        await File.WriteAllBytesAsync(car, await sites.Gateways.DownloadAsync(sites.Gateways.Relay, $"/ipfs/{cid}?format=car"));
+        await File.WriteAllBytesAsync(car, await sites.DownloadAsync(sites.Relay, $"/ipfs/{cid}?format=car"));
         Assert.Contains($"of docs is live: {cid}", await sites.RunCtlAsync(sites.OwnerKey, "sites", "publish", "--car", car, "docs"));
 
         Assert.Contains("a version of the site docs", await sites.RunCtlAsync(sites.AdminKey, "deny", "add", cid));

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Cluster.Testing.LocalIpfs;
+using Cluster.EndToEnd.Tests.Clusters;
 
 namespace Cluster.EndToEnd.Tests.Backups;
 
@@ -10,8 +10,8 @@ public sealed class BackupAgeTests
     public async Task Health_and_the_metrics_keep_the_age_of_the_last_complete_backup()
     {
         using var folder = new BackupFolder();
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        await using var cluster = await ClusterBuilder.DefaultPeers().CreateAsync();
+        var peer = cluster.Peer;
         await peer.StartDaemonAsync("--stats");
 
         await RecordAsync(hoursAgo: 40, unsaved: 0);

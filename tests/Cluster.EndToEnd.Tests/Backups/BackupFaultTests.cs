@@ -17,7 +17,7 @@ public sealed class BackupFaultTests(ReleasedProgramsFixture released) : IClassF
     [KuboFact]
     public async Task A_backup_survives_an_unpin_a_dead_holder_and_corrupt_blocks_and_names_what_is_lost()
     {
-        await using var cluster = await LocalCluster.StartAsync(4, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(4).WithoutRepinning().StartAsync();
         var (contact, second, third, dying) = (cluster.Members[0], cluster.Members[1], cluster.Members[2], cluster.Members[3]);
         var rotting = await AddAsync(contact, second, third);
         var surviving = await AddAsync(contact, second, dying);
@@ -65,7 +65,7 @@ public sealed class BackupFaultTests(ReleasedProgramsFixture released) : IClassF
     [InlineData(1_500_000, "--shard --shard-size 600kB")]
     public async Task A_named_restore_heals_damage_that_the_cluster_has_not_noticed(int length, string options, bool deletes = false)
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (contact, bytes) = (cluster.Members[0], IpfsContent.CreateFile(length));
         var cid = await RunAsync(contact, $"add -Q --wait --rmin 2 --rmax 2 {options} {_folder.Write("file", bytes)}");
         await RunAsync(contact, "backup create backup");
@@ -86,7 +86,7 @@ public sealed class BackupFaultTests(ReleasedProgramsFixture released) : IClassF
     [KuboFact]
     public async Task A_holder_of_the_last_release_sends_and_takes_blocks_and_hides_the_record()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (contact, older) = (cluster.Members[0], cluster.Members[1]);
         await older.Peer.StopDaemonAsync();
         older.Peer.Program = released.Service;

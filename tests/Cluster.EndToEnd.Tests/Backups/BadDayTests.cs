@@ -39,7 +39,7 @@ public sealed class BadDayTests(ReleasedProgramsFixture released) : IClassFixtur
     public async Task A_cluster_notices_a_missing_disk_and_its_successor_continues_its_backups()
     {
         string root, denied, id;
-        await using (var old = await LocalCluster.StartAsync(1, LocalCluster.DisableRepinning))
+        await using (var old = await ClusterBuilder.Peers(1).WithoutRepinning().StartAsync())
         {
             _peer = old.Members[0].Peer;
             _folder.Write("docs/good", "a good file"u8.ToArray());
@@ -53,7 +53,7 @@ public sealed class BadDayTests(ReleasedProgramsFixture released) : IClassFixtur
             await UntilOverviewAsync("backups are missing", isShown: false);
         }
 
-        await using var fresh = await LocalCluster.StartAsync(1, LocalCluster.DisableRepinning);
+        await using var fresh = await ClusterBuilder.Peers(1).WithoutRepinning().StartAsync();
         _peer = fresh.Members[0].Peer;
         await RunAsync("backup create backup");
         Assert.Contains(id, await RunAsync("backup restore backup", exitCode: 1));
@@ -76,7 +76,7 @@ public sealed class BadDayTests(ReleasedProgramsFixture released) : IClassFixtur
     [KuboFact]
     public async Task The_last_release_shares_a_plain_location_and_refuses_an_encrypted_one()
     {
-        await using var cluster = await LocalCluster.StartAsync(1, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(1).WithoutRepinning().StartAsync();
         (_peer, var ipfs) = (cluster.Members[0].Peer, cluster.Members[0].Ipfs);
         await RunReleasedAsync("create backup");
         var bytes = IpfsContent.CreateFile();

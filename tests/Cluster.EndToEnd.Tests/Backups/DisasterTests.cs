@@ -37,20 +37,8 @@ public sealed class DisasterTests : IDisposable
     [Trait("Category", "Long")]
     public Task A_destroyed_Raft_cluster_returns_on_other_peers() => WalkAsync(isRaft: true);
 
-    internal static async Task<LocalCluster> StartAsync(int peers, bool isRaft)
-    {
-        if (!isRaft)
-            return await LocalCluster.StartAsync(peers, LocalCluster.DisableRepinning);
-        var cluster = await LocalCluster.StartAsync(1, static json =>
-        {
-            LocalCluster.DisableRepinning(json);
-            json["consensus"] = new JsonObject { ["raft"] = new JsonObject { ["wait_for_leader_timeout"] = "1m" } };
-        });
-        while (cluster.Members.Count < peers)
-            await cluster.JoinAsync(cluster.Members[0]);
-        await cluster.WaitUntilCompleteAsync();
-        return cluster;
-    }
+    internal static Task<LocalCluster> StartAsync(int peers, bool isRaft) =>
+        ClusterBuilder.Peers(peers).WithMode(isRaft ? "raft" : "crdt").WithBootstrap(isRaft).WithoutRepinning().StartAsync();
 
     private async Task WalkAsync(bool isRaft)
     {

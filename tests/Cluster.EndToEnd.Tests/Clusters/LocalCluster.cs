@@ -1,6 +1,5 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
 using Cluster.Testing.LocalIpfs;
+using Cluster.Testing.Services;
 
 namespace Cluster.EndToEnd.Tests.Clusters;
 
@@ -16,56 +15,45 @@ public sealed record ClusterMember(int Number, PeerProcess Peer, IpfsDaemon Ipfs
     public override string ToString() => $"peer{Number}";
 }
 
-/// <summary>
-/// A cluster on this machine: each peer has its IPFS daemon, the IPFS daemons are connected, and all traffic between peers passes through a proxy. Metrics are
-/// published often, so that a failed peer is noticed in seconds, with a TTL that survives pauses of a busy machine.
-/// </summary>
-public sealed class LocalCluster : IAsyncDisposable
+/// <summary>The peers and IPFS daemons that a <see cref="ClusterBuilder"/> has started on this machine.</summary>
+public sealed partial class LocalCluster : IAsyncDisposable
 {
     private static readonly TimeSpan completeLimit = TimeSpan.FromMinutes(3);
 
     private readonly List<ClusterMember> _members = [];
     private readonly FaultProxy _network = new();
-    private string? _secret;
-    private Action<JsonObject>? _configure;
-    private Action<JsonNode>? _configureKubo;
+    private readonly Dictionary<int, Task<IpfsDaemon>> _daemons = [];
+    private readonly ClusterBuilder _builder;
+    private readonly PortReservation? _kuboPorts;
+    private NginxProcess? _nginx;
+
+    private LocalCluster(ClusterBuilder builder)
+    {
+        _builder = builder;
+        _kuboPorts = builder.HasKuboGateway ? PortReservation.Take() : null;
+    }
 
     /// <summary>The present peers.</summary>
     public IReadOnlyList<ClusterMember> Members => _members;
 
-    /// <summary>Starts a cluster and waits until every peer sees all others.</summary>
-    public static async Task<LocalCluster> StartAsync(int peers, Action<JsonObject>? configure = null, Action<JsonNode>? configureKubo = null)
-    {
-        var cluster = new LocalCluster { _configure = configure, _configureKubo = configureKubo };
-        try
-        {
-            var daemons = await Task.WhenAll(Enumerable.Range(1, peers).Select(cluster.StartDaemonAsync));
-            for (var i = 0; i < peers; i++)
-                await cluster.AddAsync(daemons[i]);
-            foreach (var member in cluster._members)
-            {
-                var others = new JsonArray([.. cluster._members.Where(other => other != member).Select(other => (JsonNode)other.Address)]);
-                await member.Peer.ConfigureAsync(json => json["cluster"]!["peer_addresses"] = others);
-            }
+    public IReadOnlyList<PeerProcess> Peers => [.. _members.Select(member => member.Peer)];
 
-            await Task.WhenAll(cluster._members.Select(member => member.Peer.StartDaemonAsync()));
-            await cluster.WaitUntilCompleteAsync();
-            return cluster;
-        }
-        catch
-        {
-            await cluster.DisposeAsync();
-            throw;
-        }
-    }
+    /// <summary>The first peer.</summary>
+    public PeerProcess Peer => _members[0].Peer;
 
-    /// <summary>Keeps the allocations of a peer whose pings are late, as after a slow restart on a busy machine.</summary>
-    public static void DisableRepinning(JsonObject json) => json["cluster"]!["disable_repinning"] = true;
+    /// <summary>The IPFS daemon of the first peer.</summary>
+    public IpfsDaemon Ipfs => _members[0].Ipfs;
+
+    /// <summary>The key of <see cref="ClusterBuilder.WithKeys"/>.</summary>
+    public string AdminKey { get; private set; } = "";
+
+    /// <summary>The port of <see cref="ClusterBuilder.WithProxy"/>.</summary>
+    public int ProxyPort => _nginx?.DocumentedPort ?? throw new InvalidOperationException("The cluster has no proxy.");
 
     /// <summary>Adds a peer that knows only the secret and the address of a member.</summary>
     public async Task<ClusterMember> JoinAsync(ClusterMember through)
     {
-        var member = await AddAsync(await StartDaemonAsync(_members.Count + 1));
+        var member = await AddAsync();
         await member.Peer.StartDaemonAsync("--bootstrap", through.Address);
         return member;
     }
@@ -76,7 +64,8 @@ public sealed class LocalCluster : IAsyncDisposable
         _members.Remove(member);
         await member.Peer.DisposeAsync();
         await _network.RemoveDoorAsync(member.Peer);
-        await member.Ipfs.DisposeAsync();
+        if (_builder.GetIpfsGroup is null && _daemons.Remove(member.Number))
+            await member.Ipfs.DisposeAsync();
     }
 
     /// <summary>Connects all IPFS daemons.</summary>
@@ -87,10 +76,17 @@ public sealed class LocalCluster : IAsyncDisposable
     }
 
     /// <summary>Lets nothing pass between these peers and the others.</summary>
-    public void Separate(LinkState passage, params ClusterMember[] group) => _network.Separate(passage, [.. group.Select(member => member.Peer)]);
+    public void Separate(LinkState passage, params ClusterMember[] group)
+    {
+        Assert.True(_builder.IsControlled, "Only the connections of ClusterBuilder.Peers can be cut.");
+        _network.Separate(passage, [.. group.Select(member => member.Peer)]);
+    }
 
     /// <summary>Everything passes again.</summary>
     public void Heal() => _network.Heal();
+
+    /// <summary>Waits until nothing is missing, and reports the logs of the peers otherwise.</summary>
+    public Task ShowsAsync(Func<Task<string?>> missing) => Eventually.HoldsAsync(completeLimit, missing, Logs);
 
     /// <summary>Waits until every peer lists all others without error and has their metrics.</summary>
     public Task WaitUntilCompleteAsync() => Eventually.HoldsAsync(
@@ -136,14 +132,14 @@ public sealed class LocalCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _network.Heal();
+        if (_nginx is not null)
+            await _nginx.DisposeAsync();
         await Task.WhenAll(_members.Select(member => member.Peer.DisposeAsync().AsTask()));
         await _network.DisposeAsync();
-        await Task.WhenAll(_members.Select(member => member.Ipfs.DisposeAsync().AsTask()));
+        var started = _daemons.Values.Where(daemon => daemon.IsCompletedSuccessfully);
+        await Task.WhenAll(started.Select(async daemon => await (await daemon).DisposeAsync()));
+        _kuboPorts?.Dispose();
     }
-
-    private Task<IpfsDaemon> StartDaemonAsync(int number) =>
-        // Free space decides: the first peer has the most, as in the recorded clusters.
-        IpfsDaemon.StartAsync(new IpfsDaemonOptions { StorageMax = Math.Max(4 - number, 1) * 10_000_000_000L, ConfigureKubo = _configureKubo });
 
     private static string Difference(string[] lists)
     {
@@ -165,36 +161,5 @@ public sealed class LocalCluster : IAsyncDisposable
     {
         const int most = 6000;
         return log.Length <= most ? log : log[^most..];
-    }
-
-    private async Task<ClusterMember> AddAsync(IpfsDaemon daemon)
-    {
-        await ConnectAsync(daemon, _members);
-        var number = _members.Select(member => member.Number).DefaultIfEmpty().Max() + 1;
-        var peer = await PeerProcess.InitialiseAsync(daemon.ApiMultiaddress, json => Configure(json, number));
-        var door = _network.AddDoor(peer);
-        await peer.ConfigureAsync(json => json["cluster"]!["announce_multiaddress"] = new JsonArray(door));
-        var added = new ClusterMember(number, peer, daemon, $"{door}/p2p/{peer.Id}");
-        _members.Add(added);
-        return added;
-    }
-
-    private void Configure(JsonObject json, int number)
-    {
-        var cluster = json["cluster"]!;
-        _secret ??= cluster["secret"]!.GetValue<string>();
-        cluster["secret"] = _secret;
-        cluster["peername"] = string.Create(CultureInfo.InvariantCulture, $"peer{number}");
-        cluster["disable_repinning"] = false;
-        cluster["monitor_ping_interval"] = "5s"; // a ping is valid for twice as long
-        cluster["pubsub"]!["heartbeat_interval"] = "1s";
-        cluster["peer_watch_interval"] = "1s";
-        cluster["state_sync_interval"] = "5s";
-        cluster["pin_recover_interval"] = "5s";
-        json["replicas"] = new JsonObject { ["release_delay"] = "0s" };
-        json["monitor"]!["pubsubmon"]!["check_interval"] = "1s";
-        json["informer"]!["disk"]!["metric_ttl"] = "30s";
-        json["consensus"]!["crdt"]!["rebroadcast_interval"] = "5s";
-        _configure?.Invoke(json);
     }
 }

@@ -13,7 +13,7 @@ public sealed class PinningServiceTests
     [Fact]
     public async Task A_request_is_listed_by_the_other_peer_also_after_the_accepting_one_is_killed()
     {
-        await using var cluster = await LocalCluster.StartAsync(2);
+        await using var cluster = await ClusterBuilder.Peers(2).StartAsync();
         var (first, second) = (cluster.Members[0].Peer, cluster.Members[1].Peer);
         var cid = InlineCids.Create(9097, 1);
         var one = await AddAsync(first, cid, "one");

@@ -10,13 +10,13 @@ public sealed class RaftApiTests : IAsyncLifetime
 {
     private const int Family = 9100;
 
-    private RaftPeers? _started;
+    private LocalCluster _cluster = null!;
 
-    private RaftPeers Peers => _started!;
+    private IReadOnlyList<PeerProcess> Peers => _cluster.Peers;
 
-    public async Task InitializeAsync() => _started = await RaftPeers.StartAsync(3);
+    public async Task InitializeAsync() => _cluster = await RaftSteps.Describe(3).StartAsync();
 
-    public Task DisposeAsync() => Peers.DisposeAsync().AsTask();
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
     [Fact]
     public async Task Adds_all_three_apis_expiry_and_repinning_work()
@@ -25,7 +25,7 @@ public sealed class RaftApiTests : IAsyncLifetime
         {
             foreach (var metric in (string[])["ping", "freespace"])
             {
-                await Peers.ShowsAsync(async () => (await peer.JsonAsync($"monitor/metrics/{metric}"))!.AsArray().Count is var count && count == 3
+                await _cluster.ShowsAsync(async () => (await peer.JsonAsync($"monitor/metrics/{metric}"))!.AsArray().Count is var count && count == 3
                     ? null
                     : $"{peer.Id} has {count} metrics \"{metric}\"");
             }
@@ -42,9 +42,9 @@ public sealed class RaftApiTests : IAsyncLifetime
     private async Task ShowsWhoLeadsAsync()
     {
         // A peer that is ready may not have heard of the latest election.
-        await Peers.ShowsAsync(async () =>
+        await _cluster.ShowsAsync(async () =>
         {
-            var leader = await Peers.LeaderAsync(Peers[0]);
+            var leader = await _cluster.LeaderAsync(Peers[0]);
             foreach (var peer in Peers)
             {
                 var metrics = await peer.Http.GetStringAsync(new Uri($"http://127.0.0.1:{peer.RestPort + 4}/metrics"));
@@ -97,7 +97,7 @@ public sealed class RaftApiTests : IAsyncLifetime
         await PinnedAsync(other, cid, 3);
         foreach (var id in ids)
         {
-            await Peers.ShowsAsync(async () => JsonNode.Parse(await peer.Http.GetStringAsync(new Uri(peer.PinningService, $"pins/{id}")))!["status"]!.GetValue<string>() is var status
+            await _cluster.ShowsAsync(async () => JsonNode.Parse(await peer.Http.GetStringAsync(new Uri(peer.PinningService, $"pins/{id}")))!["status"]!.GetValue<string>() is var status
                 && status == "pinned" ? null : $"{id} is {status}");
             using var response = await other.Http.DeleteAsync(new Uri(other.PinningService, $"pins/{id}"));
             Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
@@ -116,26 +116,26 @@ public sealed class RaftApiTests : IAsyncLifetime
     /// <summary>The pins of a peer that fails move to the one that is left.</summary>
     private async Task LosePeerAsync()
     {
-        var (lost, leader) = (Peers[2], await Peers.LeaderAsync(Peers[0]));
+        var (lost, leader) = (Peers[2], await _cluster.LeaderAsync(Peers[0]));
         var cid = InlineCids.Create(Family, 4);
         await leader.PinAsync(cid, $"replication-min=2&replication-max=2&user-allocations={Peers[0].Id},{lost.Id}");
         await lost.KillDaemonAsync();
         string[] living = [.. new[] { Peers[0].Id, Peers[1].Id }.Order(StringComparer.Ordinal)];
         foreach (var peer in Peers.Take(2))
         {
-            await Peers.ShowsAsync(async () => await peer.AllocationsAsync(cid) is var allocations && allocations.SequenceEqual(living)
+            await _cluster.ShowsAsync(async () => await peer.AllocationsAsync(cid) is var allocations && allocations.SequenceEqual(living)
                 ? null
                 : $"{cid} is allocated to {string.Join(' ', allocations)}");
         }
     }
 
-    private Task PinnedAsync(PeerProcess asked, string cid, int count) => Peers.ShowsAsync(async () =>
+    private Task PinnedAsync(PeerProcess asked, string cid, int count) => _cluster.ShowsAsync(async () =>
     {
         var statuses = await asked.StatusAsync(cid);
         return statuses.Count(static status => status.Value == "pinned") == count ? null : $"{cid} is {string.Join(' ', statuses.Values)}";
     });
 
-    private Task GoneAsync(PeerProcess asked, string cid) => Peers.ShowsAsync(async () =>
+    private Task GoneAsync(PeerProcess asked, string cid) => _cluster.ShowsAsync(async () =>
         (await asked.LinesAsync("allocations")).Any(pin => pin["cid"]!.GetValue<string>() == cid) ? $"{cid} is still in the pinset" : null);
 
     private static async Task<string> CommandAsync(PeerProcess peer, string command)

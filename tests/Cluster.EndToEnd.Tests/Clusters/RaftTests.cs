@@ -28,50 +28,52 @@ public sealed class RaftTests
 
     private async Task RestartAsync(int count)
     {
-        await using var peers = await RaftPeers.StartAsync(count);
+        await using var cluster = await RaftSteps.Describe(count).StartAsync();
+        var peers = cluster.Peers;
         foreach (var peer in peers)
             await PinAsync(peer);
-        await peers.HavePinsAsync(_pins);
+        await cluster.HavePinsAsync(_pins);
 
         // Another one leads, and the killed one comes back at another address with what it missed.
-        var leader = await peers.LeaderAsync(peers[0]);
+        var leader = await cluster.LeaderAsync(peers[0]);
         await leader.KillDaemonAsync();
         var living = peers.Where(peer => peer != leader).ToArray();
         await PinAsync(living[0]);
         await living[1].UnpinAsync(InlineCids.Create(Family, 0));
         _pins--;
         await leader.ConfigureAsync(json => json["cluster"]!["listen_multiaddress"] = new JsonArray($"/ip4/127.0.0.1/tcp/{leader.SwarmPort + 10}"));
-        await peers.StartAsync(leader);
+        await leader.StartDaemonAsync();
         await PinAsync(leader);
-        await peers.HavePinsAsync(_pins);
+        await cluster.HavePinsAsync(_pins);
 
         var majority = living[..((count / 2) + 1)];
         await Task.WhenAll(majority.Select(static peer => peer.KillDaemonAsync()));
-        await peers.StartAsync(majority);
+        await majority.StartAsync();
         await PinAsync(leader);
-        await peers.HavePinsAsync(_pins);
+        await cluster.HavePinsAsync(_pins);
 
         Assert.All(await Task.WhenAll(peers.Select(static peer => peer.StopDaemonAsync())), static code => Assert.Equal(0, code));
-        await peers.StartAsync([.. peers]);
+        await peers.StartAsync();
         await PinAsync(living[0]);
-        await peers.HavePinsAsync(_pins);
+        await cluster.HavePinsAsync(_pins);
     }
 
     private async Task ChangeMembersAsync(int count)
     {
-        await using var peers = await RaftPeers.InitialiseAsync(count);
+        await using var cluster = await RaftSteps.Describe(count).CreateAsync();
+        var peers = cluster.Peers;
         var (first, others, last) = (peers[0], peers.Skip(1).ToArray(), peers[count - 1]);
         await last.ConfigureAsync(static json => json["cluster"]!["leave_on_shutdown"] = true);
-        await peers.StartAsync(first);
+        await first.StartDaemonAsync();
         await PinAsync(first);
-        await peers.JoinAsync(first, others);
+        await Task.WhenAll(others.Select(peer => peer.JoinAsync(first)));
         await PinAsync(last);
-        await peers.HavePinsAsync(_pins);
+        await cluster.HavePinsAsync(_pins);
 
         // A removed peer stops itself, puts its data aside and can join again. What was pinned there is pinned elsewhere before.
         var removed = others[0];
         var moving = InlineCids.Create(Family, 1000);
-        await peers.ShowsAsync(async () => (await first.JsonAsync("monitor/metrics/freespace"))!.AsArray().Count is var metrics && metrics == count ? null : $"{metrics} metrics");
+        await cluster.ShowsAsync(async () => (await first.JsonAsync("monitor/metrics/freespace"))!.AsArray().Count is var metrics && metrics == count ? null : $"{metrics} metrics");
         await first.PinAsync(moving, $"replication-min=2&replication-max=2&user-allocations={first.Id},{removed.Id}");
         _pins++;
         var removal = await PublishedPrograms.RunAsync(PublishedPrograms.Ctl, ["--host", $"/ip4/127.0.0.1/tcp/{last.RestPort}", "peers", "rm", removed.Id]);
@@ -79,33 +81,33 @@ public sealed class RaftTests
         var allocations = await first.AllocationsAsync(moving);
         Assert.Equal(2, allocations.Length);
         Assert.DoesNotContain(removed.Id, allocations);
-        await peers.HasEndedAsync(removed);
-        Assert.True(Directory.Exists(Path.Combine(removed.Folder, "raft.old.0")), peers.Logs());
+        await cluster.HasEndedAsync(removed);
+        Assert.True(Directory.Exists(Path.Combine(removed.Folder, "raft.old.0")), cluster.Logs());
         await PinAsync(first);
-        await peers.JoinAsync(first, removed);
-        await peers.HavePinsAsync(_pins);
+        await removed.JoinAsync(first);
+        await cluster.HavePinsAsync(_pins);
 
         // No peer waits for one that leaves at each stop.
         Assert.Equal(0, await last.StopDaemonAsync());
-        Assert.True(Directory.Exists(Path.Combine(last.Folder, "raft.old.0")), peers.Logs());
+        Assert.True(Directory.Exists(Path.Combine(last.Folder, "raft.old.0")), cluster.Logs());
         Assert.Equal(count - 1, (await first.LinesAsync("peers")).Length);
         await PinAsync(removed);
-        await peers.HavePinsAsync(_pins, [.. peers.Except([last])]);
+        await cluster.HavePinsAsync(_pins, [.. peers.Except([last])]);
 
         // The disaster: all others are lost, and the first one begins a new cluster with the pinset.
         await Task.WhenAll(others.Except([last]).Select(static peer => peer.KillDaemonAsync()));
         await first.KillDaemonAsync();
         var file = Path.Combine(first.Folder, "export.json");
-        await RaftPeers.RunAsync(first, "state", "export", "-f", file);
+        await first.RunOfflineAsync("state", "export", "-f", file);
         Assert.Equal(_pins, (await File.ReadAllLinesAsync(file)).Length);
-        await RaftPeers.RunAsync(first, "state", "import", "-f", file);
-        await peers.StartAsync(first);
+        await first.RunOfflineAsync("state", "import", "-f", file);
+        await first.StartDaemonAsync();
         await PinAsync(first);
         foreach (var other in others.Except([last]))
-            await RaftPeers.RunAsync(other, "state", "cleanup", "-f");
-        await peers.JoinAsync(first, others);
+            await other.RunOfflineAsync("state", "cleanup", "-f");
+        await Task.WhenAll(others.Select(peer => peer.JoinAsync(first)));
         await PinAsync(last);
-        await peers.HavePinsAsync(_pins);
+        await cluster.HavePinsAsync(_pins);
     }
 
     private async Task PinAsync(PeerProcess peer)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 
 namespace Cluster.EndToEnd.Tests.Clusters;
@@ -18,6 +19,21 @@ internal static class RestCalls
     {
         var text = await peer.Http.GetStringAsync(new Uri(path, UriKind.Relative));
         return [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
+    }
+
+    /// <summary>Calls a method of the public API as JSON.</summary>
+    public static async Task<JsonNode> CallAsync(this PeerProcess peer, string method, object? request = null)
+    {
+        using var response = await peer.Http.PostAsJsonAsync($"api/v1/{method}", request ?? new { });
+        var body = await response.Content.ReadAsStringAsync();
+        return response.IsSuccessStatusCode ? JsonNode.Parse(body)! : throw new HttpRequestException($"{method}: {body}");
+    }
+
+    /// <summary>Creates a user, and returns a key for it.</summary>
+    public static async Task<string> CreateUserAsync(this PeerProcess peer, string name, string role, object? limits = null)
+    {
+        await peer.CallAsync("UserService/CreateUser", new { name, role = $"USER_ROLE_{role.ToUpperInvariant()}", limits });
+        return (string)(await peer.CallAsync("UserService/CreateKey", new { user = name, label = "laptop", force = true }))["secret"]!;
     }
 
     /// <summary>Pins; the pin as it was accepted.</summary>

@@ -111,7 +111,7 @@ public sealed class ConsulTests
 
     private static async Task<PeerProcess> InitialiseAsync(IpfsDaemon ipfs, ConsulServer consul)
     {
-        var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress);
+        var peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(ipfs.ApiMultiaddress);
         foreach (var (name, value) in consul.Variables)
             peer.Variables[name] = value;
         return peer;

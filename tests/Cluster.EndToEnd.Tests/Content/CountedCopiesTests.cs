@@ -11,7 +11,7 @@ public sealed class CountedCopiesTests
     [KuboFact]
     public async Task Missing_copies_are_counted_and_listed()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (first, second) = (cluster.Members[0], cluster.Members[1]);
         var both = await PinAsync(first, second);
         await ExpectAsync("peers ok-to-stop peer2", 0, "ok to stop");

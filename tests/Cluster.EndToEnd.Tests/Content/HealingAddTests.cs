@@ -9,7 +9,7 @@ public sealed class HealingAddTests
     [KuboFact, Trait("Category", "Slow")]
     public async Task Adding_the_original_heals_the_only_copy_before_it_is_acknowledged()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (contacted, other) = (cluster.Members[0], cluster.Members[1]);
 
         // A streamed upload to the contacted peer, whose damage a scrub has found. The corrupt root hides a corrupt leaf.

@@ -14,7 +14,7 @@ public sealed class HolderTests
 
     private static async Task RunAsync(bool stopKubo)
     {
-        await using var cluster = await LocalCluster.StartAsync(2);
+        await using var cluster = await ClusterBuilder.Peers(2).StartAsync();
         var (other, holder) = (cluster.Members[0], cluster.Members[1]);
         var file = IpfsContent.CreateFile();
         var cid = await holder.Ipfs.AddFileAsync(file);
@@ -27,7 +27,7 @@ public sealed class HolderTests
         // A restart is quicker than the expiry of the last free space that the holder published.
         await Task.WhenAll(other.Peer.StopDaemonAsync(), holder.Peer.StopDaemonAsync());
         await holder.Ipfs.CallAsync("config?arg=Datastore.StorageMax&arg=1kB");
-        await Task.WhenAll(cluster.Members.Select(member => member.Peer.ConfigureAsync(LocalCluster.DisableRepinning)));
+        await Task.WhenAll(cluster.Members.Select(member => member.Peer.ConfigureAsync(PeerSettings.DisableRepinning)));
         await Task.WhenAll(other.Peer.StartDaemonAsync(), holder.Peer.StartDaemonAsync());
         await WaitForMetricAsync("ping", holder.Ipfs.Id);
         await WaitForMetricAsync("freespace", other.Id);

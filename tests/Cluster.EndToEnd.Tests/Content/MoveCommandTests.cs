@@ -10,7 +10,7 @@ public sealed class MoveCommandTests
     [KuboFact, Trait("Category", "Long")]
     public async Task A_last_copy_forbids_maintenance_and_survives_a_move_and_a_drain()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (first, second) = (cluster.Members[0], cluster.Members[1]);
         var (cid, file) = await AddAsync(first, $"replication=1&user-allocations={first.Id}");
 
@@ -34,7 +34,7 @@ public sealed class MoveCommandTests
     [KuboFact, Trait("Category", "Long")]
     public async Task A_repair_replaces_a_dead_Kubo_and_a_drain_goes_on_after_a_restart()
     {
-        await using var cluster = await LocalCluster.StartAsync(3, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(3).WithoutRepinning().StartAsync();
         var (first, second, third) = (cluster.Members[0], cluster.Members[1], cluster.Members[2]);
         var single = await AddAsync(first, $"replication=1&user-allocations={first.Id}");
         await RunAsync(first, 0, "peers drain peer1");

@@ -24,7 +24,7 @@ public sealed class OverviewApiTests
     [KuboFact]
     public async Task The_overview_follows_failures_a_drain_and_an_outage()
     {
-        await using var cluster = _cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = _cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         using var channel = _channel = GrpcChannel.ForAddress(First.Peer.Rest);
         var cid = await First.Ipfs.AddFileAsync(IpfsContent.CreateFile(100));
         await First.Peer.PinAsync(cid, "replication=2");

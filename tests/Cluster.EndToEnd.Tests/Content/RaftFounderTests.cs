@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.Testing.LocalIpfs;
 
@@ -16,20 +15,20 @@ public sealed class RaftFounderTests
 
     private static async Task RunAsync(bool repinning)
     {
-        var kubo = new IpfsDaemonOptions { Implementation = IpfsImplementation.Kubo };
-        await using var ipfs = await IpfsDaemon.StartAsync(kubo);
-        await using var otherIpfs = await IpfsDaemon.StartAsync(kubo);
-        await using var founder = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, Configure);
-        await using var second = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, Configure);
-        await using var third = await PeerProcess.InitialiseAsync(otherIpfs.ApiMultiaddress, Configure);
+        // With repinning, the length of the founder's absence decides where the copy belongs.
+        await using var cluster = await RaftSteps.Describe(3).WithSharedIpfs(number => Math.Min(number, 2))
+            .With(json => json["cluster"]!["disable_repinning"] = !repinning).CreateAsync();
+        var (founder, second, third) = (cluster.Peers[0], cluster.Peers[1], cluster.Peers[2]);
+        var (ipfs, otherIpfs) = (cluster.Ipfs, cluster.Members[1].Ipfs);
+        await founder.StartDaemonAsync();
         var before = await PinAsync(founder, ipfs);
-        await second.StartDaemonAsync("--bootstrap", RaftPeers.Address(founder));
-        await third.StartDaemonAsync("--bootstrap", RaftPeers.Address(founder));
+        await second.JoinAsync(founder);
+        await third.JoinAsync(founder);
         await WaitAsync(second, "three members", async () => (await second.LinesAsync("peers")).Length == 3);
 
         await founder.StopDaemonAsync();
         Directory.Delete(Path.Combine(founder.Folder, "raft"), recursive: true);
-        await RaftPeers.RunAsync(founder, "stores", "replace", founder.Folder);
+        await founder.RunOfflineAsync("stores", "replace", founder.Folder);
         await founder.StartDaemonAsync();
         var apart = await PinAsync(founder, ipfs);
         await WaitAsync(founder, "the error", () => Task.FromResult(founder.Log.Contains("is in another Raft cluster")));
@@ -39,7 +38,7 @@ public sealed class RaftFounderTests
         await founder.StopDaemonAsync();
         if (repinning)
             await WaitAsync(second, "the failover", async () => (await second.AllocationsAsync(before.Cid)).Any(id => id != founder.Id));
-        await founder.StartDaemonAsync("--bootstrap", RaftPeers.Address(second));
+        await founder.JoinAsync(second);
         Assert.Equal([before.Cid], await ListAsync(founder));
 
         // The tracker has handled the new pinset when it carries out a later pin and unpin.
@@ -50,13 +49,6 @@ public sealed class RaftFounderTests
             await WaitAsync(founder, "the release", async () => !await ipfs.HasPinAsync(before.Cid));
         Assert.Equal(1, await new[] { repinning ? otherIpfs : ipfs }.CountCopiesAsync(before.Cid, before.File));
         Assert.Equal(1, await new[] { ipfs }.CountCopiesAsync(apart.Cid, apart.File));
-
-        // With repinning, the length of the founder's absence decides where the copy belongs.
-        void Configure(JsonObject json)
-        {
-            RaftPeers.Configure(json);
-            json["cluster"]!["disable_repinning"] = !repinning;
-        }
     }
 
     private static async Task<(string Cid, byte[] File)> PinAsync(PeerProcess peer, IpfsDaemon ipfs)

@@ -21,7 +21,7 @@ public sealed class ReleaseTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        _cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         await Target.Ipfs.CallAsync($"swarm/filters/add?arg={Loopback}");
         await Target.Ipfs.CallAsync($"swarm/disconnect?arg=/p2p/{Source.Ipfs.Id}");
     }
@@ -128,9 +128,9 @@ public sealed class ReleaseTests : IAsyncLifetime
         await Source.Peer.PinAsync(await AddByHandAsync("import"), On(Source));
         await Task.WhenAll(Source.Peer.StopDaemonAsync(), Target.Peer.StopDaemonAsync());
         var export = Path.Combine(Source.Peer.Folder, "export.json");
-        await RaftPeers.RunAsync(Source.Peer, "state", "export", "-f", export);
-        await RaftPeers.RunAsync(Target.Peer, "state", "cleanup", "-f");
-        await RaftPeers.RunAsync(Source.Peer, "state", "import", "-f", "--allocations", Target.Id, export);
+        await Source.Peer.RunOfflineAsync("state", "export", "-f", export);
+        await Target.Peer.RunOfflineAsync("state", "cleanup", "-f");
+        await Source.Peer.RunOfflineAsync("state", "import", "-f", "--allocations", Target.Id, export);
         await Task.WhenAll(Source.Peer.StartDaemonAsync(), Target.Peer.StartDaemonAsync());
         await _cluster.WaitUntilCompleteAsync();
         await AssertKeptAsync();

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 
 namespace Cluster.EndToEnd.Tests.Content;
@@ -59,7 +58,7 @@ public sealed class SafeStopTests
     [KuboFact, Trait("Category", "Long")]
     public async Task A_peer_that_is_cut_off_takes_no_copy_away()
     {
-        await using var cluster = await LocalCluster.StartAsync(3);
+        await using var cluster = await ClusterBuilder.Peers(3).StartAsync();
         var (first, second, lone) = (cluster.Members[0], cluster.Members[1], cluster.Members[2]);
         var (elsewhere, everywhere) = (IpfsContent.CreateFile(), IpfsContent.CreateFile());
         var (single, triple) = (await first.Ipfs.AddFileAsync(elsewhere), await first.Ipfs.AddFileAsync(everywhere));
@@ -84,7 +83,7 @@ public sealed class SafeStopTests
     [KuboFact, Trait("Category", "Long")]
     public async Task A_peer_that_has_not_reached_its_cluster_is_not_healthy_and_saves_a_join_at_once()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         var founder = cluster.Members[0];
         await founder.Peer.StopDaemonAsync();
         var joiner = await cluster.JoinAsync(founder);
@@ -115,28 +114,8 @@ public sealed class SafeStopTests
         Assert.Equal(1, await new[] { staying.Ipfs }.CountCopiesAsync(cid, file));
     }
 
-    private static async Task<LocalCluster> StartAsync(string mode, int peers)
-    {
-        if (mode == "crdt")
-            return await LocalCluster.StartAsync(peers, LocalCluster.DisableRepinning);
-        var cluster = await LocalCluster.StartAsync(1, json =>
-        {
-            LocalCluster.DisableRepinning(json);
-            json["consensus"] = new JsonObject { ["raft"] = new JsonObject { ["wait_for_leader_timeout"] = "1m" } };
-        });
-        try
-        {
-            while (cluster.Members.Count < peers)
-                await cluster.JoinAsync(cluster.Members[0]);
-            await cluster.WaitUntilCompleteAsync();
-            return cluster;
-        }
-        catch
-        {
-            await cluster.DisposeAsync();
-            throw;
-        }
-    }
+    private static Task<LocalCluster> StartAsync(string mode, int peers) =>
+        ClusterBuilder.Peers(peers).WithMode(mode).WithBootstrap(mode == "raft").WithoutRepinning().StartAsync();
 
     /// <summary>Pins a file on two peers, and then lets a block of the first one's copy rot.</summary>
     private static async Task<(string Cid, byte[] File)> PinWithRotAsync(LocalCluster cluster, string factors)

@@ -11,7 +11,7 @@ public sealed class ScrubTests
     [KuboFact]
     public async Task Damage_is_found_by_scrub_recover_and_a_restart_and_is_healed()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (first, second) = (cluster.Members[0], cluster.Members[1]);
         var file = IpfsContent.CreateFile();
         var cid = await first.Ipfs.AddFileAsync(file);

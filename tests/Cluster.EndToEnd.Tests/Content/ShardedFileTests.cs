@@ -16,11 +16,11 @@ public sealed class ShardedFileTests : IDisposable
     [KuboFact]
     public async Task A_file_larger_than_any_peer_is_read_whole_after_a_peer_has_died()
     {
-        await using var cluster = await LocalCluster.StartAsync(4, static json =>
+        await using var cluster = await ClusterBuilder.Peers(4).With(static json =>
         {
-            LocalCluster.DisableRepinning(json);
+            PeerSettings.DisableRepinning(json);
             json["informer"]!["disk"]!["metric_ttl"] = "10s";
-        });
+        }).StartAsync();
         var first = cluster.Members[0];
         await Task.WhenAll(cluster.Members.Select(static member => member.Ipfs.CallAsync("config?arg=Datastore.StorageMax&arg=18MB")));
         await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
@@ -46,7 +46,7 @@ public sealed class ShardedFileTests : IDisposable
     [KuboFact]
     public async Task Commands_on_the_root_reach_all_shards_and_weaken_none_that_is_shared()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (first, daemons) = (cluster.Members[0], cluster.Members.Select(static member => member.Ipfs).ToArray());
         var file = IpfsContent.CreateFile(2 * Megabyte);
         var root = await AddAsync(first, file, "--shard-size 600kB --rmin 1 --rmax 1");
@@ -77,7 +77,7 @@ public sealed class ShardedFileTests : IDisposable
     [KuboFact]
     public async Task An_update_through_the_proxy_keeps_the_shards_that_an_unsharded_successor_may_need()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         var member = cluster.Members[0];
         var file = IpfsContent.CreateFile(Megabyte);
         var sharded = await AddAsync(member, file, "--shard-size 600kB --rmin 1 --rmax 1 --name film");

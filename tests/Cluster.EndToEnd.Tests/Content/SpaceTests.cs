@@ -18,12 +18,12 @@ public sealed class SpaceTests
 
     private static async Task RunAsync(string factor)
     {
-        await using var cluster = await LocalCluster.StartAsync(2, static json =>
+        await using var cluster = await ClusterBuilder.Peers(2).With(static json =>
         {
             json["replicas"]!["gc_interval"] = "24h";
             json["replicas"]!["unpin_grace"] = "24h";
             json["informer"]!["disk"]!["metric_ttl"] = "10s";
-        });
+        }).StartAsync();
         var peer = cluster.Members[0].Peer;
         var daemons = cluster.Members.Select(static member => member.Ipfs).ToArray();
         var (kept, oldest, newest) = (await AddAsync(2), await AddAsync(8), await AddAsync(1));

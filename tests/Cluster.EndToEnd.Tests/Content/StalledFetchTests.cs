@@ -10,11 +10,11 @@ public sealed class StalledFetchTests
     [KuboFact]
     public async Task Pins_are_copied_over_the_clusters_connection_and_their_status_says_so()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, json =>
+        await using var cluster = await ClusterBuilder.Peers(2).With(json =>
         {
-            LocalCluster.DisableRepinning(json);
+            PeerSettings.DisableRepinning(json);
             json["ipfs_connector"]!["ipfshttp"]!["pin_timeout"] = "3s";
-        });
+        }).StartAsync();
         var (source, target) = (cluster.Members[0], cluster.Members[1]);
         await target.Ipfs.CallAsync("swarm/filters/add?arg=/ip4/127.0.0.0/ipcidr/8");
         await target.Ipfs.CallAsync($"swarm/disconnect?arg=/p2p/{source.Ipfs.Id}");

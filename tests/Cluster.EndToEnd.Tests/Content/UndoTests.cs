@@ -10,7 +10,7 @@ public sealed class UndoTests
     [KuboFact]
     public async Task An_unpin_is_undone_after_a_garbage_collection_and_a_purge_is_final()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning);
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
         var (first, second) = (cluster.Members[0], cluster.Members[1]);
         var daemons = cluster.Members.Select(member => member.Ipfs);
         await second.Peer.ConfigureAsync(json => json["replicas"]!["unpin_grace"] = "1h");

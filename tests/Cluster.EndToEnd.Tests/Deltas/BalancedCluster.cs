@@ -2,43 +2,18 @@ using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
 using Cluster.EndToEnd.Tests.Users;
-using Cluster.Testing.Services;
 
 namespace Cluster.EndToEnd.Tests.Deltas;
 
 /// <summary>Three peers with keys behind nginx, which gives each request to the next of them. Removed content has no grace.</summary>
-public sealed class BalancedCluster : IAsyncLifetime
+public sealed class BalancedCluster : SharedCluster
 {
-    private NginxProcess? _nginx;
+    public int Port => Cluster.ProxyPort;
 
-    public LocalCluster Cluster { get; private set; } = null!;
+    protected override ClusterBuilder Builder =>
+        ClusterBuilder.Peers(3).WithKeys().WithProxy().With(json => json["replicas"]!["unpin_grace"] = "0s");
 
-    public string AdminKey { get; private set; } = "";
-
-    public string Folder { get; } = Directory.CreateTempSubdirectory("deltas-").FullName;
-
-    public int Port => _nginx!.DocumentedPort;
-
-    public async Task InitializeAsync()
-    {
-        // The tests are skipped then.
-        if (new NginxFactAttribute().Skip is not null)
-            return;
-        Cluster = await LocalCluster.StartAsync(3, json => json["replicas"]!["unpin_grace"] = "0s");
-        _nginx = await NginxProcess.StartAsync([.. Cluster.Members.Select(member => member.Peer.RestPort)]);
-        AdminKey = await AddUserAsync("--role admin root");
-        foreach (var member in Cluster.Members)
-            member.Peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", AdminKey);
-    }
-
-    public async Task DisposeAsync()
-    {
-        Directory.Delete(Folder, recursive: true);
-        if (_nginx is null)
-            return;
-        await _nginx.DisposeAsync();
-        await Cluster.DisposeAsync();
-    }
+    protected override FactAttribute Requirement => new NginxFactAttribute();
 
     /// <summary>Returns the CID in the output of <c>add -Q</c> or <c>sites publish</c>.</summary>
     public static string ReadCid(string output) => output.Split('\n').Where(line => !line.StartsWith("note"))

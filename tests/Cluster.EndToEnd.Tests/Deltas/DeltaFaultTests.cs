@@ -126,7 +126,8 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
     [NginxFact]
     public async Task A_base_and_a_piece_work_in_Raft_mode_for_a_user_and_an_administrator()
     {
-        await using var raft = await RaftPeers.StartAsync(2);
+        await using var cluster = await RaftSteps.Describe(2).StartAsync();
+        var raft = cluster.Peers;
         var admin = await raft[0].AddUserAsync("", "--role admin root");
         foreach (var key in (string[])[admin, await raft[0].AddUserAsync(admin, "--max-bytes 300MB anna")])
         {

@@ -14,7 +14,7 @@ public sealed class EventTests
     public async Task A_pin_on_one_peer_is_followed_on_another_through_a_restart_of_consensus()
     {
         await using var receiver = await FakeWebhookReceiver.StartAsync();
-        await using var cluster = await LocalCluster.StartAsync(2);
+        await using var cluster = await ClusterBuilder.Peers(2).StartAsync();
         var (watched, other) = (cluster.Members[0].Peer, cluster.Members[1]);
         Assert.Contains("whsec_", await CtlAsync(watched, "webhooks", "add", "--type", "pin.removed", "test", receiver.Url));
         await using var watch = await WatchAsync(watched);
@@ -51,7 +51,7 @@ public sealed class EventTests
     [KuboFact]
     public async Task A_key_of_the_role_pin_shows_only_its_own_events_and_no_webhooks()
     {
-        await using var cluster = await LocalCluster.StartAsync(1);
+        await using var cluster = await ClusterBuilder.Peers(1).StartAsync();
         var peer = cluster.Members[0].Peer;
         await CtlAsync(peer, "users", "add", "--role", "admin", "root");
         var root = await CreateKeyAsync("root");
@@ -89,7 +89,9 @@ public sealed class EventTests
     [Trait("Category", "Long")]
     public async Task Failed_pins_lost_peers_and_their_return_are_events()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, json => json["ipfs_connector"]!["ipfshttp"]!["pin_timeout"] = "5s");
+        await using var cluster = await ClusterBuilder.Peers(2)
+            .With(json => json["ipfs_connector"]!["ipfshttp"]!["pin_timeout"] = "5s")
+            .StartAsync();
         var (watched, other) = (cluster.Members[0].Peer, cluster.Members[1]);
         await using var watch = await WatchAsync(watched);
         var cid = await other.Ipfs.AddFileAsync("events"u8.ToArray());

@@ -50,7 +50,7 @@ internal sealed class FaultInjector(LocalCluster cluster, SteadyLoad load, Rando
         foreach (var folder in wipe ? stores.Concat(Directory.GetDirectories(victim.Peer.Folder)) : [])
             Directory.Delete(folder, recursive: true);
         if (wipe)
-            await RaftPeers.RunAsync(victim.Peer, "stores", "replace", victim.Peer.Folder);
+            await victim.Peer.RunOfflineAsync("stores", "replace", victim.Peer.Folder);
         await victim.Ipfs.RestartAsync();
         await victim.Peer.StartDaemonAsync("--bootstrap", _contact.Address);
         await cluster.ConnectDaemonsAsync();

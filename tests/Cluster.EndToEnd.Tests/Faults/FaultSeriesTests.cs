@@ -18,7 +18,7 @@ public sealed class FaultSeriesTests(ITestOutputHelper output)
     public async Task Every_acknowledged_file_has_two_whole_copies_after_fifty_faults()
     {
         var random = new Random(GetVariable("FAULT_SEED", 1));
-        await using var cluster = await LocalCluster.StartAsync(4, ShortenIntervals);
+        await using var cluster = await ClusterBuilder.Peers(4).With(ShortenIntervals).StartAsync();
         var load = new SteadyLoad(cluster.Members);
         var injector = new FaultInjector(cluster, load, random);
         await using (load)

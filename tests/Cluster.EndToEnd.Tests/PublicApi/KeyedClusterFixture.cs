@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Cluster.Contracts.Api.V1;
 using Cluster.EndToEnd.Tests.Clusters;
-using Cluster.Testing.LocalIpfs;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
@@ -11,15 +10,11 @@ using Grpc.Net.Client;
 namespace Cluster.EndToEnd.Tests.PublicApi;
 
 /// <summary>Two peers with an administrator and two users of the role pin. The first peer has TLS.</summary>
-public sealed class KeyedClusterFixture : IAsyncLifetime, IDisposable
+public sealed class KeyedClusterFixture : SharedCluster, IDisposable
 {
     private readonly Dictionary<string, string> _keys = [];
     private HttpClient? _http;
     private GrpcChannel? _channel;
-
-    public LocalCluster Cluster { get; private set; } = null!;
-
-    public string Folder { get; } = Directory.CreateTempSubdirectory("public-api-").FullName;
 
     public string Address => $"localhost:{Peer.RestPort}";
 
@@ -27,12 +22,12 @@ public sealed class KeyedClusterFixture : IAsyncLifetime, IDisposable
 
     private string CertificateFile => Path.Combine(Folder, "certificate.pem");
 
-    public async Task InitializeAsync()
+    protected override ClusterBuilder Builder => ClusterBuilder.Peers(2);
+
+    protected override FactAttribute Requirement => new KuboFactAttribute();
+
+    protected override async Task PrepareAsync()
     {
-        // All tests of the collection are skipped without Kubo.
-        if (!KuboCommand.IsInstalled)
-            return;
-        Cluster = await LocalCluster.StartAsync(2);
         await Peer.StopDaemonAsync();
         await EnableTlsAsync();
         await Peer.StartDaemonAsync();
@@ -74,13 +69,6 @@ public sealed class KeyedClusterFixture : IAsyncLifetime, IDisposable
     {
         _channel?.Dispose();
         _http?.Dispose();
-    }
-
-    public async Task DisposeAsync()
-    {
-        if (Cluster is not null)
-            await Cluster.DisposeAsync();
-        Directory.Delete(Folder, recursive: true);
     }
 
     private async Task EnableTlsAsync()

@@ -7,30 +7,19 @@ namespace Cluster.EndToEnd.Tests.Recovery;
 
 /// <summary>Two peers write while they are apart, and delete the history of it before they meet again.</summary>
 [Trait("Category", "EndToEnd")]
-public sealed class DeletedHistoryTests : IAsyncLifetime
+public sealed class DeletedHistoryTests
 {
     private readonly List<IpfsDaemon> _daemons = [];
     private readonly List<PeerProcess> _peers = [];
     private readonly Dictionary<string, byte[]> _files = [];
 
-    public async Task InitializeAsync()
-    {
-        _daemons.AddRange(await Task.WhenAll(IpfsDaemon.StartAsync(), IpfsDaemon.StartAsync()));
-        await _daemons[0].CallAsync($"swarm/connect?arg={_daemons[1].SwarmAddresses[0]}");
-        foreach (var daemon in _daemons)
-            _peers.Add(await PeerProcess.InitialiseAsync(daemon.ApiMultiaddress, Configure));
-        _peers.ForEach(static peer => peer.Variables["IPFS_CLUSTER_LOG_LEVEL"] = "info,crdt:debug");
-    }
-
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_peers.Select(peer => peer.DisposeAsync().AsTask()));
-        await Task.WhenAll(_daemons.Select(daemon => daemon.DisposeAsync().AsTask()));
-    }
-
     [KuboFact]
     public async Task The_IPFS_daemons_hold_what_was_pinned_and_drop_what_was_unpinned()
     {
+        await using var cluster = await ClusterBuilder.DefaultPeers(2).With(Configure).CreateAsync();
+        _peers.AddRange(cluster.Peers);
+        _daemons.AddRange(cluster.Members.Select(member => member.Ipfs));
+        _peers.ForEach(static peer => peer.Variables["IPFS_CLUSTER_LOG_LEVEL"] = "info,crdt:debug");
         var (home, away) = (_peers[0], _peers[1]);
         await home.StartDaemonAsync();
         await JoinAsync();
@@ -64,7 +53,7 @@ public sealed class DeletedHistoryTests : IAsyncLifetime
             Assert.Equal(_files.Keys.Order(), (await peer.LinesAsync("allocations")).Select(pin => (string)pin["cid"]!).Order());
         await UntilAsync("both have merged a state", () => Task.FromResult(_peers.All(peer => peer.Log.Contains("merged a state"))));
 
-        Task JoinAsync() => away.StartDaemonAsync("--bootstrap", $"/ip4/127.0.0.1/tcp/{home.SwarmPort}/p2p/{home.Id}");
+        Task JoinAsync() => away.JoinAsync(home);
 
         async Task SetSecretAsync(char digit)
         {

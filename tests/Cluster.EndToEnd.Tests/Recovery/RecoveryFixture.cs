@@ -8,16 +8,15 @@ namespace Cluster.EndToEnd.Tests.Recovery;
 /// <summary>A cluster whose last peer has a Kubo of its own, with the only copy of each file. Its data is there to be damaged.</summary>
 internal sealed class RecoveryFixture(string mode) : IAsyncDisposable
 {
-    private readonly List<IpfsDaemon> _daemons = [];
-    private readonly List<PeerProcess> _peers = [];
     private readonly Dictionary<string, byte[]> _kept = [];
+    private LocalCluster? _cluster;
     private int _probes;
 
-    public PeerProcess First => _peers[0];
+    public PeerProcess First => _cluster!.Peer;
 
-    public PeerProcess Peer => _peers[^1];
+    public PeerProcess Peer => _cluster!.Members[^1].Peer;
 
-    public IpfsDaemon Ipfs => _daemons[^1];
+    public IpfsDaemon Ipfs => _cluster!.Members[^1].Ipfs;
 
     /// <summary>The folder that is backed up and restored as a whole.</summary>
     public string Data => Path.Combine(Peer.Folder, mode == "raft" ? "raft" : "consensus");
@@ -50,17 +49,12 @@ internal sealed class RecoveryFixture(string mode) : IAsyncDisposable
 
     public async Task StartAsync(int peers)
     {
-        _daemons.AddRange(await Task.WhenAll(Enumerable.Range(0, Math.Min(peers, 2)).Select(_ => IpfsDaemon.StartAsync())));
-        for (var i = 1; i <= peers; i++)
-        {
-            _peers.Add(await PeerProcess.InitialiseAsync((i == peers ? Ipfs : _daemons[0]).ApiMultiaddress, Configure));
-            await (i == 1 ? First.StartDaemonAsync() : JoinAsync());
-        }
-
+        _cluster = await ClusterBuilder.DefaultPeers(peers).WithMode(mode).WithBootstrap()
+            .WithSharedIpfs(number => number == peers ? 2 : 1).With(Configure).StartAsync();
         await PinByHandAsync(IpfsContent.CreateFile(1000));
     }
 
-    public Task JoinAsync() => Peer.StartDaemonAsync("--bootstrap", $"/ip4/127.0.0.1/tcp/{First.SwarmPort}/p2p/{First.Id}");
+    public Task JoinAsync() => Peer.JoinAsync(First);
 
     public async Task<string> PinByHandAsync(byte[] file)
     {
@@ -115,18 +109,14 @@ internal sealed class RecoveryFixture(string mode) : IAsyncDisposable
     public Task UntilAsync(string what, Func<Task<bool>> holds) =>
         Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () => await holds() ? null : what, () => Peer.Log);
 
-    public async ValueTask DisposeAsync()
-    {
-        await Task.WhenAll(_peers.Select(peer => peer.DisposeAsync().AsTask()));
-        await Task.WhenAll(_daemons.Select(daemon => daemon.DisposeAsync().AsTask()));
-    }
+    public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private void Configure(JsonObject json)
+    private static void Configure(JsonObject json)
     {
-        json["cluster"]!["secret"] = new string('6', 64);
         json["cluster"]!["pubsub"]!["heartbeat_interval"] = "1s";
-        json["consensus"]!["crdt"]!["rebroadcast_interval"] = "2s";
-        if (mode == "raft")
-            json["consensus"] = JsonNode.Parse("""{"raft":{"wait_for_leader_timeout":"1m","trailing_logs":16,"snapshot_threshold":16}}""");
+        if (json["consensus"]!["raft"] is { } raft)
+            (raft["trailing_logs"], raft["snapshot_threshold"]) = (16, 16);
+        else
+            json["consensus"]!["crdt"]!["rebroadcast_interval"] = "2s";
     }
 }

@@ -41,8 +41,8 @@ public sealed class RecoveryTests
         var failed = await PublishedPrograms.RunAsync(PublishedPrograms.Service, ["-c", peer.Folder, "state", "import", "-f", export]);
         Assert.Equal(1, failed.ExitCode);
         await cluster.AssertRefusesAsync();
-        await RaftPeers.RunAsync(peer, "state", "export", "--salvage", "-f", export);
-        await RaftPeers.RunAsync(peer, "state", "import", "-f", export);
+        await peer.RunOfflineAsync("state", "export", "--salvage", "-f", export);
+        await peer.RunOfflineAsync("state", "import", "-f", export);
         await peer.StartDaemonAsync();
         await cluster.AssertContentAsync(pins: 1);
     }
@@ -88,7 +88,7 @@ public sealed class RecoveryTests
             await AssertRaftFilesAreCheckedAsync(cluster);
         RecoveryFixture.FlipBit(Directory.GetFiles(cluster.Database, "*.sst").Max()!);
         await cluster.AssertRefusesAsync();
-        await RaftPeers.RunAsync(peer, "state", "cleanup", "-f");
+        await peer.RunOfflineAsync("state", "cleanup", "-f");
         await cluster.JoinAsync();
         await cluster.AssertContentAsync(pins: 42);
     }
@@ -107,7 +107,7 @@ public sealed class RecoveryTests
             .Select(i => (Cid: InlineCids.Create(33, i), Name: Convert.ToBase64String(IpfsContent.CreateFile(75_000))))
             .Select(pin => $$"""{"cid":"{{pin.Cid}}","type":"meta-pin","name":"{{pin.Name}}"}""");
         await File.WriteAllLinesAsync(export, filler.Append($$"""{"cid":"{{cid}}"}"""));
-        await RaftPeers.RunAsync(cluster.Peer, "state", "import", "-f", export);
+        await cluster.Peer.RunOfflineAsync("state", "import", "-f", export);
         var tables = new DirectoryInfo(cluster.Database).GetFiles("*.sst");
         Assert.True(tables.Sum(table => table.Length) > 64 << 20);
         foreach (var table in tables.Where(table => table.Length > 1 << 20))
@@ -116,7 +116,7 @@ public sealed class RecoveryTests
         var (code, output) = await PublishedPrograms.RunAsync(PublishedPrograms.Service, ["--config", cluster.Peer.Folder, "daemon"]);
         Assert.True(code == 65, output);
         Assert.Contains("state cleanup", output);
-        await RaftPeers.RunAsync(cluster.Peer, "state", "cleanup", "-f");
+        await cluster.Peer.RunOfflineAsync("state", "cleanup", "-f");
         await cluster.Peer.StartDaemonAsync();
         await cluster.AssertContentAsync(pins: 0);
     }

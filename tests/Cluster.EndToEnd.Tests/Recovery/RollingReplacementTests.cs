@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Recovery;
 
@@ -13,9 +12,9 @@ public sealed class RollingReplacementTests
     [KuboFact]
     public async Task An_unpin_reaches_the_Kubo_of_a_v1_1_6_peer_that_is_being_replaced()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var first = await CreatePeerAsync(ipfs);
-        await using var second = await CreatePeerAsync(ipfs);
+        await using var cluster = await ClusterBuilder.DefaultPeers(2).WithSharedIpfs().CreateAsync();
+        var (first, second, ipfs) = (cluster.Peers[0], cluster.Peers[1], cluster.Ipfs);
+        await Task.WhenAll(cluster.Peers.Select(UnpackOldDataAsync));
         var cids = File.ReadLines(Path.Combine(Samples, "pebble.jsonl")).Select(line => (string)JsonNode.Parse(line)!["cid"]!).ToArray();
         var byHand = await ipfs.AddFileAsync(IpfsContent.CreateFile(1000));
         foreach (var cid in cids)
@@ -27,7 +26,7 @@ public sealed class RollingReplacementTests
         await first.UnpinAsync(cids[0]);
         Assert.True(await ipfs.HasPinAsync(cids[0]));
 
-        await second.StartDaemonAsync("--bootstrap", $"/ip4/127.0.0.1/tcp/{first.SwarmPort}/p2p/{first.Id}");
+        await second.JoinAsync(first);
         Assert.Contains("took over 5 pins", second.Log);
         await Eventually.HoldsAsync(
             TimeSpan.FromMinutes(2), async () => await ipfs.HasPinAsync(cids[0]) ? "it is still pinned" : null, () => second.Log);
@@ -35,12 +34,10 @@ public sealed class RollingReplacementTests
             Assert.True(await ipfs.HasPinAsync(cid));
     }
 
-    private static async Task<PeerProcess> CreatePeerAsync(IpfsDaemon ipfs)
+    private static async Task UnpackOldDataAsync(PeerProcess peer)
     {
-        var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress, json => json["cluster"]!["secret"] = new string('5', 64));
         var tar = await PublishedPrograms.RunAsync(
             "tar", ["-xJf", Path.Combine(Samples, "pebble.tar.xz"), "-C", peer.Folder, "--exclude=*.json", "--exclude=peerstore"]);
         Assert.True(tar.ExitCode == 0, tar.Output);
-        return peer;
     }
 }

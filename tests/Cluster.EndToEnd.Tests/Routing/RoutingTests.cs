@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
 using Cluster.Testing.LocalIpfs;
 
@@ -36,13 +37,13 @@ public sealed class RoutingTests : IAsyncLifetime, IDisposable
                 json["Gateway"]!["NoFetch"] = true;
             },
         });
-        _peer = await PeerProcess.StartAsync(_ipfs.ApiMultiaddress, json => json["api"]!["content"] = new JsonObject
+        _peer = await ClusterBuilder.DefaultPeers().With(json => json["api"]!["content"] = new JsonObject
         {
             ["listen_multiaddress"] = $"/ip4/127.0.0.1/tcp/{_ports.First}",
             ["public_url"] = GatewayUrl,
             ["serve"] = "blocks",
             ["names_secret_file"] = secret,
-        });
+        }).StartPeerAsync(_ipfs.ApiMultiaddress);
         await CtlAsync("sites", "add", "docs");
         _name = Regex.Match(await CtlAsync("sites", "set", "--ipns", "docs"), @"/ipns/(k51\w+)").Groups[1].Value;
         Assert.NotEmpty(_name);

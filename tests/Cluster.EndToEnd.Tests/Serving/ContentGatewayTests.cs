@@ -59,7 +59,7 @@ public sealed class ContentGatewayTests(ServingFixture serving) : IClassFixture<
         var cid = await serving.AddAsync(("file", file));
         var path = Path.Combine(serving.Relay.Peer.Folder, "partial");
         await File.WriteAllBytesAsync(path, file[..300_001]);
-        var url = $"{ServingFixture.GetUrl(serving.Relay)}/ipfs/{cid}";
+        var url = $"{serving.Relay.Peer.Gateway}/ipfs/{cid}";
 
         var curl = await PublishedPrograms.RunAsync("curl", ["-fsS", "-C", "-", "-o", path, url]);
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
 using Cluster.Testing.LocalIpfs;
 
@@ -23,14 +24,14 @@ public sealed class HttpRetrievalTests
                 json["Bitswap"] = new JsonObject { ["ServerEnabled"] = false };
             },
         });
-        await using var peer = await PeerProcess.StartAsync(ipfs.ApiMultiaddress, json => json["api"]!["content"] = new JsonObject
+        await using var peer = await ClusterBuilder.DefaultPeers().With(json => json["api"]!["content"] = new JsonObject
         {
             ["listen_multiaddress"] = $"/ip4/127.0.0.1/tcp/{ports.First}",
             ["public_url"] = url,
             ["serve"] = "blocks",
             ["ssl_cert_file"] = certificate.CertificatePath,
             ["ssl_key_file"] = certificate.KeyPath,
-        });
+        }).StartPeerAsync(ipfs.ApiMultiaddress);
         var cid = await ipfs.AddFileAsync(file);
         (await peer.Http.PostAsync(new Uri($"pins/{cid}", UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
-using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Serving;
 
@@ -8,20 +7,16 @@ namespace Cluster.EndToEnd.Tests.Serving;
 [Trait("Category", "Slow")]
 public sealed class RaftSiteTests : IDisposable
 {
-    private readonly PortReservation _ports = PortReservation.Take();
     private readonly string _folder = Directory.CreateTempSubdirectory("site-").FullName;
 
-    public void Dispose()
-    {
-        _ports.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [KuboFact]
     public async Task A_site_is_published_rolled_back_and_pruned_across_the_loss_of_the_leader()
     {
-        await using var peers = await RaftPeers.StartAsync(3, ServingFixture.AddGateway, new() { ConfigureKubo = ConfigureKubo });
-        var leader = await peers.LeaderAsync(peers[0]);
+        await using var cluster = await RaftSteps.Describe(3).WithGateway().WithKuboGateway().StartAsync();
+        var peers = cluster.Peers;
+        var leader = await cluster.LeaderAsync(peers[0]);
         PeerProcess[] others = [.. peers.Where(peer => peer != leader)];
         await RunAsync(others[0], "sites", "add", "--host", "docs.example.org", "--keep", "2", "docs");
         await PublishAsync(others[1], "first");
@@ -35,9 +30,9 @@ public sealed class RaftSiteTests : IDisposable
         await ShowsAsync("200 first", others);
         var third = await PublishAsync(others[1], "third");
 
-        await peers.StartAsync(leader);
+        await leader.StartDaemonAsync();
         await ShowsAsync("200 third", peers);
-        await peers.ShowsAsync(async () => await RunAsync(leader, "pin", "ls") is var pins && pins.Contains(second) ? pins : null);
+        await cluster.ShowsAsync(async () => await RunAsync(leader, "pin", "ls") is var pins && pins.Contains(second) ? pins : null);
         await RunAsync(others[0], "deny", "add", third);
         await ShowsAsync("410 ", peers);
         await UnpinLiveContentAsync(others[0], third);
@@ -45,13 +40,13 @@ public sealed class RaftSiteTests : IDisposable
         async Task ShowsAsync(string expected, IEnumerable<PeerProcess> readers)
         {
             foreach (var peer in readers)
-                await peers.ShowsAsync(async () => await ReadAsync(peer) is var page && page.StartsWith(expected) ? null : page);
+                await cluster.ShowsAsync(async () => await ReadAsync(peer) is var page && page.StartsWith(expected) ? null : page);
         }
     }
 
     private static async Task<string> ReadAsync(PeerProcess peer)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, ServingFixture.GetUrl(peer)) { Headers = { Host = "docs.example.org" } };
+        using var request = new HttpRequestMessage(HttpMethod.Get, peer.Gateway) { Headers = { Host = "docs.example.org" } };
         using var response = await peer.Http.SendAsync(request);
         return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
     }
@@ -98,11 +93,5 @@ public sealed class RaftSiteTests : IDisposable
         var output = await RunAsync(peer, "sites", "publish", "docs", _folder);
         Assert.Equal($"200 {page}", await ReadAsync(peer));
         return output.Split(" is live: ")[1].Split('\n')[0];
-    }
-
-    private void ConfigureKubo(JsonNode json)
-    {
-        json["Addresses"]!["Gateway"] = $"/ip4/127.0.0.1/tcp/{_ports.First}";
-        json["Gateway"]!["NoFetch"] = true;
     }
 }

@@ -7,18 +7,14 @@ using Ipld;
 namespace Cluster.EndToEnd.Tests.Serving;
 
 /// <summary>Reads from copies that cannot be taken at their word. No Kubo here hashes what it reads.</summary>
-public sealed class ReadSourceTests : IDisposable
+public sealed class ReadSourceTests
 {
-    private readonly PortReservation _ports = PortReservation.Take();
     private readonly byte[] _file = IpfsContent.CreateFile(2_000_000);
-    private int _daemons;
-
-    public void Dispose() => _ports.Dispose();
 
     [KuboFact]
     public async Task No_read_ends_well_with_a_damaged_block()
     {
-        await using var cluster = await LocalCluster.StartAsync(1, ServingFixture.AddGateway, ConfigureKubo);
+        await using var cluster = await ClusterBuilder.Peers(1).WithGateway().WithKuboGateway().StartAsync();
         var (_, peer, ipfs, _) = cluster.Members[0];
         var cid = await ipfs.AddFileAsync(_file, "cid-version=1");
         await PinAsync(peer, cid, "");
@@ -28,7 +24,7 @@ public sealed class ReadSourceTests : IDisposable
         await ipfs.CallAsync("config?arg=Datastore.HashOnRead&arg=true&bool=true");
         await File.WriteAllBytesAsync(GetSecondChunk(ipfs), new byte[256 << 10]);
 
-        var (api, link) = ($"api/v1/content/{cid}", $"{ServingFixture.GetUrl(peer)}/ipfs/{cid}");
+        var (api, link) = ($"api/v1/content/{cid}", $"{peer.Gateway}/ipfs/{cid}");
         foreach (var url in (string[])[api, $"{api}?tar=true", $"{api}?car=true", link, $"{link}?format=tar"])
             await Assert.ThrowsAsync<HttpRequestException>(async () => (await peer.Http.GetAsync(url)).EnsureSuccessStatusCode());
     }
@@ -37,7 +33,7 @@ public sealed class ReadSourceTests : IDisposable
     [Trait("Category", "Long")]
     public async Task The_copy_of_an_untrusted_peer_is_served_without_being_stored()
     {
-        await using var cluster = await LocalCluster.StartAsync(2, ServingFixture.AddGateway, ConfigureKubo);
+        await using var cluster = await ClusterBuilder.Peers(2).WithGateway().WithKuboGateway().StartAsync();
         var (owner, volunteer) = (cluster.Members[0], cluster.Members[1]);
         var cid = await volunteer.Ipfs.AddFileAsync(_file, "cid-version=1");
         await PinAsync(owner.Peer, cid, $"replication=1&user-allocations={volunteer.Id}");
@@ -58,9 +54,11 @@ public sealed class ReadSourceTests : IDisposable
     [Trait("Category", "Long")]
     public async Task A_copy_on_another_peer_of_a_lower_cluster_is_served_and_is_not_damaged()
     {
-        await using var lower = await LocalCluster.StartAsync(2, LocalCluster.DisableRepinning, ConfigureKubo);
+        await using var lower = await ClusterBuilder.Peers(2).WithoutRepinning().WithKuboGateway().StartAsync();
         var (front, holder) = (lower.Members[0], lower.Members[1]);
-        await using var upper = await PeerProcess.StartAsync($"/ip4/127.0.0.1/tcp/{front.Peer.Proxy.Port}", ServingFixture.AddGateway);
+        await using var upper = await ClusterBuilder.DefaultPeers()
+            .WithGateway()
+            .StartPeerAsync($"/ip4/127.0.0.1/tcp/{front.Peer.Proxy.Port}");
         var cid = await holder.Ipfs.AddFileAsync(_file, "cid-version=1");
         await PinAsync(front.Peer, cid, $"replication=1&user-allocations={holder.Id}");
         await PinAsync(upper, cid, "");
@@ -82,7 +80,7 @@ public sealed class ReadSourceTests : IDisposable
 
     private async Task AssertServedAsync(PeerProcess peer, string cid)
     {
-        var link = $"{ServingFixture.GetUrl(peer)}/ipfs/{cid}";
+        var link = $"{peer.Gateway}/ipfs/{cid}";
         Assert.Equal(_file, await peer.Http.GetByteArrayAsync(link));
         Assert.Equal(_file, await peer.Http.GetByteArrayAsync($"api/v1/content/{cid}"));
         using var request = new HttpRequestMessage(HttpMethod.Get, link) { Headers = { Range = new(700_000, 1_499_999) } };
@@ -92,10 +90,4 @@ public sealed class ReadSourceTests : IDisposable
 
     private string GetSecondChunk(IpfsDaemon daemon) =>
         daemon.GetBlockFile(CidPrefix.V1.Sum(Multicodec.Raw, _file.AsSpan(256 << 10, 256 << 10)).ToString());
-
-    private void ConfigureKubo(JsonNode json)
-    {
-        json["Addresses"]!["Gateway"] = $"/ip4/127.0.0.1/tcp/{_ports.First + Interlocked.Increment(ref _daemons)}";
-        json["Gateway"]!["NoFetch"] = true;
-    }
 }

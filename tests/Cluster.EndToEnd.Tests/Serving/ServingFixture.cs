@@ -1,24 +1,14 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
-using Cluster.Testing.LocalIpfs;
 using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Serving;
 
 /// <summary>Three peers with content gateways. The first two hold everything that is added, and the third holds nothing.</summary>
-public sealed class ServingFixture : IAsyncLifetime, IDisposable
+public class ServingFixture : SharedCluster, IDisposable
 {
-    private const int ContentPortOffset = 5;
-
-    private readonly PortReservation _ports = PortReservation.Take();
-    private readonly ConcurrentDictionary<string, int> _kuboPorts = [];
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false }) { Timeout = TimeSpan.FromMinutes(2) };
-    private LocalCluster? _cluster;
-    private int _daemons;
-
-    public LocalCluster Cluster => _cluster ?? throw new InvalidOperationException("the cluster has not been started");
 
     public ClusterMember[] Holders => [.. Cluster.Members.Take(2)];
 
@@ -28,29 +18,10 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
     /// <summary>Whether a Kubo that starts now has no <c>Gateway.NoFetch</c>.</summary>
     public bool KuboFetches { get; set; }
 
-    public static string GetUrl(ClusterMember member) => GetUrl(member.Peer);
+    protected override ClusterBuilder Builder => ClusterBuilder.Peers(3).WithGateway().WithKuboGateway().WithoutRepinning()
+        .With(PeerSettings.EnableStats).WithIpfs(new() { ConfigureKubo = ConfigureKubo });
 
-    public static string GetUrl(PeerProcess peer) => $"http://127.0.0.1:{peer.RestPort + ContentPortOffset}";
-
-    /// <summary>Turns on the content gateway in the configuration of a peer.</summary>
-    public static void AddGateway(JsonObject json)
-    {
-        var rest = int.Parse(json["api"]!["restapi"]!["http_listen_multiaddress"]!.GetValue<string>().Split('/')[^1]);
-        json["api"]!["content"] = new JsonObject
-        {
-            ["listen_multiaddress"] = $"/ip4/127.0.0.1/tcp/{rest + ContentPortOffset}",
-            ["domain"] = "example.net",
-            ["serve"] = "blocks",
-        };
-    }
-
-    public async Task InitializeAsync()
-    {
-        if (!KuboCommand.IsInstalled)
-            return;
-        _cluster = await LocalCluster.StartAsync(3, Configure, ConfigureKubo);
-        await WaitUntilServedAsync(await AddAsync(("first", "first"u8.ToArray())));
-    }
+    protected override FactAttribute Requirement => new KuboFactAttribute();
 
     /// <summary>Adds files, in one directory if there are several, through the first peer. Returns the root.</summary>
     public Task<string> AddAsync(params (string Name, byte[] Data)[] files) => AddAsync("", files);
@@ -76,7 +47,7 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
     /// <summary>Sends a target as it is written, with headers in the form "Name: value". Returns when the head has arrived.</summary>
     public async Task<HttpResponseMessage> GetAsync(ClusterMember member, string target, params string[] headers)
     {
-        var url = new Uri(GetUrl(member) + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        var url = new Uri(member.Peer.Gateway + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
         foreach (var header in headers.Select(line => line.Split(": ", 2)))
             request.Headers.TryAddWithoutValidation(header[0], header[1]);
@@ -132,29 +103,16 @@ public sealed class ServingFixture : IAsyncLifetime, IDisposable
         }
     }
 
-    public async Task DisposeAsync()
-    {
-        if (_cluster is not null)
-            await _cluster.DisposeAsync();
-    }
-
     public void Dispose()
     {
         _http.Dispose();
-        _ports.Dispose();
+        GC.SuppressFinalize(this);
     }
 
-    private static void Configure(JsonObject json)
-    {
-        LocalCluster.DisableRepinning(json);
-        AddGateway(json);
-        json["observations"]!["metrics"]!["enable_stats"] = true;
-    }
+    protected override async Task PrepareAsync() => await WaitUntilServedAsync(await AddAsync(("first", "first"u8.ToArray())));
 
     private void ConfigureKubo(JsonNode json)
     {
-        var port = _kuboPorts.GetOrAdd(json["Identity"]!["PeerID"]!.ToString(), _ => _ports.First + Interlocked.Increment(ref _daemons));
-        json["Addresses"]!["Gateway"] = $"/ip4/127.0.0.1/tcp/{port}";
         json["Gateway"]!["NoFetch"] = !KuboFetches;
         json["Datastore"]!["HashOnRead"] = true;
     }

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Users;
-using Cluster.Testing.LocalIpfs;
 using Xunit.Abstractions;
 
 namespace Cluster.EndToEnd.Tests.Upgrades;
@@ -19,8 +19,8 @@ public sealed class KilledMigrationTests(ReleasedProgramsFixture released, ITest
     [KuboFact]
     public async Task Every_claim_survives_kills_during_the_migration()
     {
-        await using var ipfs = await IpfsDaemon.StartAsync();
-        await using var peer = await PeerProcess.InitialiseAsync(ipfs.ApiMultiaddress, program: released.Service);
+        await using var cluster = await ClusterBuilder.DefaultPeers().WithRelease(released.Service).CreateAsync();
+        var peer = cluster.Peer;
         await peer.StartDaemonAsync();
         var root = await peer.AddUserAsync("", "--role admin --rate 1000000 root");
         var alice = await peer.AddUserAsync(root, "--rate 1000000 alice");

@@ -14,8 +14,7 @@ public sealed partial class RollingUpgradeTests
     [InlineData("raft")]
     public async Task A_rolling_upgrade_under_writes_of_users_loses_no_claim(string mode)
     {
-        await Task.WhenAll(_peers.Select(peer => peer.ConfigureAsync(json => Configure(json, peer, mode))));
-        await Task.WhenAll(_peers.Select(peer => peer.StartDaemonAsync()));
+        await using var cluster = await StartAsync(mode);
         var root = await _peers[0].AddUserAsync("", "--role admin root");
         var (alice, bob) = (await _peers[0].AddUserAsync(root, "alice"), await _peers[0].AddUserAsync(root, "bob"));
         var kept = CreateContent();

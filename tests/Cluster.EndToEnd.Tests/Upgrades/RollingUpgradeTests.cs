@@ -8,7 +8,7 @@ namespace Cluster.EndToEnd.Tests.Upgrades;
 /// <summary>Three peers of the last release are replaced one by one, while clients pin through all of them.</summary>
 [Trait("Category", "Long")]
 public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released)
-    : IClassFixture<ReleasedProgramsFixture>, IAsyncLifetime
+    : IClassFixture<ReleasedProgramsFixture>
 {
     private const int Copies = 2;
 
@@ -19,30 +19,12 @@ public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released
     private readonly Dictionary<string, byte[]> _files = [];
     private readonly List<string> _unpinned = [];
 
-    public async Task InitializeAsync()
-    {
-        for (var i = 0; i < 3; i++)
-        {
-            _daemons.Add(await IpfsDaemon.StartAsync());
-            foreach (var other in _daemons[..i])
-                await other.CallAsync($"swarm/connect?arg={_daemons[i].SwarmAddresses[0]}");
-            _peers.Add(await PeerProcess.InitialiseAsync(_daemons[i].ApiMultiaddress, program: released.Service));
-        }
-    }
-
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_peers.Select(peer => peer.DisposeAsync().AsTask()));
-        await Task.WhenAll(_daemons.Select(daemon => daemon.DisposeAsync().AsTask()));
-    }
-
     [KuboTheory]
     [InlineData("crdt")]
     [InlineData("raft")]
     public async Task A_rolling_upgrade_under_load_keeps_pins_unpins_and_content(string mode)
     {
-        await Task.WhenAll(_peers.Select(peer => peer.ConfigureAsync(json => Configure(json, peer, mode))));
-        await Task.WhenAll(_peers.Select(peer => peer.StartDaemonAsync()));
+        await using var cluster = await StartAsync(mode);
         await UseEveryPeerAsync();
 
         var acknowledged = new HashSet<string>();
@@ -138,19 +120,21 @@ public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released
         async () => await condition() ? null : error,
         () => string.Concat(_peers.Select(peer => $"--- {peer.Id}\n{string.Join('\n', peer.Log.Split('\n').TakeLast(40))}")));
 
-    private void Configure(JsonObject json, PeerProcess peer, string mode)
+    private async Task<LocalCluster> StartAsync(string mode)
     {
-        var cluster = json["cluster"]!;
-        cluster["secret"] = new string('7', 64);
-        cluster["replication_factor_min"] = Copies;
-        cluster["replication_factor_max"] = Copies;
-        cluster["peer_addresses"] = new JsonArray(
-            [.. _peers.Except([peer]).Select(other => (JsonNode)$"/ip4/127.0.0.1/tcp/{other.SwarmPort}/p2p/{other.Id}")]);
-        json["consensus"]!["crdt"]!["rebroadcast_interval"] = "5s";
-        if (mode == "raft")
+        var cluster = await ClusterBuilder.DefaultPeers(3).WithRelease(released.Service).WithCopies(Copies, Copies).WithMode(mode)
+            .With(Configure).StartAsync();
+        _peers.AddRange(cluster.Peers);
+        _daemons.AddRange(cluster.Members.Select(member => member.Ipfs));
+        return cluster;
+
+        static void Configure(JsonObject json)
         {
-            var members = new JsonArray([.. _peers.Select(member => (JsonNode)member.Id)]);
-            json["consensus"] = new JsonObject { ["raft"] = new JsonObject { ["init_peerset"] = members } };
+            // An upgrade must get by with Raft's default timeouts.
+            if (json["consensus"]!["raft"] is JsonObject raft)
+                raft.Clear();
+            else
+                json["consensus"]!["crdt"]!["rebroadcast_interval"] = "5s";
         }
     }
 }

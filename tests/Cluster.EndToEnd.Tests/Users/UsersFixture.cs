@@ -3,22 +3,15 @@ using Cluster.EndToEnd.Tests.Clusters;
 namespace Cluster.EndToEnd.Tests.Users;
 
 /// <summary>Two peers whose APIs a key has closed.</summary>
-public sealed class UsersFixture : IAsyncLifetime
+public sealed class UsersFixture : SharedCluster
 {
-    public LocalCluster Cluster { get; private set; } = null!;
+    protected override ClusterBuilder Builder => ClusterBuilder.Peers(2).WithCopies(1, 2).WithKeys();
 
-    public string AdminKey { get; private set; } = "";
-
-    public async Task InitializeAsync()
+    protected override Task PrepareAsync()
     {
-        Cluster = await LocalCluster.StartAsync(2, json =>
-        {
-            json["cluster"]!["replication_factor_min"] = 1;
-            json["cluster"]!["replication_factor_max"] = 2;
-        });
-        await Cluster.ConnectDaemonsAsync();
-        AdminKey = await Cluster.Members[0].Peer.AddUserAsync("", "--role admin root");
+        // The tests also send requests without a key.
+        foreach (var peer in Cluster.Peers)
+            peer.Http.DefaultRequestHeaders.Authorization = null;
+        return Task.CompletedTask;
     }
-
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Content;
 
@@ -9,13 +8,6 @@ internal static class ApiCalls
 {
     /// <summary>Returns a new CID with inline data of a codec that no IPFS daemon knows, so that its pin fails at once.</summary>
     public static string CreateUnreadableCid() => $"f018080c0010010{Guid.NewGuid():N}";
-
-    public static async Task<JsonNode> CallAsync(this PeerProcess peer, string method, object? request = null)
-    {
-        using var response = await peer.Http.PostAsJsonAsync($"api/v1/{method}", request ?? new { });
-        var body = await response.Content.ReadAsStringAsync();
-        return response.IsSuccessStatusCode ? JsonNode.Parse(body)! : throw new HttpRequestException($"{method}: {body}");
-    }
 
     public static Task WaitAsync(this PeerProcess peer, string method, object? request, Func<JsonNode, bool> condition) =>
         Eventually.HoldsAsync(BrowserFixture.Timeout, async () =>
@@ -49,13 +41,6 @@ internal static class ApiCalls
         var options = new { name, metadata = new { team }, minCopies = holders.Length, preferredPeers = holders.Select(peer => peer.Id) };
         await cluster.Members[0].Peer.CallAsync("PinService/CreatePin", new { cid, options, wait = new { } });
         return cid;
-    }
-
-    /// <summary>Creates a user, and returns a key for it.</summary>
-    public static async Task<string> CreateUserAsync(this PeerProcess peer, string name, string role, object? limits = null)
-    {
-        await peer.CallAsync("UserService/CreateUser", new { name, role = $"USER_ROLE_{role.ToUpperInvariant()}", limits });
-        return (string)(await peer.CallAsync("UserService/CreateKey", new { user = name, label = "laptop", force = true }))["secret"]!;
     }
 
     public static Task SetStorageMaxAsync(this ClusterMember member, string size) =>

@@ -3,32 +3,27 @@ using System.Text.Json.Nodes;
 namespace Cluster.WebConsole.Tests.Fixtures;
 
 /// <summary>Three peers with Kubo that make two copies, and a tab in which the administrator anna is signed in.</summary>
-public sealed class ClusterFixture(BrowserFixture browser) : IAsyncLifetime
+public sealed class ClusterFixture(BrowserFixture browser) : SharedCluster
 {
-    public LocalCluster Cluster { get; private set; } = null!;
-
     public ConsoleTab Tab { get; private set; } = null!;
 
-    public string Key { get; private set; } = "";
+    public string Key => AdminKey;
 
     public PeerProcess Peer => Cluster.Members[0].Peer;
 
-    public async Task InitializeAsync()
+    protected override ClusterBuilder Builder => ClusterBuilder.Peers(3).WithCopies(2, 2).WithKeys("anna").With(json =>
     {
-        if (new BrowserFactAttribute().Skip is not null)
-            return;
-        Cluster = await LocalCluster.StartAsync(3, json =>
-        {
-            var cluster = json["cluster"]!;
-            (cluster["replication_factor_min"], cluster["replication_factor_max"]) = (2, 2);
-            // Only the console retries and moves pins.
-            (cluster["pin_recover_interval"], cluster["disable_repinning"]) = ("1h", true);
-            cluster["monitor_ping_interval"] = "15s";
-            json["api"]!["restapi"]!["console"] = new JsonObject { ["gateways"] = new JsonArray("https://ipfs.example.org") };
-        });
-        Key = await Peer.CreateUserAsync("anna", "admin");
-        foreach (var member in Cluster.Members)
-            member.Peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", Key);
+        var cluster = json["cluster"]!;
+        // Only the console retries and moves pins.
+        (cluster["pin_recover_interval"], cluster["disable_repinning"]) = ("1h", true);
+        cluster["monitor_ping_interval"] = "15s";
+        json["api"]!["restapi"]!["console"] = new JsonObject { ["gateways"] = new JsonArray("https://ipfs.example.org") };
+    });
+
+    protected override FactAttribute Requirement => new BrowserFactAttribute();
+
+    protected override async Task PrepareAsync()
+    {
         Tab = await browser.OpenAsync(Peer);
         await Tab.LoadAsync();
         await Tab.SignInAsync(Key);
@@ -44,11 +39,10 @@ public sealed class ClusterFixture(BrowserFixture browser) : IAsyncLifetime
         Tab.Device = InputDevice.Mouse;
     }
 
-    public async Task DisposeAsync()
+    public override async Task DisposeAsync()
     {
         if (Tab is not null)
             await Tab.Page.Context.CloseAsync();
-        if (Cluster is not null)
-            await Cluster.DisposeAsync();
+        await base.DisposeAsync();
     }
 }

@@ -4,24 +4,20 @@ using Cluster.EndToEnd.Tests.Serving;
 namespace Cluster.WebConsole.Tests.Fixtures;
 
 /// <summary>Three peers with content gateways, an administrator, and the user alice who owns the sites.</summary>
-public sealed class SiteFixture : IAsyncLifetime, IDisposable
+public sealed class SiteFixture : ServingFixture
 {
-    public ServingFixture Gateways { get; } = new();
-
-    public string AdminKey { get; private set; } = "";
-
     public string OwnerKey { get; private set; } = "";
 
     /// <summary>The peer that accepts the changes. Its HTTP client has the administrator's key.</summary>
-    public PeerProcess Peer => Gateways.Holders[0].Peer;
+    public PeerProcess Peer => Holders[0].Peer;
 
-    public async Task InitializeAsync()
+    protected override ClusterBuilder Builder => base.Builder.WithKeys("anna");
+
+    protected override FactAttribute Requirement => new BrowserFactAttribute();
+
+    protected override async Task PrepareAsync()
     {
-        if (new BrowserFactAttribute().Skip is not null)
-            return;
-        await Gateways.InitializeAsync();
-        AdminKey = await Peer.CreateUserAsync("anna", "admin");
-        Peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", AdminKey);
+        await base.PrepareAsync();
         OwnerKey = await Peer.CreateUserAsync("alice", "pin", new { maxBytes = 1_000_000 });
     }
 
@@ -40,16 +36,16 @@ public sealed class SiteFixture : IAsyncLifetime, IDisposable
     /// <summary>Returns the status and the text of a site's page.</summary>
     public async Task<string> ReadAsync(ClusterMember member, string name, string path = "/")
     {
-        using var response = await Gateways.GetAsync(member, path, $"Host: {name}.test");
+        using var response = await GetAsync(member, path, $"Host: {name}.test");
         return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
     }
 
     /// <summary>Waits until the response of every peer for a page begins with a text.</summary>
     public Task WaitForPageAsync(string name, string start, string path = "/") => Eventually.HoldsAsync(
         BrowserFixture.Timeout,
-        async () => (await Task.WhenAll(Gateways.Cluster.Members.Select(member => ReadAsync(member, name, path))))
+        async () => (await Task.WhenAll(Cluster.Members.Select(member => ReadAsync(member, name, path))))
             .FirstOrDefault(page => !page.StartsWith(start, StringComparison.Ordinal)),
-        Gateways.Cluster.Logs);
+        Cluster.Logs);
 
     /// <summary>Calls a method that adds a version, and waits until that is live.</summary>
     public async Task AddVersionAsync(string method, string name, JsonObject request)
@@ -59,8 +55,4 @@ public sealed class SiteFixture : IAsyncLifetime, IDisposable
         var query = new { name, version, wait = true };
         await Peer.WaitAsync("SiteService/GetSiteVersion", query, found => (string?)found["state"] == "SITE_VERSION_STATE_LIVE");
     }
-
-    public Task DisposeAsync() => Gateways.DisposeAsync();
-
-    public void Dispose() => Gateways.Dispose();
 }
