@@ -61,6 +61,8 @@ internal sealed partial class ServiceProcessFixture : IAsyncDisposable
         start.Environment["PATH"] = path;
         start.Environment["HOME"] = folder;
         start.Environment["TZ"] = "UTC";
+        // The stubs are compiled just in time, which this setting makes cheaper.
+        start.Environment["DOTNET_EnableWriteXorExecute"] = "0";
         foreach (var (name, value) in environment ?? [])
             start.Environment[name] = value;
         var run = new ServiceProcessFixture(new Process { StartInfo = start });

@@ -34,18 +34,23 @@ public sealed partial class TaskTests
         await File.WriteAllTextAsync(files.Create("papers/invoice.pdf"), TemporaryFiles.Pdf, Encoding.ASCII);
         await File.WriteAllTextAsync(files.Create("papers/page.pdf"), "<!doctype html><script>top.document.title = 'ran'</script>");
         var cid = await files.AddWithCtlAsync(fixture, "papers");
+        await using var tab = await browser.OpenAsync(Peer, needsPdfViewer: true);
+        await tab.LoadAsync();
+        await tab.SignInAsync(fixture.Key);
+        tab.AssertCleanLog();
 
         foreach (var name in (string[])["invoice.pdf", "page.pdf"])
         {
-            await BeginAsync(InputDevice.Mouse, $"/pins/{cid}?path={name}");
-            var frame = Tab.Page.GetByTitle($"Preview of {name}");
+            await tab.LoadAsync($"/pins/{cid}?path={name}");
+            await Expect(tab.Page.Locator(".shell h1")).ToBeFocusedAsync();
+            var frame = tab.Page.GetByTitle($"Preview of {name}");
             await Eventually.HoldsAsync(BrowserFixture.Timeout, async () =>
                 await frame.EvaluateAsync<string?>("frame => frame.contentDocument?.contentType") is var type && type == "application/pdf"
                     ? null
                     : $"the frame shows {type}");
 
             Assert.DoesNotContain(fixture.Key, await frame.GetAttributeAsync("src"));
-            Assert.StartsWith(cid[..4], await Tab.Page.TitleAsync());
+            Assert.StartsWith(cid[..4], await tab.Page.TitleAsync());
         }
     }
 }

@@ -2,7 +2,7 @@ namespace Cluster.WebConsole.Tests;
 
 /// <summary>The tasks that people come for, on one shared cluster. An unexpected error in the browser's log fails a test.</summary>
 [Collection(nameof(BrowserFixture))]
-public sealed partial class TaskTests(ClusterFixture fixture) : IClassFixture<ClusterFixture>, IAsyncLifetime
+public sealed partial class TaskTests(ClusterFixture fixture, BrowserFixture browser) : IClassFixture<ClusterFixture>, IAsyncLifetime
 {
     public static TheoryData<InputDevice> Devices => [InputDevice.Mouse, InputDevice.Keyboard];
 

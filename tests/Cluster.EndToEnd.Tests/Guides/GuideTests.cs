@@ -5,13 +5,13 @@ namespace Cluster.EndToEnd.Tests.Guides;
 /// <summary>Types the commands of each guide as they stand, beside real Kubo, and compares their output with the page.</summary>
 public sealed class GuideTests
 {
-    public static TheoryData<string> QuickGuides => [.. Guide.List(GuidePart.Quick).Select(static guide => guide.Name)];
+    private const int Shares = 3;
 
     public static TheoryData<string> SlowGuides => [.. Guide.List(GuidePart.Slow).Select(static guide => guide.Name)];
 
-    [MachineTheory]
-    [MemberData(nameof(QuickGuides))]
-    public Task The_commands_of_a_guide_print_what_it_shows(string page) => FollowAsync(page, GuidePart.Quick);
+    /// <summary>Returns one share of the quick guides. xunit runs the tests of a class in turn, so each share has its own class.</summary>
+    public static TheoryData<string> GetQuickGuides(int share) =>
+        [.. Guide.List(GuidePart.Quick).Where((_, index) => index % Shares == share).Select(static guide => guide.Name)];
 
     [MachineTheory]
     [Trait("Category", "Long")]
@@ -43,5 +43,26 @@ public sealed class GuideTests
         }
 
         Assert.True(reader.Transcript.Differences.Count == 0, string.Join('\n', reader.Transcript.Differences));
+    }
+
+    public sealed class FirstShare
+    {
+        [MachineTheory]
+        [MemberData(nameof(GetQuickGuides), 0, MemberType = typeof(GuideTests))]
+        public Task The_commands_of_a_guide_print_what_it_shows(string page) => FollowAsync(page, GuidePart.Quick);
+    }
+
+    public sealed class SecondShare
+    {
+        [MachineTheory]
+        [MemberData(nameof(GetQuickGuides), 1, MemberType = typeof(GuideTests))]
+        public Task The_commands_of_a_guide_print_what_it_shows(string page) => FollowAsync(page, GuidePart.Quick);
+    }
+
+    public sealed class ThirdShare
+    {
+        [MachineTheory]
+        [MemberData(nameof(GetQuickGuides), 2, MemberType = typeof(GuideTests))]
+        public Task The_commands_of_a_guide_print_what_it_shows(string page) => FollowAsync(page, GuidePart.Quick);
     }
 }

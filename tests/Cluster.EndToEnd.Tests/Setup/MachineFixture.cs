@@ -28,7 +28,9 @@ internal sealed class MachineFixture(Network network, string name, string progra
     {
         _daemon?.Dispose();
         _log.Clear();
-        _daemon = PublishedPrograms.Start("setsid", Wrap("sh", "-c", "exec env " + command), _log.Enqueue, _log.Enqueue, Home);
+        var variables = string.Join(' ', PublishedPrograms.NoRootCertificates.Select(variable => $"{variable.Key}={variable.Value}"));
+        var script = $"export {variables}; exec env {command}";
+        _daemon = PublishedPrograms.Start("setsid", Wrap("sh", "-c", script), _log.Enqueue, _log.Enqueue, Home);
         await Eventually.HoldsAsync(Timeout, () => Task.FromResult(_daemon.HasExited || Log.Contains(ready) ? null : Log));
         Assert.False(_daemon.HasExited, Log);
     }

@@ -36,7 +36,7 @@ public sealed partial class MissingDiskTests
         Assert.DoesNotContain("garbage is not collected", one.Log);
         Assert.Equal(0, await one.SignalAsync("TERM"));
 
-        // The other disk has the repository of somebody who pins nothing, and is so full that a collection would be due at once.
+        // The other disk has the repository of a user who pins nothing, and is so full that a collection would be due at once.
         var ipfs = $"IPFS_PATH={other.Folder}/ipfs ipfs";
         await one.RunAsync($"{ipfs} init --profile=test; {ipfs} config Datastore.StorageMax 20MB; head -c 18500000 /dev/urandom >large");
         var unpinned = (await one.RunAsync($"{ipfs} add -Q --pin=false large")).Trim();

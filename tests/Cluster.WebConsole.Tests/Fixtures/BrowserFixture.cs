@@ -1,6 +1,6 @@
 namespace Cluster.WebConsole.Tests.Fixtures;
 
-/// <summary>The one Chromium of all tests, started at its first use.</summary>
+/// <summary>The Chromium that all tests share, started at its first use.</summary>
 [CollectionDefinition(nameof(BrowserFixture))]
 public sealed class BrowserFixture : IAsyncLifetime, ICollectionFixture<BrowserFixture>
 {
@@ -9,25 +9,21 @@ public sealed class BrowserFixture : IAsyncLifetime, ICollectionFixture<BrowserF
 
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
 
+    private const string Chromium = "chromium";
+
+    // tests/tools/step names the headless shell here. It has the same engine, and needs a third less processor time.
+    private static readonly string Preferred = Environment.GetEnvironmentVariable("CLUSTER_TEST_BROWSER") ?? Chromium;
+
+    private readonly Dictionary<string, IBrowser> _browsers = [];
     private IPlaywright? _playwright;
-    private IBrowser? _browser;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     /// <summary>Opens a tab in a new profile.</summary>
-    public async Task<ConsoleTab> OpenAsync(PeerProcess peer, string host = "127.0.0.1")
+    public async Task<ConsoleTab> OpenAsync(PeerProcess peer, string host = "127.0.0.1", bool needsPdfViewer = false)
     {
-        _playwright ??= await Playwright.CreateAsync();
-        _browser ??= await _playwright.Chromium.LaunchAsync(new()
-        {
-            ExecutablePath = Environment.GetEnvironmentVariable("PATH")!.Split(':').Select(path => $"{path}/chromium").First(File.Exists),
-            Args =
-            [
-                "--disable-gpu", "--no-proxy-server",
-                $"--host-resolver-rules=MAP {LanHost} 127.0.0.1, MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-            ],
-        });
-        var context = await _browser.NewContextAsync(new() { BaseURL = $"http://{host}:{peer.RestPort}", Locale = "en-US" });
+        var browser = await GetBrowserAsync(needsPdfViewer ? Chromium : Preferred);
+        var context = await browser.NewContextAsync(new() { BaseURL = $"http://{host}:{peer.RestPort}", Locale = "en-US" });
         context.SetDefaultTimeout((float)Timeout.TotalMilliseconds);
         SetDefaultExpectTimeout((float)Timeout.TotalMilliseconds);
         return new ConsoleTab(await context.NewPageAsync());
@@ -35,8 +31,24 @@ public sealed class BrowserFixture : IAsyncLifetime, ICollectionFixture<BrowserF
 
     public async Task DisposeAsync()
     {
-        if (_browser is not null)
-            await _browser.DisposeAsync();
+        foreach (var browser in _browsers.Values)
+            await browser.DisposeAsync();
         _playwright?.Dispose();
+    }
+
+    private async Task<IBrowser> GetBrowserAsync(string program)
+    {
+        if (_browsers.TryGetValue(program, out var browser))
+            return browser;
+        _playwright ??= await Playwright.CreateAsync();
+        return _browsers[program] = await _playwright.Chromium.LaunchAsync(new()
+        {
+            ExecutablePath = Environment.GetEnvironmentVariable("PATH")!.Split(':').Select(path => $"{path}/{program}").First(File.Exists),
+            Args =
+            [
+                "--disable-gpu", "--no-proxy-server",
+                $"--host-resolver-rules=MAP {LanHost} 127.0.0.1, MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+            ],
+        });
     }
 }
