@@ -104,6 +104,9 @@ internal static partial class RaftLogMessages
     [LoggerMessage(1172, LogLevel.Debug, "could not confirm that {Peer} is in this cluster: {Reason}")]
     internal static partial void NotConfirmed(ILogger logger, PeerId peer, string reason);
 
+    [LoggerMessage(1173, LogLevel.Information, "{Peer} lost its leadership while it added this peer; taking its list of members to vote")]
+    internal static partial void CompletingJoin(ILogger logger, PeerId peer);
+
     [LoggerMessage(1161, LogLevel.Warning, "the cluster has removed this peer")]
     internal static partial void Removed(ILogger logger);
 

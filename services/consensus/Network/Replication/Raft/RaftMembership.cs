@@ -118,6 +118,7 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         var told = _told.TryReset();
         if (Volatile.Read(ref _aside) > 0 && Interlocked.Decrement(ref _aside) == 0)
             await node.StepForwardAsync(cancellationToken);
+        await CompleteJoinAsync(cancellationToken);
         _hadLeader |= node.Leader is not null;
         if ((!told && node.Leader is not null) || (joins && !_hadLeader) || !node.Members.Contains(host.Id))
             return NextCheck;
@@ -128,6 +129,24 @@ internal sealed class RaftMembership(Libp2pHost host, RaftNode node, RaftCallPro
         }
 
         return NextCheck;
+    }
+
+    /// <summary>
+    /// A leader that is alone commits the addition of a second peer by itself. If it loses its leadership before that peer has the entry,
+    /// it needs that peer's vote, but the library votes only for known members. The new peer therefore takes the committed list from it.
+    /// This is safe for two members, because every majority includes the former leader, which votes for no shorter log.
+    /// </summary>
+    private async Task CompleteJoinAsync(CancellationToken cancellationToken)
+    {
+        if (node.JoiningThrough is { } founder
+            && await AskAsync(founder, cancellationToken) is { IsForeign: false, View: { Leader: null, Members: { Count: 2 } members } }
+            && members.Contains(founder)
+            && members.Contains(host.Id)
+            && node.JoiningThrough == founder)
+        {
+            RaftLogMessages.CompletingJoin(logger, founder);
+            await node.SaveFirstMembersAsync(members, cancellationToken);
+        }
     }
 
     /// <summary>

@@ -59,6 +59,7 @@ internal sealed partial class RaftNode : IAsyncDisposable
         _entries = new RaftEntryStore(store, _state, new RaftTrimming(options.TrailingLogs, options.SnapshotThreshold));
         _log = new RaftLog(votes, _entries, _state, new RaftLogLimits(options.MaxAppendEntries, 4 << 20)) { MoreToSend = Nudge };
         RaftFileCheck.CheckHistory(options, Term, _entries);
+        _startedBlank = Term == 0 && LastEntry == 0;
         if (!options.Joins && !HasHistory)
             File.Delete(options.Folder.Members);
         _members = new RaftMemberFile(options.Folder.Members);
@@ -145,9 +146,8 @@ internal sealed partial class RaftNode : IAsyncDisposable
         {
             var voters = _options.InitPeerset.Append(_host.Id).Distinct().OrderBy(static peer => peer.ToString(), StringComparer.Ordinal).ToList();
             RaftLogMessages.Initializing(_logger, string.Concat(voters.Select(static voter => $"        {voter}\n")));
-            foreach (var voter in voters)
-                stored = stored.Add(new RaftEndPoint(voter));
-            await members.SaveConfigurationAsync(stored, 0, cancellationToken);
+            await SaveFirstMembersAsync(voters, cancellationToken);
+            stored = await members.LoadConfigurationAsync(cancellationToken);
         }
 
         SetMembers(stored);

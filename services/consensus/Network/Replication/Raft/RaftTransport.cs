@@ -41,9 +41,14 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
 
     // Boxed, because another thread could see one half of a PeerId? without the other.
     private volatile Tuple<PeerId>? _lastCaller;
+    private Tuple<PeerId>? _firstCaller;
+    private volatile bool _hadOtherCallers;
 
     /// <summary>The peer that opened the last stream. A peer that was not added yet is only called by the leader, whom it does not know.</summary>
     internal PeerId? LastCaller => _lastCaller?.Item1;
+
+    /// <summary>The peer that opened all streams so far; null if there is none, or more than one.</summary>
+    internal PeerId? OnlyCaller => _hadOtherCallers ? null : Volatile.Read(ref _firstCaller)?.Item1;
 
     /// <summary>Ends the streams of peers that turn out to be in another cluster, after the local identity has changed.</summary>
     internal void ResetForeignStreams()
@@ -135,6 +140,8 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
         }
 
         _lastCaller = new(stream.RemotePeer);
+        if (Interlocked.CompareExchange(ref _firstCaller, new(stream.RemotePeer), null) is { } first && first.Item1 != stream.RemotePeer)
+            _hadOtherCallers = true;
         if (!_incoming.Writer.TryWrite(connection))
         {
             stream.Reset(StreamErrorCode.ResourceLimitExceeded);
