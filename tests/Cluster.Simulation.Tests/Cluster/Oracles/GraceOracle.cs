@@ -98,6 +98,8 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         var (repo, limit) = (machine.Repo, machine.Disk.StorageMax);
         var room = limit - repo.Bytes;
+        if (room >= limit / 10 && facts.Rejected.Count == 0)
+            return HasHadFullDisk(machine);
         var reachable = room + repo.Pins.Where(content => !IsListed(machine, content)).Sum(content => content.Bytes);
         var helpsAdds = HasHadFullDisk(machine) || (room < limit / 10 && reachable > 0);
         if (helpsAdds)

@@ -10,20 +10,28 @@ internal static class MessageCodec
     {
         var output = new Output();
         marshaller.ContextualSerializer(message, output);
-        return output.Buffer.WrittenSpan.ToArray();
+        return output.Bytes;
     }
 
     public static T Decode<T>(this Marshaller<T> marshaller, byte[] bytes) => marshaller.ContextualDeserializer(new Input(bytes));
 
-    private sealed class Output : SerializationContext
+    private sealed class Output : SerializationContext, IBufferWriter<byte>
     {
-        public ArrayBufferWriter<byte> Buffer { get; } = new();
+        private int _written;
 
-        public override IBufferWriter<byte> GetBufferWriter() => Buffer;
+        public byte[] Bytes { get; private set; } = [];
 
-        public override void SetPayloadLength(int payloadLength) => Buffer.GetMemory(payloadLength);
+        public void Advance(int count) => _written += count;
 
-        public override void Complete(byte[] payload) => Buffer.Write(payload);
+        public Memory<byte> GetMemory(int sizeHint) => Bytes.AsMemory(_written);
+
+        public Span<byte> GetSpan(int sizeHint) => Bytes.AsSpan(_written);
+
+        public override IBufferWriter<byte> GetBufferWriter() => this;
+
+        public override void SetPayloadLength(int payloadLength) => Bytes = new byte[payloadLength];
+
+        public override void Complete(byte[] payload) => Bytes = payload;
 
         public override void Complete()
         {

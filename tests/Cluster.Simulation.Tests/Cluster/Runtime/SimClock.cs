@@ -25,17 +25,19 @@ internal sealed class SimClock(Scheduler scheduler, Func<TimeSpan> getError, Can
     {
         // An event cannot be taken back, so it checks that the timer has not changed since.
         private int _version;
-        private bool _isDisposed;
+
+        // Most timers are deadlines that never pass. Their events must not keep the finished calls from the garbage collector.
+        private Action? _callback = callback;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
             var version = ++_version;
-            if (!_isDisposed && dueTime != Timeout.InfiniteTimeSpan)
+            if (_callback is not null && dueTime != Timeout.InfiniteTimeSpan)
                 scheduler.Schedule(dueTime, () => Fire(version, period));
-            return !_isDisposed;
+            return _callback is not null;
         }
 
-        public void Dispose() => _isDisposed = true;
+        public void Dispose() => _callback = null;
 
         public ValueTask DisposeAsync()
         {
@@ -45,11 +47,11 @@ internal sealed class SimClock(Scheduler scheduler, Func<TimeSpan> getError, Can
 
         private void Fire(int version, TimeSpan period)
         {
-            if (_isDisposed || version != _version || killed.IsCancellationRequested)
+            if (_callback is not { } elapsed || version != _version || killed.IsCancellationRequested)
                 return;
             if (period > TimeSpan.Zero)
                 Change(period, period);
-            callback();
+            elapsed();
         }
     }
 }
