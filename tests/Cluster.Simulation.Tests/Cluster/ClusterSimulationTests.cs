@@ -20,8 +20,9 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// Check 13: removed content stays for its grace, unless giving it up made room for something.
 /// Check 14: removed content yields to an upload that has room without it.
 /// Check 15: no request is given up while a peer has its content.
-/// Check 16: whenever an upload or a restore is acknowledged, its bytes are whole on as many disks as it promised.
-/// Check 17: no peer charges a user less than the distinct blocks that the user keeps.
+/// Check 16: whenever an upload or a restore is acknowledged, its bytes are whole on as many disks as it promised. A base stays
+/// until the root of its delta is pinned.
+/// Check 17: no peer charges a user less than the distinct blocks that the user keeps, or twice for those that a version left out.
 /// Check 18: abandoned pieces leave the pinset and the disks, and are in no backup.
 /// Check 19: no copy counts on a follower that lies, and all copies of the other followers pass their samples.
 /// Check 20: a peer stores nothing in the mount point of an absent disk.
@@ -47,6 +48,7 @@ public sealed class ClusterSimulationTests
         "deltas", "pieces", "uploads continued", "runs with abandoned pieces", "publications of uploads", "repeated uploads",
         "whole uploads after a delta", "blocks healed by an upload", "pins saved", "restores of backups", "absent disks",
         "lying followers", "followers that failed a sample", "followers that passed their samples",
+        "unpins of needed bases", "versions that share their charge", "restores of sharded backups",
     ];
 
     [Fact]
@@ -80,6 +82,8 @@ public sealed class ClusterSimulationTests
     [InlineData(BrokenFeature.UploadsGetNoRoom, "check 14")]
     [InlineData(BrokenFeature.UploadsKeepOldHolders, "check 16")]
     [InlineData(BrokenFeature.DeltasTrustBase, "check 16")]
+    [InlineData(BrokenFeature.DeltasForgetBase, "check 16")]
+    [InlineData(BrokenFeature.VersionsShareNoCharge, "check 17")]
     [InlineData(BrokenFeature.BelievesFollowers, "check")]
     [InlineData(BrokenFeature.ForgetsItsStores, "check 20")]
     public async Task A_broken_feature_fails_within_the_usual_seeds(BrokenFeature feature, string check) =>

@@ -6,6 +6,9 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>Creates the contents of a run. Each is a real UnixFS folder, so that the product can follow its links.</summary>
 internal static class Folders
 {
+    /// <summary>The size of each leaf of a version.</summary>
+    public const int LeafBytes = 500;
+
     private const int Count = 10;
 
     /// <summary>Creates folders of one leaf, whose blocks pretend to be large. The last two share the leaves of the first two.</summary>
@@ -19,7 +22,6 @@ internal static class Folders
     /// <summary>Creates versions of a folder of three leaves, with their true sizes. Each replaces one or two of the leaves.</summary>
     public static Content[] CreateVersions(int seed, Random random)
     {
-        const int LeafBytes = 500;
         var (versions, leaves) = (new Content[Count], new SimBlock[3]);
         for (var number = 0; number < Count; number++)
         {

@@ -55,6 +55,7 @@ internal sealed class SimCluster : IDisposable
         Contents = HasVersions ? Folders.CreateVersions(seed, Random) : Folders.CreateSimple(seed, ChooseLeafSize);
         _allContents = [.. Contents, .. Files.SelectMany(file => file.Parts.Append(file.Root)).Distinct()];
         Uploads = new UploadOracle(this);
+        Deltas = new DeltaOracle(this);
         Shards = new ShardOracle(this);
         Oracle = new Oracle(this);
         Graces = new GraceOracle(this);
@@ -108,6 +109,8 @@ internal sealed class SimCluster : IDisposable
     public IReadOnlyList<Content> AllContents => _allContents;
 
     public UploadOracle Uploads { get; }
+
+    public DeltaOracle Deltas { get; }
 
     public ShardOracle Shards { get; }
 

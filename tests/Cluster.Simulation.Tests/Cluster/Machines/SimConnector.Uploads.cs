@@ -16,8 +16,8 @@ internal sealed partial class SimConnector
     {
         await foreach (var request in requestStream.ReadAllAsync(context.CancellationToken).Where(each => each.Blocks.Count > 0))
         {
-            // In the runs with sharded files, only consensus sends blocks.
-            if (_cluster.Files.Count > 0)
+            // The gateway ends an upload in the message with its blocks. Consensus does not, and sends only lists of shards.
+            if (request.End is null)
                 StoreList(request.Blocks.Single());
             else
                 await ReceiveAsync(request.Blocks, request.End, context.CancellationToken);
@@ -31,7 +31,7 @@ internal sealed partial class SimConnector
         return Task.FromResult(new Empty());
     }
 
-    /// <summary>Stores and pins the blocks of an upload. As in a large upload, they replace rotten blocks.</summary>
+    /// <summary>Stores and pins the blocks of an upload. Each replaces a rotten copy of itself, as in the real connector.</summary>
     public async Task ReceiveAsync(IReadOnlyList<Block> sent, UploadEnd end, CancellationToken cancellationToken)
     {
         var (root, repo) = (_cluster.FindOrAddPiece(end.Roots.Single(), sent), OpenRepo());

@@ -33,7 +33,10 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     }
 
     /// <summary>Is called with the response to the commit, which stands even if the request then lacks its copies.</summary>
-    public Action<IMessage>? Committed { get; init; }
+    public Action<IMessage>? Committed { get; set; }
+
+    /// <summary>The base on whose blocks the committed delta relies; null if there is none.</summary>
+    public Content? UsedBase { get; private set; }
 
     /// <summary>Sends blocks as a file, a piece or a delta, and returns when the gateway acknowledges them.</summary>
     public Task AddAsync(AddParameters parameters, Content content, IEnumerable<SimBlock> blocks) => RunAsync(async cancellationToken =>
@@ -92,6 +95,8 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     public override AsyncUnaryCall<TOut> AsyncUnaryCall<TIn, TOut>(
         TIn request, ClientInterceptorContext<TIn, TOut> context, AsyncUnaryCallContinuation<TIn, TOut> continuation)
     {
+        if (request is CommitDeltaRequest { Base.IsEmpty: false, HasResentBytes: false } delta && delta.Base != delta.Pin.Cid)
+            UsedBase = _cluster.FindContent(delta.Base);
         var call = continuation(request, context);
         return request is PinRequest or CommitDeltaRequest or CommitRestoreRequest
             ? new(WatchCommitAsync(call.ResponseAsync), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)

@@ -131,7 +131,7 @@ internal sealed class Ledger(SimCluster cluster)
 
     /// <summary>Gives up the promises that a removal may end. Call it before the removal, which acts before it is acknowledged.</summary>
     /// <returns>An action that restores them, for a removal that was rejected.</returns>
-    /// <remarks>The administrator unpins for everybody, but the requests revive if the content is pinned again.</remarks>
+    /// <remarks>The administrator unpins for all parties, but the requests revive if the content is pinned again.</remarks>
     public Action BeginRemoval(string party, HashSet<Wish> known) =>
         BeginRemoval(wish => wish.Party == party || party == Wish.Administrator, known);
 

@@ -73,6 +73,7 @@ internal sealed class Oracle(SimCluster cluster)
         facts.Changes++;
         cluster.Note("unpins", $"  {machine} unpins {content}", content);
         CheckRoot(machine, content);
+        cluster.Deltas.OnUnpinned(machine, content);
         if (!facts.Ledger.IsProtected)
             return;
         cluster.Count("releases of wanted content");

@@ -68,7 +68,7 @@ internal sealed class UploadOracle(SimCluster cluster)
             cluster.Oracle.OnUnpinned(machine, entry.Root, wasKept);
     }
 
-    /// <summary>Returns a charge that is too low or a piece that is left; null if there is none.</summary>
+    /// <summary>Returns a charge that is wrong or a piece that is left; null if there is none.</summary>
     public string? FindUnsettled()
     {
         foreach (var machine in cluster.Machines)
@@ -78,6 +78,8 @@ internal sealed class UploadOracle(SimCluster cluster)
             {
                 if (state.Owners.GetUsage(owner).Bytes is var charged && charged < GetKeptBytes(owner))
                     return $"check 17: {machine} charges {owner} {charged} bytes for {GetKeptBytes(owner)}";
+                if (cluster.Deltas.FindExcess(machine, owner) is { } excess)
+                    return excess;
             }
 
             if (HavePiecesExpired && FindPiece(machine) is { } piece)

@@ -63,6 +63,12 @@ public enum BrokenFeature
     /// <summary>A delta is acknowledged as soon as its root is pinned, although no holder has hashed the blocks of its base.</summary>
     DeltasTrustBase,
 
+    /// <summary>The commit of a delta pins only the root, so an unpin of the base takes blocks that the root still needs.</summary>
+    DeltasForgetBase,
+
+    /// <summary>Each version of a site costs its whole size.</summary>
+    VersionsShareNoCharge,
+
     /// <summary>No sample ever counts against a follower.</summary>
     BelievesFollowers,
 
@@ -93,6 +99,8 @@ internal static class BrokenFeatureRegistration
                 services.Wrap<GraceService.GraceServiceClient>(inner => new OptimisticGraceClient(inner)),
             BrokenFeature.UploadsKeepOldHolders => services.AddSingleton<IUploadPlacement, UnchangedPlacement>(),
             BrokenFeature.DeltasTrustBase => services.AddSingleton<ICopyProver, CredulousProver>(),
+            BrokenFeature.DeltasForgetBase => services.ChangeConsensusOf<PinOperations>(BrokenDeltas.DropBases),
+            BrokenFeature.VersionsShareNoCharge => services.ChangeConsensusOf<PinOperations>(BrokenDeltas.DropLineages),
             BrokenFeature.BelievesFollowers => services.AddTransient<SampleMisses>(),
             _ => services,
         };

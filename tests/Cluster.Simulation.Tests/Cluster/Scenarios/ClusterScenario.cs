@@ -117,14 +117,18 @@ internal sealed class ClusterScenario
 
         if (_cluster.Files.Count > 0)
         {
+            backups = _random.OneIn(2) ? [_users.BackUpAsync, _users.RestoreShardedBackupAsync, _users.RestoreShardedBackupAsync] : [];
             calls =
             [
                 _users.AddShardedAsync, _users.ChangeShardedAsync, _users.ChangeShardedAsync, _users.UnpinShardedAsync,
-                _users.UnpinShardedAsync, .. Choose(_users.RestoreShardedAsync, _users.PurgeShardedAsync),
+                _users.UnpinShardedAsync, .. Choose(_users.RestoreShardedAsync, _users.PurgeShardedAsync), .. backups,
             ];
             faults = [.. faults.Skip(1), _faults.PartitionAsync];
         }
 
+        // A version shares its charge only with one that is stored, so such a site begins with two uploads.
+        if (_cluster is { HasSite: true, HasVersions: true })
+            _actions.Add(GuardAsync(PublishTwiceAsync));
         await ActAsync([_cluster.Files.Count > 0 ? _users.AddShardedAsync : _users.AddAsync], 2, TimeSpan.FromSeconds(12));
         if (calls.Contains(_users.BackUpAsync))
             _actions.Add(GuardAsync(_users.BackUpAsync));
@@ -159,6 +163,13 @@ internal sealed class ClusterScenario
         Leap(LeapPastPieces);
         _cluster.Uploads.HavePiecesExpired = true;
         await CheckSettledAsync();
+    }
+
+    private async Task PublishTwiceAsync()
+    {
+        await _users.PublishFolderAsync();
+        await _scheduler.DelayAsync(_random.Seconds(0, 10));
+        await _users.PublishFolderAsync();
     }
 
     /// <summary>Uploads or restores a content while its holders are dead or damaged. By chance that is rare.</summary>

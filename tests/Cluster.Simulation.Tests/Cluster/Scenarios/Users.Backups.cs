@@ -13,6 +13,9 @@ internal sealed partial class Users
 {
     private readonly Dictionary<Content, SavedPin> _backup = [];
 
+    /// <summary>For each sharded file, the last backup that has all its pins.</summary>
+    private readonly Dictionary<ShardedFile, Dictionary<Content, SavedPin>> _savedFiles = [];
+
     /// <summary>Saves each pin whose blocks can all be read.</summary>
     public Task BackUpAsync() => TryAsync($"{Wish.Administrator} takes a backup", null, async () =>
     {
@@ -20,6 +23,7 @@ internal sealed partial class Users
         var client = new Api.BackupService.BackupServiceClient(peer.Channel);
         var known = cluster.Contents.Select(_oracle.GetLedger).Where(ledger => ledger.IsKnownTo(peer.Machine))
             .ToDictionary(ledger => ledger, ledger => ledger.Version);
+        var saved = new Dictionary<Content, SavedPin>();
         foreach (var (pin, lines) in await ExportAsync(client))
         {
             var content = cluster.FindContent(pin.Cid.ToByteString());
@@ -27,12 +31,31 @@ internal sealed partial class Users
             Wish[] certain = !ledger.IsBusy && known.GetValueOrDefault(ledger, -1) == ledger.Version ? [.. ledger.Standing] : [];
             if (cluster.Pieces.Contains(content))
                 cluster.Fail($"check 18: the backup of {peer.Machine} has {content}");
-            if (await ReadBlocksAsync(client, content, pin.MaxDepth == 0 ? [content.Root] : content.Blocks) is not { } blocks)
+            var wanted = pin.MaxDepth == 0 ? [content.Root] : content.Blocks;
+            if ((pin.Type == Model.PinType.Meta ? [] : await ReadBlocksAsync(client, content, wanted)) is not { } blocks)
                 continue;
             _backup[content] = new(pin, new() { Lines = ByteString.CopyFromUtf8(lines.ToString()), Blocks = { blocks } }, certain);
+            saved[content] = _backup[content];
             cluster.Note("pins saved", $"{content} is saved through {peer.Machine}", content);
         }
+
+        foreach (var file in cluster.Files.Where(file => file.Parts.Append(file.Root).All(saved.ContainsKey)))
+            _savedFiles[file] = saved;
     });
+
+    /// <summary>Restores a sharded file, which is mostly removed first unless it has lost a part.</summary>
+    public async Task RestoreShardedBackupAsync()
+    {
+        if (_random.PickOrNull(_savedFiles.Keys) is not { } file)
+            return;
+        if (_oracle.GetLedger(file.Root).IsWanted && file.Parts.All(part => _oracle.CountCopies(part) > 0) && !_random.OneIn(4))
+        {
+            await UnpinAsync(file);
+            await cluster.Scheduler.DelayAsync(_random.Seconds(0, 10));
+        }
+
+        await CallAsync("restores of sharded backups", file, RestoreShardedBackupAsync);
+    }
 
     /// <summary>Restores a pin that was removed or has lost its copies, or else one that is removed for the purpose.</summary>
     public async Task RestoreBackupAsync()
@@ -89,7 +112,28 @@ internal sealed partial class Users
             : read.ConvertAll(each => new Api.RestoredBlock { Cid = wanted[each.Index].Cid, Data = each.Data });
     }
 
-    private async Task RestoreBackupAsync(UserCall call, SavedPin saved)
+    /// <summary>Restores the shards, the list and the root, in the order of a backup.</summary>
+    private async Task RestoreShardedBackupAsync(ShardedFile file, UserCall[] calls)
+    {
+        var (saved, state) = (_savedFiles[file], calls[0].Peer.Consensus.State);
+        var isReturning = !state.Contains(file.Root.Root.Cid) && Array.TrueForAll(calls, call => call.KnowsAllCalls);
+        calls[0].Text = $"{Wish.Administrator} restores {file} from the backup";
+        try
+        {
+            foreach (var call in calls.Skip(1).Append(calls[0]))
+                await RestoreBackupAsync(call, saved[call.Content], mayBePresent: call != calls[0]);
+        }
+        catch (RpcException)
+        {
+            file.MayLeaveShards = true;
+            throw;
+        }
+
+        if (isReturning)
+            AddWishes(file, calls, saved[file.Root].Pin.ToMessage());
+    }
+
+    private async Task RestoreBackupAsync(UserCall call, SavedPin saved, bool mayBePresent = false)
     {
         var (content, state) = (call.Content, call.Peer.Consensus.State);
         call.Text = $"{Wish.Administrator} restores {content} from the backup";
@@ -97,6 +141,8 @@ internal sealed partial class Users
             call.BeginDirect(isCertain: false);
         cluster.Uploads.Begin(content);
         var result = await new SimGateway(call.Peer, caller: null) { Committed = _ => Record() }.RestoreAsync(saved.Request);
+        if (mayBePresent && result.Outcome == Api.RestoreOutcome.Present)
+            return;
         if (result.Outcome != Api.RestoreOutcome.Restored)
             throw new RpcException(new Status(StatusCode.FailedPrecondition, $"{result.Outcome} {result.Reason}"));
 
@@ -106,6 +152,9 @@ internal sealed partial class Users
             var factor = Math.Min(saved.Pin.Options.Replication.Minimum, shown.Options.Replication.Minimum);
             cluster.Uploads.CheckAcknowledged(call.Peer, content, Wish.ToCopies(factor));
         }
+
+        if (saved.Pin.Type == Model.PinType.ClusterDag)
+            cluster.Uploads.CheckAcknowledged(call.Peer, content, Wish.AllPeers);
 
         void Record()
         {

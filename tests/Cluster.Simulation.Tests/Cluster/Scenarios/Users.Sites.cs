@@ -22,7 +22,7 @@ internal sealed partial class Users
         _site = await new Api.SiteService.SiteServiceClient(knowsOwner.Process!.Channel).CreateSiteAsync(new Api.CreateSiteRequest
         {
             Name = "docs",
-            Owner = _random.OneIn(2) ? Owners[0] : string.Empty,
+            Owner = !_random.OneIn(cluster.HasVersions ? 5 : 2) ? Owners[0] : string.Empty,
             Keep = _random.Next(1, 3),
             ReplicationMin = options.ReplicationFactorMin,
             ReplicationMax = options.ReplicationFactorMax,
@@ -33,11 +33,11 @@ internal sealed partial class Users
 
     public Task PreviewAsync() => PublishAsync("previews", isPreview: true);
 
-    /// <summary>Runs <c>sites publish</c> on a folder: it uploads a delta on the last version, and publishes that upload.</summary>
+    /// <summary>Runs <c>sites publish</c> on a folder: it uploads a delta on the last stored version, and publishes that.</summary>
     public async Task PublishFolderAsync()
     {
-        var earlier = _publications.LastOrDefault()?.Content;
-        var content = earlier is null ? PickContent(isUnused: true) : PickRelated(earlier);
+        var earlier = _publications.LastOrDefault(each => _oracle.CountCopies(each.Content) > 0)?.Content;
+        var content = earlier is null ? PickContent(isUnused: true) : PickRelated(earlier, isUnused: !_random.OneIn(3));
         var party = _site!.Owner.Length > 0 && !_random.OneIn(3) ? _site.Owner : Wish.Administrator;
         var options = new Contracts.V1.PinOptions
         {
@@ -46,10 +46,13 @@ internal sealed partial class Users
             ReplicationFactorMax = _site.ReplicationMax,
             ExpireAt = SimClock.Start.AddDays(1).ToMessage(),
         };
-        await AddDeltaAsync(new(content, party, options) { Base = earlier });
+        var upload = new Sending(content, party, options) { Base = earlier };
+        await AddDeltaAsync(upload);
         await AddVersionAsync("publications of uploads", content, (call, client, _) =>
         {
             cluster.Sites.OnPublishing(content, skipsBadRules: true);
+            if (upload.SharedBytes > 0 && call is { KnowsAllCalls: true, Known.Count: 1, Ledger.HasHadRemoval: false })
+                cluster.Deltas.OnPublishing(call.Peer.Machine, content, earlier!, upload.SharedBytes);
             call.Ledger.BeginRemoval(party, call.Known);
             var cid = content.Root.Cid.ToString();
             var request = new Api.PublishSiteRequest { Name = _site.Name, Cid = cid, SkipBadRules = true, EndUpload = true };
@@ -148,6 +151,7 @@ internal sealed partial class Users
         if (_hasUnknownVersion || _publications.Exists(earlier => earlier.Version.Number >= version.Number))
             Doubt(publication);
         _publications.Add(publication);
+        cluster.Deltas.CheckPublished(call.Peer.Machine, call.Content);
         call.Text += $" as {version.Number}";
     }
 

@@ -32,8 +32,11 @@ internal sealed partial class Users
             : AddDeltaAsync(upload with { Content = _random.OneIn(2) ? content : PickRelated(content), Base = content });
     }
 
-    private Content PickRelated(Content content) =>
-        _random.Pick([.. cluster.Contents.Where(other => other.Blocks.Intersect(content.Blocks).Any())]);
+    private Content PickRelated(Content content, bool isUnused = false)
+    {
+        Content[] related = [.. cluster.Contents.Where(other => other.Blocks.Intersect(content.Blocks).Any())];
+        return (isUnused ? _random.PickOrNull(related.Where(each => _oracle.GetLedger(each).IsUnused)) : null) ?? _random.Pick(related);
+    }
 
     /// <summary>Returns a party that has pinned a content, and otherwise the administrator.</summary>
     private string PickKeeper(Content content) =>
@@ -99,6 +102,7 @@ internal sealed partial class Users
         var known = await new SimGateway(PickPeerOrThrow(), caller).ListKnownBlocksAsync(parameters);
         if (known.Any(sources => sources.Any(source => source != upload.Base?.Cid)))
             cluster.Count("uploads continued");
+        upload.OmittedBytes = content.Blocks.Where(block => known[block.Cid].SequenceEqual([upload.Base?.Cid])).Sum(block => block.Size);
         foreach (var leaf in content.Blocks[1..].Where(block => !known.Contains(block.Cid)))
         {
             if (_random.OneIn(2))
@@ -120,7 +124,8 @@ internal sealed partial class Users
     {
         var (content, party, options) = upload;
         var unpin = Task.CompletedTask;
-        var gateway = new SimGateway(call.Peer, CreateCaller(party)) { Committed = pin => Record((Pin)pin) };
+        var gateway = new SimGateway(call.Peer, CreateCaller(party));
+        gateway.Committed = pin => Record((Pin)pin);
         cluster.Uploads.Begin(content);
         try
         {
@@ -129,6 +134,7 @@ internal sealed partial class Users
         }
         finally
         {
+            cluster.Deltas.OnAnswered(content);
             await unpin;
         }
 
@@ -136,6 +142,10 @@ internal sealed partial class Users
         {
             cluster.Uploads.OnCommitted(call.Peer, content);
             cluster.Note("commits of uploads", $"{call.Text}, which {call.Peer.Machine} commits", content);
+            if (call.Ledger.IsUnused && gateway.UsedBase is { } used && cluster.Deltas.IsPaidVersion(call.Peer.Machine, used))
+                upload.SharedBytes = upload.OmittedBytes;
+            else
+                upload.SharedBytes = 0;
             var wish = call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
 
             // An upload never weakens the claim that its sender has already.
@@ -144,6 +154,21 @@ internal sealed partial class Users
             // The worst moment to unpin a base is before the holders have pinned the root.
             if (parameters.Base.IsDefined && _random.OneIn(4))
                 unpin = UnpinAsync(upload.Base!, party);
+            else if (gateway.UsedBase is { } needed && !cluster.HasSite && call.KnowsAllCalls && _random.OneIn(2))
+                unpin = UnpinBaseAsync(call, needed, party);
+        }
+    }
+
+    /// <summary>Unpins a base through the peer that has just committed a delta on it, and so knows that the base is needed.</summary>
+    private async Task UnpinBaseAsync(UserCall delta, Content needed, string party)
+    {
+        await TryCallAsync("unpins by CID", needed, SendAsync, through: delta.Peer);
+
+        Task SendAsync(UserCall call)
+        {
+            if (call.KnowsAllCalls)
+                cluster.Deltas.OnUnpinningBase(needed, delta.Content);
+            return UnpinAsync(call, party);
         }
     }
 
@@ -160,7 +185,7 @@ internal sealed partial class Users
         }
         catch (RpcException error)
         {
-            cluster.Note("failed calls", $"{text}, in vain: {error.Status.Detail}", subject);
+            cluster.Note("failed calls", $"{text}, which fails: {error.Status.Detail}", subject);
             return error;
         }
     }
@@ -169,5 +194,11 @@ internal sealed partial class Users
     private sealed record Sending(Content Content, string Party, PinOptions Options)
     {
         public Content? Base { get; init; }
+
+        /// <summary>The bytes that the last attempt has left out because the base has them.</summary>
+        public long OmittedBytes { get; set; }
+
+        /// <summary>The same bytes if the content is new and its base is a version of the site, and otherwise 0.</summary>
+        public long SharedBytes { get; set; }
     }
 }

@@ -161,14 +161,17 @@ internal sealed partial class Users(SimCluster cluster)
         call.AddWish(party, GetMinCopies(options), ToRunTime(options.ExpireAt), ToRunTime(pin.Options.ExpireAt));
     });
 
-    private Task UnpinAsync(Content content, string party) => CallAsync("unpins by CID", content, call =>
+    private Task UnpinAsync(Content content, string party) => CallAsync("unpins by CID", content, call => UnpinAsync(call, party));
+
+    private Task UnpinAsync(UserCall call, string party)
     {
+        var content = call.Content;
         call.Text = $"{party} unpins {content}";
         if (party == Wish.Administrator)
             cluster.Sites.OnUnpinning(content);
         var request = new UnpinRequest { Cid = content.Cid, Force = cluster.HasSite && _random.OneIn(2) };
         return call.RemoveAsync(party, () => new ClusterClient(call.Peer.Channel).UnpinAsync(request, CreateHeaders(party)).ResponseAsync);
-    });
+    }
 
     private Task RemoveAsync(Request request) => CallAsync("removals of requests", request.Content, async call =>
     {
@@ -232,9 +235,9 @@ internal sealed partial class Users(SimCluster cluster)
     private async Task CallAsync(string kind, Content content, Func<UserCall, Task> make) => await TryCallAsync(kind, content, make);
 
     /// <summary>Makes such a call, and returns its error, or null.</summary>
-    private async Task<RpcException?> TryCallAsync(string kind, Content content, Func<UserCall, Task> make)
+    private async Task<RpcException?> TryCallAsync(string kind, Content content, Func<UserCall, Task> make, PeerProcess? through = null)
     {
-        if (_oracle.GetLedger(content).IsBusy || cluster.PickPeer() is not { } peer)
+        if (_oracle.GetLedger(content).IsBusy || (through ?? cluster.PickPeer()) is not { } peer)
             return null;
         var call = Begin(peer, content);
         RpcException? failure = null;
@@ -245,7 +248,7 @@ internal sealed partial class Users(SimCluster cluster)
         }
         catch (RpcException error)
         {
-            cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, in vain: {error.Status.Detail}", content);
+            cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, which fails: {error.Status.Detail}", content);
             failure = error;
         }
 
@@ -257,6 +260,7 @@ internal sealed partial class Users(SimCluster cluster)
     {
         _oracle.SetSettledHolders(content, []);
         cluster.Fetches.OnCalling(content);
+        cluster.Deltas.OnCalling(content);
         return new UserCall(peer, content, _oracle.GetLedger(content));
     }
 

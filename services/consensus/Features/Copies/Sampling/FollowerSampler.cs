@@ -158,7 +158,7 @@ public sealed class FollowerSampler(
         var pages = calls.StreamAsync(follower, CopyReportHandler.Method, new() { Cids = { cids } }, cancellationToken);
         var (report, claimed) = (new PeerReport(follower), new List<Pin>());
 
-        // At most the header and the end have pages without a copy, and a follower must not keep the stream open for ever.
+        // At most the header and the end have pages without a copy, and a follower must not keep the stream open indefinitely.
         await foreach (var page in pages.Take(pins.Count + 2))
         {
             if (!page.Succeeded)
