@@ -107,6 +107,10 @@ internal sealed partial class SimConnector : IKuboRepository
     {
         var (content, start) = (Find(request.Cid), process.Clock.GetTimestamp());
         var (blocks, fetched) = (request.MaxDepth == 0 ? [content.Root] : content.Blocks, new List<SimBlock>());
+
+        // Kubo walks all blocks of a delta before it pins the root, so an unpin of the base can come first.
+        if (ReachRepo().Journal.Exists(entry => entry.Root == content && entry.Blocks.Length < blocks.Length))
+            await Task.Delay(_cluster.Random.Seconds(0, 0.5), process.Clock, cancellationToken);
         while (Array.Find(blocks, block => !ReachRepo().Has(block) && !(_machine.IsLying && block.IsLeaf)) is { } missing)
         {
             if (request.IsBatchOnly)
