@@ -142,7 +142,12 @@ internal sealed partial class Users
         cluster.Uploads.Begin(content);
         var result = await new SimGateway(call.Peer, caller: null) { Committed = _ => Record() }.RestoreAsync(saved.Request);
         if (mayBePresent && result.Outcome == Api.RestoreOutcome.Present)
+        {
+            // The shard of another file is not written again, but the restored root is a new reason to keep it.
+            call.Ledger.RestoreBackup([], call.Known, call.Acknowledge());
             return;
+        }
+
         if (result.Outcome != Api.RestoreOutcome.Restored)
             throw new RpcException(new Status(StatusCode.FailedPrecondition, $"{result.Outcome} {result.Reason}"));
 
