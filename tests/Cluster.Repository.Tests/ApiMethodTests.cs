@@ -1,27 +1,22 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Cluster.Repository.Tests;
 
-public sealed class ApiMethodTests
+public sealed partial class ApiMethodTests
 {
+    private const string Adapters = "services/consensus/Features/Released/";
+
     private static readonly string[] ImplementedInGateway =
     [
         // These carry content, manage a stream or need the HTTP request. Only such methods may be added here.
-        .. In("BackupService", "ExportPinset", "ReadBlocks", "RestoreContent"),
+        .. In("BackupService", "ReadBlocks", "RestoreContent"),
         .. In("ContentService", "Add", "ReadContent", "ListDirectory", "GetContentInfo", "CreateContentLink", "ListKnownBlocks"),
         .. In("EventService", "WatchEvents"),
         .. In("UploadService", "CreateUploadUrl"),
 
-        // These were released over a second contract in ipfscluster.v1, which an older consensus beside a newer gateway still needs.
-        .. In("CopyService", "CountCopies", "CheckStop", "ListCopies", "StreamCopies", "GetCopies", "StartScrub", "GetScrub"),
-        .. In("JobService", "ListJobs", "GetDrain", "GetRebalance", "GetRepair", "GetMove", "StartDrain", "CancelDrain"),
-        .. In("JobService", "StartMaintenance", "CancelMaintenance", "StartRebalance", "CancelRebalance", "StartRepair"),
-        .. In("JobService", "CancelRepair", "StartMove"),
-        .. In("OverviewService", "GetOverview", "PlanPin", "GetIpfsNetwork", "ListFailures", "FindProviders", "GetSeries"),
-        .. In("PeerService", "ListPeers", "ListPeerNames", "GetPeer", "RemovePeer"),
-        .. In("PinService", "CreatePin", "GetPin", "UpdatePin", "DeletePin", "RetryPin", "ListPins", "BatchGetPinStatuses"),
-        .. In("PinService", "BatchCreatePins", "BatchDeletePins", "BatchRetryPins", "BatchWaitPins"),
-        .. In("RemovedPinService", "ListRemovedPins", "GetRemovedPin", "RestorePin", "BatchRestorePins", "RestorePins", "PurgePin"),
+        // It only waits, which must outlast a restart of consensus.
+        .. In("PinService", "BatchWaitPins"),
     ];
 
     /// <summary>The simulated cluster does not run the gateway, so it tests only what the features of consensus decide.</summary>
@@ -35,6 +30,31 @@ public sealed class ApiMethodTests
 
         Assert.Equal(ImplementedInGateway.Order(StringComparer.Ordinal), notRelayed.Order(StringComparer.Ordinal));
     }
+
+    /// <summary>A new method belongs in the public contract.</summary>
+    [Theory]
+    [InlineData("Census", "CountCopies ListCopies GetCopies ListPeerNames")]
+    [InlineData("Figures", "GetFigures PreviewAllocation")]
+    [InlineData("Placement", "StartOrder CancelOrder ListOrders MovePin SurveyMoves")]
+    [InlineData("Search", "SearchPins CountPins CheckUnpins")]
+    [InlineData("Undo", "ListRemoved Restore Purge")]
+    public void A_replaced_contract_keeps_exactly_its_released_methods_and_its_adapter_has_no_rules(string name, string methods)
+    {
+        var contract = RepositoryFiles.Read($"protos/ipfscluster/v1/{name.ToLowerInvariant()}.proto")
+            .Split($"service {name}Service {{")[1].Split("\n}")[0];
+        var adapter = RepositoryFiles.Read($"{Adapters}{name}Adapter.cs");
+
+        Assert.All([contract, adapter], code => Assert.Equal(methods.Split(' '), Method().Matches(code).Select(m => m.Groups[1].Value)));
+        Assert.DoesNotMatch(@"\b(if|switch|throw|private)\b", adapter);
+    }
+
+    [Fact]
+    public void No_adapter_is_added() => Assert.Equal(
+        ["CensusAdapter", "FiguresAdapter", "PlacementAdapter", "ReleasedRegistration", "SearchAdapter", "UndoAdapter"],
+        RepositoryFiles.In(Adapters).Select(static path => Path.GetFileNameWithoutExtension(path)).Order(StringComparer.Ordinal));
+
+    [GeneratedRegex(@"\b(?:rpc|override)\b[^(\n]* (\w+)\(")]
+    private static partial Regex Method();
 
     private static string[] In(string service, params string[] methods) => Array.ConvertAll(methods, method => $"{service}/{method}");
 }

@@ -12,8 +12,8 @@ public sealed partial class ConsensusFolderTests
     /// <summary>Each feature may use those before it, which keeps the features free of cycles.</summary>
     private static readonly string[] Order =
     [
-        "Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Figures", "Undo", "Events", "Users", "Serving", "Sites",
-        "Names", "Routing", "Backup", "Reach", "Deltas", "Links",
+        "Status", "Copies", "Pinning", "Placement", "Peerset", "Space", "Search", "Pins", "Figures", "Undo", "Events", "Users", "Serving",
+        "Sites", "Names", "Routing", "Backup", "Reach", "Deltas", "Links", "Released",
     ];
 
     private static readonly Source[] Sources =

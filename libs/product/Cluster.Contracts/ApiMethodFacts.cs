@@ -11,6 +11,9 @@ public enum ApiTimeout
 
     /// <summary>The limit of a call that lists or changes any number of pins.</summary>
     List,
+
+    /// <summary>The limit of a call that moves all pins off a peer.</summary>
+    Removal,
 }
 
 /// <summary>One line of the <see cref="ApiMethodTable"/>.</summary>
@@ -25,6 +28,9 @@ public sealed record ApiMethodFacts(string Permission)
 
     /// <summary>Whether the fields of the request narrow down a set of items, so that ignoring one would select too many.</summary>
     public bool HasFilters { get; init; }
+
+    /// <summary>Whether a relayed call counts against the gateway's budget of concurrent lists.</summary>
+    public bool IsList { get; init; }
 
     /// <summary>The time limit of a relayed call.</summary>
     public ApiTimeout Timeout { get; init; }

@@ -41,6 +41,7 @@ public static class ApiMethodTable
                 "relay" => facts with { IsRelayed = fact.Value.GetBoolean() },
                 "repeatable" => facts with { IsRepeatable = fact.Value.GetBoolean() },
                 "filters" => facts with { HasFilters = fact.Value.GetBoolean() },
+                "list" => facts with { IsList = fact.Value.GetBoolean() },
                 "timeout" => facts with { Timeout = Enum.Parse<ApiTimeout>(fact.Value.GetString()!, ignoreCase: true) },
                 _ => throw new InvalidDataException($"methods.json: {line.Name} has the unknown key \"{fact.Name}\""),
             };

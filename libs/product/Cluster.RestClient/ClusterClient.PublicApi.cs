@@ -3,6 +3,7 @@ using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Model;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 
 namespace Cluster.RestClient;
 
@@ -50,11 +51,10 @@ public sealed partial class ClusterClient
         }
     }
 
-    private static string GetCallPath(IMessage request)
-    {
-        var type = request.Descriptor;
-        return ApiJson.GetCallPath(type.File.Services.SelectMany(service => service.Methods).Single(method => method.InputType == type));
-    }
+    private static string GetCallPath(IMessage request) => ApiJson.GetCallPath(GetMethod(request));
+
+    private static MethodDescriptor GetMethod(IMessage request) =>
+        request.Descriptor.File.Services.SelectMany(service => service.Methods).Single(method => method.InputType == request.Descriptor);
 
     private static HttpRequest CreateCall(IMessage request)
     {

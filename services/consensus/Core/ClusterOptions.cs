@@ -47,6 +47,9 @@ public sealed record ClusterOptions
     /// <summary>Garbage is collected for requests to this peer only, not for those to other peers.</summary>
     public bool RepoGcClosed { get; init; }
 
+    /// <summary>The network of the IPFS daemon if the peer runs that itself; otherwise null.</summary>
+    public string? SupervisedNetwork { get; init; }
+
     /// <summary>Whether peers connect their IPFS daemons. With a <c>connect_swarms_delay</c> of 0 the operator does that.</summary>
     public bool ConnectsIpfsDaemons { get; init; } = true;
 

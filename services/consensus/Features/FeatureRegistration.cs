@@ -9,8 +9,10 @@ using Cluster.Consensus.Names;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Peerset;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Pins;
 using Cluster.Consensus.Placement;
 using Cluster.Consensus.Reach;
+using Cluster.Consensus.Released;
 using Cluster.Consensus.Replication;
 using Cluster.Consensus.Routing;
 using Cluster.Consensus.Search;
@@ -49,6 +51,7 @@ public static class FeatureRegistration
         services.AddSingleton<PeerNotices>();
         services.AddSingleton<Readiness>();
         services.AddSingleton<KnownMembers>();
+        services.AddSingleton<ApiSteps>();
         services.AddPeerCalls();
         services.AddJobs();
 
@@ -58,6 +61,7 @@ public static class FeatureRegistration
         services.AddPlacement();
         services.AddPeerset(options);
         services.AddSearch();
+        services.AddPins();
         services.AddFigures();
         services.AddUndo();
         services.AddSpace(options);
@@ -71,5 +75,6 @@ public static class FeatureRegistration
         services.AddReach();
         services.AddDeltas(options);
         services.AddLinks();
+        services.AddReleasedContracts();
     }
 }

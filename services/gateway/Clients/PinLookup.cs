@@ -1,8 +1,8 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Hosting.Clients;
 using Google.Protobuf;
 using Grpc.Core;
-using PinValidation = Cluster.Model.PinValidation;
 
 namespace Cluster.Gateway.Clients;
 
@@ -29,14 +29,6 @@ internal static class PinLookup
     public static ValueTask<Pin?> FindOtherVersionAsync(this ServiceClients peer, ByteString cid, CancellationToken cancellationToken) =>
         cid.ToCid().TryGetOtherVersion(out var other) ? peer.FindExactPinAsync(other.ToByteString(), cancellationToken) : default;
 
-    /// <summary>Returns the version of a CID that is pinned, or the CID itself if neither is.</summary>
-    public static async ValueTask<ByteString> GetPinnedCidAsync(
-        this ServiceClients peer, ByteString cid, CancellationToken cancellationToken) =>
-        await peer.FindOtherVersionAsync(cid, cancellationToken) is { } other
-        && await peer.FindExactPinAsync(cid, cancellationToken) is null
-            ? other.Cid
-            : cid;
-
     /// <summary>
     /// Returns the pin that stands in for an unpinned CID in the APIs of v1.1.6, or null. Their clients wait for an unpin by polling, so a
     /// CID that was itself unpinned lately stays unpinned, even if its other version has a pin too.
@@ -57,20 +49,9 @@ internal static class PinLookup
         }
         catch (RpcException error) when (error.GetCause() == ErrorCause.NotPinned)
         {
-            throw await peer.ExplainNotFoundAsync(cid, cancellationToken);
+            throw ServiceErrors.NotPinned((await peer.FindOtherVersionAsync(cid, cancellationToken))?.Cid.ToCid());
         }
     }
-
-    /// <summary>Returns the error for a write to a CID that has no pin.</summary>
-    public static async ValueTask<RpcException> ExplainNotFoundAsync(
-        this ServiceClients peer, ByteString cid, CancellationToken cancellationToken) =>
-        await peer.FindOtherVersionAsync(cid, cancellationToken) is { } other
-            ? CreateNotFound($": the same content is pinned as {other.Cid.ToCid()}, so use that CID")
-            : CreateNotFound();
-
-    /// <summary>Returns the error by which clients recognize a CID that is not in the pinset.</summary>
-    public static RpcException CreateNotFound(string advice = "") =>
-        new Status(StatusCode.NotFound, PinValidation.NotInPinset + advice).ToException(ErrorCause.NotPinned);
 
     private static async Task<bool> WasRemovedAsync(ServiceClients peer, ByteString cid, CancellationToken cancellationToken)
     {

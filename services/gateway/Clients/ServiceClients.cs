@@ -4,6 +4,7 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;
+using Cluster.Hosting.PublicApi;
 using Cluster.Hosting.Workers;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
@@ -21,13 +22,13 @@ namespace Cluster.Gateway.Clients;
 public sealed class ServiceClients
 {
     /// <summary>Deadline of a call including retries. Status calls wait up to 15 s for other peers.</summary>
-    public static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan CallDeadline = ApiTimeout.Call.ToTimeSpan();
 
     /// <summary>Deadline of a call that may read the whole pinset. Peers of v1.1.6 list all their pins for a count.</summary>
-    public static readonly TimeSpan CountDeadline = TimeSpan.FromMinutes(30);
+    public static readonly TimeSpan CountDeadline = ApiTimeout.Count.ToTimeSpan();
 
     /// <summary>Deadline of a list, which lasts until the client has read it.</summary>
-    public static readonly TimeSpan ListDeadline = TimeSpan.FromHours(6);
+    public static readonly TimeSpan ListDeadline = ApiTimeout.List.ToTimeSpan();
 
     /// <summary>Deadline of a garbage collection, which processes complete repositories.</summary>
     public static readonly TimeSpan CollectionDeadline = TimeSpan.FromHours(24);
@@ -57,12 +58,7 @@ public sealed class ServiceClients
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
         Search = new(WithCaller(channels, ServiceName.Consensus));
         Files = new(WithCaller(channels, ServiceName.Connector));
-        Census = new(WithCaller(channels, ServiceName.Consensus));
-        Scrubs = new(WithCaller(channels, ServiceName.Consensus));
-        Figures = new(WithCaller(channels, ServiceName.Consensus));
-        Series = new(WithCaller(channels, ServiceName.Monitor));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
-        Placement = new(WithCaller(channels, ServiceName.Consensus));
         Undo = new(WithCaller(channels, ServiceName.Consensus));
         Events = new(WithCaller(channels, ServiceName.Consensus));
         Routing = new(WithCaller(channels, ServiceName.Consensus));
@@ -85,32 +81,17 @@ public sealed class ServiceClients
     /// <summary>Client for the requests of the Pinning Service API, which consensus keeps.</summary>
     public Contracts.V1.PinningService.PinningServiceClient PinningService { get; }
 
-    /// <summary>Client for pages of pins and their statuses.</summary>
+    /// <summary>Client for the progress of unpins.</summary>
     public SearchService.SearchServiceClient Search { get; }
 
     /// <summary>Client for reading content.</summary>
     public FileService.FileServiceClient Files { get; }
-
-    /// <summary>Client for the counted copies.</summary>
-    public CensusService.CensusServiceClient Census { get; }
-
-    /// <summary>Client for the scrubs of all peers.</summary>
-    public ClusterScrubService.ClusterScrubServiceClient Scrubs { get; }
-
-    /// <summary>Client for space and counts of all peers.</summary>
-    public FiguresService.FiguresServiceClient Figures { get; }
-
-    /// <summary>Client for the samples of these.</summary>
-    public SeriesService.SeriesServiceClient Series { get; }
 
     /// <summary>Client for removed pins.</summary>
     public UndoService.UndoServiceClient Undo { get; }
 
     /// <summary>Client of the monitor service.</summary>
     public Monitor.MonitorClient Monitor { get; }
-
-    /// <summary>Client for the orders that move copies.</summary>
-    public PlacementService.PlacementServiceClient Placement { get; }
 
     /// <summary>Client for the events that consensus keeps.</summary>
     public Contracts.Api.V1.EventService.EventServiceClient Events { get; }
@@ -189,7 +170,7 @@ public sealed class ServiceClients
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                throw DeadlineExceeded(call.CallCase.ToString(), CallDeadline);
+                throw ServiceErrors.DeadlineExceeded(call.CallCase.ToString(), CallDeadline);
             }
             catch (RpcException error) when (IsConnectionError(error) && _timeProvider.GetElapsedTime(started) < CallDeadline)
             {
@@ -214,7 +195,7 @@ public sealed class ServiceClients
             }
             catch (RpcException error) when (IsOwnDeadline(error))
             {
-                throw DeadlineExceeded(name, deadline);
+                throw ServiceErrors.DeadlineExceeded(name, deadline);
             }
             catch (RpcException error) when (IsConnectionError(error) && _timeProvider.GetElapsedTime(started) < CallDeadline)
             {
@@ -242,7 +223,7 @@ public sealed class ServiceClients
             catch (RpcException error) when (IsOwnDeadline(error))
             {
                 call.Dispose();
-                throw DeadlineExceeded(name, deadline);
+                throw ServiceErrors.DeadlineExceeded(name, deadline);
             }
             catch (RpcException error) when (IsConnectionError(error) && _timeProvider.GetElapsedTime(started) < CallDeadline)
             {
@@ -260,21 +241,13 @@ public sealed class ServiceClients
     /// <summary>
     /// Whether the service could not be reached, in contrast to an error that it returned. Only connection errors have a cause.
     /// </summary>
-    public static bool IsConnectionError(RpcException error)
-    {
-        ArgumentNullException.ThrowIfNull(error);
-        return error.Status.DebugException is HttpRequestException or IOException or System.Net.Sockets.SocketException ||
-               error.StatusCode == StatusCode.Unavailable && error.Status.DebugException is not null;
-    }
+    public static bool IsConnectionError(RpcException error) => ServiceErrors.IsConnectionError(error);
 
     private static CallInvoker WithCaller(Func<ServiceName, CallInvoker> channels, ServiceName service) =>
         channels(service).Intercept(static headers => CurrentCaller.Value is { } caller ? [.. headers, CallerHeader.Create(caller)] : headers);
 
     /// <summary>Whether the client ended the call. It has no text for that, in contrast to a service.</summary>
     private static bool IsOwnDeadline(RpcException error) => error.StatusCode == StatusCode.DeadlineExceeded && error.Status.Detail.Length == 0;
-
-    private static RpcException DeadlineExceeded(string name, TimeSpan deadline) =>
-        new(new Status(StatusCode.DeadlineExceeded, $"{name}: no response within {deadline.TotalSeconds} s"));
 
     private async Task<TimeSpan> DelayRetryAsync(string name, RpcException error, TimeSpan delay, CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -17,8 +18,12 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
         service.Bind(this);
         foreach (var method in service.Descriptor.Methods)
         {
-            if (service.Relay is { } relay && FindFacts(method) is { IsRelayed: true } facts)
-                Add(method, ToDuplex(relay.CreateHandler(method, facts.Timeout)));
+            if (service.Relay is not { } relay || FindFacts(method) is not { IsRelayed: true } facts)
+                continue;
+            if (method.IsServerStreaming)
+                Add(method, ToDuplex(relay.CreateStreamHandler(method, facts)));
+            else
+                Add(method, ToDuplex(relay.CreateHandler(method, facts)));
         }
 
         return _methods;
@@ -33,9 +38,7 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
             await responses.WriteAsync((IMessage)await handler!(new Reader<TRequest>(requests), context)));
 
     public override void AddMethod<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-        Add(method, async (requests, responses, context) =>
-            await handler!((TRequest)await ReadSingleAsync(requests, context), new Writer<TResponse>(responses), context));
+        Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) => Add(method, ToDuplex(handler!));
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
@@ -52,6 +55,12 @@ internal sealed class ApiMethodBinder(ApiService service, ILogger logger, Cancel
                 responses.WriteOptions = null;
             await responses.WriteAsync(response);
         };
+
+    private static DuplexStreamingServerMethod<IMessage, IMessage> ToDuplex<TRequest, TResponse>(
+        ServerStreamingServerMethod<TRequest, TResponse> handler)
+        where TRequest : class
+        where TResponse : class => async (requests, responses, context) =>
+            await handler((TRequest)await ReadSingleAsync(requests, context), new Writer<TResponse>(responses), context);
 
     private static async ValueTask<IMessage> ReadSingleAsync(IAsyncStreamReader<IMessage> requests, ServerCallContext context)
     {

@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi.Content;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Contracts;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

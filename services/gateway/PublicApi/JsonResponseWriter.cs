@@ -1,6 +1,7 @@
 using System.Text;
 using Cluster.Contracts;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Cluster.Contracts;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi;

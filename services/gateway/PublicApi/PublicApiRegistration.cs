@@ -26,39 +26,35 @@ internal static class PublicApiRegistration
     {
         var links = provider.GetRequiredService<Content.ContentLinks>();
         var peer = provider.GetRequiredService<ServiceClients>();
-        var stopping = provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var configuration = provider.GetRequiredService<ServiceContext>().Configuration;
-        var directory = new Operations.PeerDirectory(peer, stopping);
         var pinningService = provider.GetServices<IHostedService>().OfType<HostedServices.PinningServiceHostedService>().FirstOrDefault();
         var relay = new MethodRelay(
             peer,
             new ContentRefreshHook(peer),
             new SiteUrlHook(configuration.RunsContentApi ? configuration.ContentApi : null),
             new LinkUrlHook(peer, configuration.RunsContentApi ? configuration.ContentApi : null),
+            new OverviewUrlHook(configuration, () => pinningService?.Url),
+            new Waits.PinWaitHook(peer),
             new KeyRefreshHook(peer, provider.GetRequiredService<KeyRing>()));
         ApiService[] withHandlers =
         [
-            new Operations.PeerApi(peer, directory).Service,
-            new Operations.CopyApi(peer).Service,
-            new Operations.JobApi(peer).Service,
-            new Operations.RemovedPinApi(peer).Service,
-            new Monitoring.OverviewApi(peer, directory, provider.GetRequiredService<ServiceContext>().Configuration, stopping)
-            {
-                GetPinningServiceUrl = () => pinningService?.Url,
-                SupervisedNetwork = provider.GetRequiredService<ServiceContext>().Options?.Variable(ServiceOptions.IpfsNetworkVariable),
-            }.Service,
             new Content.ContentApi(peer, links, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Backup.BackupApi(peer, provider.GetRequiredService<ServiceContext>().Logger("adder")).Service,
             new Events.EventApi(peer).Service,
             new Uploads.UploadApi(peer, provider.GetRequiredService<KeyRing>()).Service,
-            new Pins.PinApi(peer).Service,
+            new Waits.PinWaitApi(peer).Service,
         ];
         return
         [
             .. withHandlers.Select(service => service with { Relay = relay }),
+            relay.CreateService(CopyService.Descriptor),
             relay.CreateService(DenialService.Descriptor),
+            relay.CreateService(JobService.Descriptor),
             relay.CreateService(LinkService.Descriptor),
+            relay.CreateService(OverviewService.Descriptor),
+            relay.CreateService(PeerService.Descriptor),
             relay.CreateService(PublicAccessService.Descriptor),
+            relay.CreateService(RemovedPinService.Descriptor),
             relay.CreateService(SiteService.Descriptor),
             relay.CreateService(UserService.Descriptor),
             relay.CreateService(WebhookService.Descriptor),

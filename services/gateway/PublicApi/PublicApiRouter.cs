@@ -11,6 +11,7 @@ internal sealed class PublicApiRouter : IApiExtension, IDisposable
     private readonly PublicApiErrors _jsonErrors = new(isGrpc: false);
     private readonly PublicApiErrors _grpcErrors = new(isGrpc: true);
     private readonly Lazy<Router> _json;
+    private readonly Lazy<Router> _connect;
     private readonly Lazy<GrpcRoutes> _grpc;
 
     public PublicApiRouter(
@@ -27,6 +28,7 @@ internal sealed class PublicApiRouter : IApiExtension, IDisposable
             var plain = createPlainRoutes().Concat(services.Value.SelectMany(service => service.CreateRoutes(methods)));
             return new Router(plain.UnionBy(JsonRoutes.Create(methods, timeProvider), route => (route.Method, route.Pattern)));
         });
+        _connect = new(() => new Router(Backup.ConnectCall.CreateRoutes(Bind(services.Value), timeProvider)));
         _grpc = new(() => new GrpcRoutes(Bind(StandardServices.AddTo(services.Value, lifetime))));
 
         ApiMethod[] Bind(ApiService[] all) =>
@@ -41,7 +43,7 @@ internal sealed class PublicApiRouter : IApiExtension, IDisposable
     public (Router Router, ApiErrors Errors)? Find(RequestContext context)
     {
         if (IsJson(context.Path))
-            return (_json.Value, _jsonErrors);
+            return (context.RequestHeaders.ContentType == ConnectEnvelope.ContentType ? _connect.Value : _json.Value, _jsonErrors);
         var isGrpc = context.Protocol == "HTTP/2"
             && context.RequestHeaders.ContentType.ToString().StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase);
         return isGrpc ? (_grpc.Value.Router, _grpcErrors) : null;

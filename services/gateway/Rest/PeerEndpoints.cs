@@ -6,6 +6,7 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Json;
+using Cluster.Hosting.PublicApi;
 using Cluster.Model;
 using Google.Protobuf.Collections;
 using Libp2p;
@@ -21,7 +22,7 @@ internal sealed class PeerEndpoints(ServiceClients peer)
     private const int MaxBodyBytes = 64 * 1024;
 
     // A removal includes the drain of a whole peer.
-    internal static readonly TimeSpan RemovalTimeout = TimeSpan.FromDays(14);
+    private static readonly TimeSpan RemovalTimeout = ApiTimeout.Removal.ToTimeSpan();
 
     public IEnumerable<Route> Routes =>
     [

@@ -3,6 +3,7 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Json;
+using Cluster.Hosting.Clients;
 using Cluster.Model;
 using Ipld;
 
@@ -32,7 +33,7 @@ internal sealed class PinEndpoints(ServiceClients peer)
         {
             Contracts.V1.Pin pin = await peer.FindExactPinAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false)
                 ?? await peer.FindSubstituteAsync(cid.ToByteString(), exchange.Aborted).ConfigureAwait(false)
-                ?? throw PinLookup.CreateNotFound();
+                ?? throw ServiceErrors.NotPinned();
             await SendStoredPinAsync(exchange, pin).ConfigureAwait(false);
         }
     }

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Cluster.Contracts;
-using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.Clients;
 using Cluster.Model;
 using Grpc.Core;
 
@@ -25,12 +25,7 @@ public sealed class RestErrors : ApiErrors
     public override void Write(IBufferWriter<byte> output, int status, string message) => ApiJsonWriter.WriteError(output, status, message);
 
     /// <summary>Returns the error text for the client.</summary>
-    public static string MessageFor(RpcException error)
-    {
-        ArgumentNullException.ThrowIfNull(error);
-        if (ServiceClients.IsConnectionError(error)) return $"a service of this peer is unavailable, try again: {error.Status.Detail}";
-        return error.Status.Detail.Length > 0 ? error.Status.Detail : error.StatusCode.ToString();
-    }
+    public static string MessageFor(RpcException error) => ServiceErrors.Describe(error);
 
     /// <summary>Returns the status for the error of a service in a request.</summary>
     internal static int GetStatus(RequestContext context, RpcException error) =>

@@ -1,4 +1,4 @@
-using Cluster.Consensus.Services;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.Users;
 using Cluster.Contracts;
 using Cluster.Model;

@@ -2,7 +2,6 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
-using Cluster.Consensus.Services;
 using Cluster.Consensus.Undo;
 using Cluster.Contracts;
 using Cluster.Model;

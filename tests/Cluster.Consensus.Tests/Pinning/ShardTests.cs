@@ -2,7 +2,6 @@ using Cluster.Consensus.Copies;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.PinningService;
-using Cluster.Consensus.Services;
 using Cluster.Consensus.Undo;
 using Cluster.Contracts;
 using Cluster.Model;

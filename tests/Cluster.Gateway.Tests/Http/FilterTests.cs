@@ -1,11 +1,10 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.PinningService;
 using Cluster.Gateway.PublicApi;
-using Cluster.Gateway.PublicApi.Pins;
 using Cluster.Gateway.Tests.Rest;
+using Cluster.Hosting.PublicApi;
 using Cluster.Model;
 using Grpc.Core;
-using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;
 
 namespace Cluster.Gateway.Tests.Http;
 
@@ -65,22 +64,5 @@ public sealed class FilterTests
         Assert.Equal(request, JsonRequestParser.ParseBody(ListPinsRequest.Descriptor, "*", """{"order":2,"states":[4,3]}"""u8));
         Assert.Throws<RpcException>(() => JsonRequestParser.MergeQuery(request, "namePrefix=a&name_prefix=b"));
         Assert.Throws<RpcException>(() => ApiPinMapper.ToMessage(new ListPinsRequest { Types_ = { (Contracts.Api.V1.PinType)9 } }));
-    }
-
-    [Theory]
-    [InlineData("""{"options":{"name":"a","minCopies":2}}""", Field.Name, Field.ReplicationFactorMin)]
-    [InlineData("""{"options":{"name":"a"},"updateMask":"expireTime,options.metadata"}""", Field.ExpireAt, Field.Metadata)]
-    [InlineData("""{"options":{}}""")]
-    [InlineData("""{"options":{"name":"a","direct":true}}""")]
-    [InlineData("""{"updateMask":"name,cid"}""")]
-    public void An_update_changes_the_options_of_its_mask_or_those_that_are_set(string json, params Field[] fields)
-    {
-        var request = UpdatePinRequest.Parser.ParseJson(json);
-        request.Cid = "bafkqaalb";
-
-        if (fields.Length > 0)
-            Assert.Equal(fields, PinEdits.Parse(request).Fields);
-        else
-            Assert.Equal(StatusCode.InvalidArgument, Assert.Throws<RpcException>(() => PinEdits.Parse(request)).StatusCode);
     }
 }

@@ -6,6 +6,7 @@ using Cluster.Gateway.PublicApi;
 using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;
+using Cluster.Hosting.PublicApi;
 using Cluster.RestClient;
 using Cluster.Testing.Services;
 using Grpc.Core;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.PublicApi;
+using Cluster.Hosting.PublicApi;
 using Cluster.RestClient;
 using Google.Rpc;
 using Grpc.Core;

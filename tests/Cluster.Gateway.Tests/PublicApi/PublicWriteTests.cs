@@ -1,10 +1,8 @@
 using System.Text.Json.Nodes;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.PublicApi.Content;
-using Cluster.Gateway.PublicApi.Pins;
 using Cluster.Gateway.Tests.Rest;
 using Google.Protobuf;
-using Grpc.Core;
 
 namespace Cluster.Gateway.Tests.PublicApi;
 
@@ -13,67 +11,17 @@ public sealed class PublicWriteTests : IAsyncLifetime
     private FakePeer _peer = null!;
     private PublicApiFixture _api = null!;
 
-    private PinService.PinServiceClient Pins => new(_api.Channel);
-
     public async Task InitializeAsync()
     {
         _peer = await FakePeer.StartAsync();
         var content = new ContentApi(_peer.Client, new(TimeProvider.System), _peer.Log.CreateLogger("adder"));
-        _api = await PublicApiFixture.StartAsync([new PinApi(_peer.Client).Service, content.Service]);
+        _api = await PublicApiFixture.StartAsync([content.Service]);
     }
 
     public async Task DisposeAsync()
     {
         await _api.DisposeAsync();
         await _peer.DisposeAsync();
-    }
-
-    [Fact]
-    public async Task Each_item_of_a_batch_has_its_own_result()
-    {
-        CreatePinRequest[] requests =
-            [new() { Cid = "x" }, new() { Cid = "bafkqaaa" }, new() { Cid = "bafkqaalb", Options = new() { MinCopies = 2 } }];
-
-        var pinned = await Pins.BatchCreatePinsAsync(new() { Requests = { requests } });
-        var unpinned = await Pins.BatchDeletePinsAsync(new() { Cids = { requests.Select(request => request.Cid) } });
-
-        Assert.Equal(["INVALID_ARGUMENT", null, "RESOURCE_EXHAUSTED"], pinned.Results.Select(result => result.Error?.Status));
-        Assert.Equal(["INVALID_ARGUMENT", null, "NOT_FOUND"], unpinned.Results.Select(result => result.Error?.Status));
-        Assert.Empty(_peer.Cluster.Pins);
-    }
-
-    [Fact]
-    public async Task A_batch_of_several_messages_outlasts_a_restart_of_the_services()
-    {
-        string[] cids = ["bafkqaalb", "bafkqaalc", "bafkqaald"];
-        var requests = cids.Select(cid => new CreatePinRequest { Cid = cid, Options = new() { Name = new('n', 200_000) } });
-        await _peer.StopServicesAsync();
-
-        using var call = Pins.BatchCreatePinsAsync(new() { Requests = { requests } });
-        await _peer.StartServicesAsync();
-
-        Assert.Equal(cids.Select(cid => new PinResult { Cid = cid }), (await call).Results);
-        Assert.Equal(3, _peer.Cluster.Pins.Count);
-    }
-
-    [Fact]
-    public async Task A_write_returns_times_in_the_whole_seconds_that_are_stored()
-    {
-        var options = new PinOptions { ExpireTime = new() { Seconds = 9_000_000_000, Nanos = 500_000_000 } };
-
-        var pin = await Pins.CreatePinAsync(new() { Cid = "bafkqaaa", Options = options });
-
-        Assert.Equal(new() { Seconds = 9_000_000_000 }, pin.ExpireTime);
-    }
-
-    [Fact]
-    public async Task Too_large_a_batch_and_a_hopeless_wait_pin_nothing()
-    {
-        var request = new CreatePinRequest { Cid = "bafkqaaa", Options = new() { MaxCopies = 1 } };
-
-        var batch = Pins.BatchCreatePinsAsync(new() { Requests = { Enumerable.Repeat(request, 1001) } });
-        await AssertRejectedAsync(batch.ResponseAsync, "at most 1000");
-        await AssertRejectedAsync(Pins.CreatePinAsync(new(request) { Wait = new() { Copies = 2 } }).ResponseAsync, "max_copies");
     }
 
     [Fact]
@@ -124,12 +72,4 @@ public sealed class PublicWriteTests : IAsyncLifetime
 
     private async Task<string> PostAsync(IEnumerable<AddRequest> parts) =>
         await (await _api.Http.PostAsync("/api/v1/content", new StringContent(string.Join("\r\n", parts)))).Content.ReadAsStringAsync();
-
-    private async Task AssertRejectedAsync(Task call, string expected)
-    {
-        var error = await Assert.ThrowsAsync<RpcException>(() => call);
-        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
-        Assert.Contains(expected, error.Status.Detail);
-        Assert.Empty(_peer.Cluster.Pins);
-    }
 }

@@ -1,7 +1,4 @@
 using System.Text.Json.Nodes;
-using Cluster.Contracts.Api.V1;
-using Cluster.Gateway.PublicApi.Pins;
-using Cluster.Gateway.Tests.PublicApi;
 using Ipld;
 
 namespace Cluster.Gateway.Tests.Rest;
@@ -17,20 +14,17 @@ public sealed class CidVersionTests
     public async Task Reads_find_the_other_version_and_an_unpin_names_it(string pinned, string other)
     {
         await using var peer = await FakePeer.StartAsync();
-        await using var api = await PublicApiFixture.StartAsync([new PinApi(peer.Client).Service]);
         Assert.Equal(200, peer.Request("POST", $"/pins/{pinned}").Status);
 
         foreach (var path in new[] { $"/pins/{other}", $"/allocations/{other}" })
             Assert.Equal(pinned, (string?)JsonNode.Parse(peer.Get(path).Body)!["cid"]);
-        foreach (var path in new[] { $"/pins/{other}", $"/pins/ipfs/{other}", $"/api/v1/pins/{other}" })
+        foreach (var path in new[] { $"/pins/{other}", $"/pins/ipfs/{other}" })
         {
-            var response = path.StartsWith("/api") ? api.Server.Request("DELETE", path) : peer.Request("DELETE", path);
+            var response = peer.Request("DELETE", path);
             Assert.Equal(404, response.Status);
             Assert.Contains($"pin is not part of the pinset: the same content is pinned as {pinned}", response.Body);
         }
 
-        var batch = await new PinService.PinServiceClient(api.Channel).BatchDeletePinsAsync(new() { Cids = { other, $"/ipfs/{other}" } });
-        Assert.All(batch.Results, result => Assert.Contains(pinned, result.Error.Message));
         Assert.Single(peer.Cluster.Pins);
 
         peer.Request("POST", $"/pins/{other}");

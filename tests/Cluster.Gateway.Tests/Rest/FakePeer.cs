@@ -45,6 +45,8 @@ internal sealed class FakePeer : IAsyncDisposable
 
     public PublicApi.FakeFileService Files { get; } = new();
 
+    public PublicApi.FakePinService PublicPins { get; } = new();
+
     /// <summary>The gRPC calls that have arrived, such as "Cluster/Id", with their callers.</summary>
     public ConcurrentQueue<(string Method, string? User)> Callers { get; } = new();
 
@@ -93,6 +95,7 @@ internal sealed class FakePeer : IAsyncDisposable
         builder.Services.AddSingleton(Connector);
         builder.Services.AddSingleton(Network);
         builder.Services.AddSingleton(Files);
+        builder.Services.AddSingleton(PublicPins);
         services = builder.Build();
         services.Use(next => http =>
         {
@@ -106,6 +109,7 @@ internal sealed class FakePeer : IAsyncDisposable
         services.MapGrpcService<FakeConnector>();
         services.MapGrpcService<FakeNetwork>();
         services.MapGrpcService<PublicApi.FakeFileService>();
+        services.MapGrpcService<PublicApi.FakePinService>();
         await services.StartAsync();
     }
 

@@ -47,7 +47,8 @@ internal static class CopiesRegistration
         services.AddSingleton<CopyReportHandler>();
         services.AddPeerStreamHandler(
             CopyReportHandler.Method, static provider => provider.GetRequiredService<CopyReportHandler>().HandleAsync);
-        services.AddGrpcService<CensusApiService>();
+        services.AddSingleton<CopyQueries>();
+        services.AddGrpcService<CopyApiService>();
 
         // The other peers do not report to a follower.
         if (!options.FollowerMode)

@@ -10,10 +10,16 @@ internal static class FiguresRegistration
     public static void AddFigures(this IServiceCollection services)
     {
         services.AddServiceClient(ServiceName.Tracker, static channel => new V1.Tracker.TrackerClient(channel));
+        services.AddServiceClient(ServiceName.Connector, static channel => new V1.Connector.ConnectorClient(channel));
+        services.AddServiceClient(ServiceName.Monitor, static channel => new V1.SeriesService.SeriesServiceClient(channel));
         services.AddSingleton<TrackerCountsHandler>();
         services.AddPeerHandler(
             TrackerCountsHandler.Method, static provider => provider.GetRequiredService<TrackerCountsHandler>().HandleAsync);
         services.AddSingleton<PeerFiguresReader>();
-        services.AddGrpcService<FiguresApiService>();
+        services.AddSingleton<ClusterFigures>();
+        services.AddSingleton<PeerDirectory>();
+        services.AddSingleton<OverviewBuilder>();
+        services.AddGrpcService<PeerApiService>();
+        services.AddGrpcService<OverviewApiService>();
     }
 }

@@ -47,6 +47,7 @@ internal static class PinningRegistration
         services.AddSingleton<UnpinPlanner>();
         services.AddSingleton<IUploadPlacement, UploadPlacement>();
         services.AddSingleton<PinOperations>();
+        services.AddSingleton<PinEditor>();
         services.AddSingleton<RemovalGate>();
         services.AddSingleton<Reallocator>();
         services.AddSingleton(static provider =>

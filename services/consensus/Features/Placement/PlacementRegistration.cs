@@ -29,6 +29,7 @@ internal static class PlacementRegistration
         services.AddPeerHandler(RankHandler.Method, static provider => provider.GetRequiredService<RankHandler>().HandleAsync);
         services.AddWorker<MoveStartWorker>();
         services.AddWorker<MoveFinishWorker>();
-        services.AddGrpcService<PlacementApiService>();
+        services.AddSingleton<JobRequests>();
+        services.AddGrpcService<JobApiService>();
     }
 }

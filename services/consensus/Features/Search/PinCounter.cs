@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Search;
 
 /// <summary>Counts the copies of single pins, as their caller may see them.</summary>
 internal sealed class PinCounter(
-    IConsensus consensus, TimedCensus timed, CensusApiService mapper, IClusterDagReader dags, TimeProvider timeProvider)
+    IConsensus consensus, TimedCensus timed, CopyQueries mapper, IClusterDagReader dags, TimeProvider timeProvider)
 {
     /// <summary>Returns a count for each CID, in their order. It is empty if the caller has no such pin.</summary>
     public async Task<V1.PinCount[]> CountAsync(PinScope scope, Cid[] cids, CancellationToken cancellationToken)

@@ -10,6 +10,6 @@ internal static class SearchRegistration
         services.AddSingleton<TimedCensus>();
         services.AddSingleton<PinCounter>();
         services.AddSingleton<UnpinCheckerFactory>();
-        services.AddGrpcService<SearchApiService>();
+        services.AddSingleton<PinQueries>();
     }
 }

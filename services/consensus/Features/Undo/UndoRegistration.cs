@@ -18,6 +18,7 @@ internal static class UndoRegistration
         services.AddSingleton<PinPurger>();
         services.AddPeerHandler(PinPurger.Method, static provider => provider.GetRequiredService<PinPurger>().HandleAsync);
         services.AddWorker<HistoryTrimWorker>();
-        services.AddGrpcService<UndoApiService>();
+        services.AddSingleton<UndoRequests>();
+        services.AddGrpcService<RemovedPinApiService>();
     }
 }

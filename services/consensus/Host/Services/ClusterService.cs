@@ -23,6 +23,7 @@ public class ClusterService(
     IConsensus consensus,
     PinOperations operations,
     PinPlanner planner,
+    PinEditor editor,
     GlobalStatus statuses,
     GlobalStatusListing listing,
     PeersetService membership,
@@ -36,7 +37,6 @@ public class ClusterService(
     : V1.Cluster.ClusterBase
 {
     private readonly ILogger _logger = loggers.CreateLogger("cluster");
-    private readonly PinEditor _editor = new(operations);
     private readonly BlockAllocator _blocks = new(operations, planner, membership);
 
     /// <summary>See the contract.</summary>
@@ -124,7 +124,7 @@ public class ClusterService(
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> EditPin(V1.EditPinRequest request, ServerCallContext context) =>
-        (await _editor.EditAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
+        (await editor.EditAsync(context.GetScope(), request, context.CancellationToken)).ToMessage();
 
     /// <summary>See the contract.</summary>
     public override async Task<V1.Pin> PinPath(V1.PinPathRequest request, ServerCallContext context)

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.PublicApi.Operations;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;

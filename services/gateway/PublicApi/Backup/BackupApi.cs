@@ -1,14 +1,14 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.PublicApi.Operations;
+using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Gateway.PublicApi.Backup;
 
-/// <summary>The handlers of the methods of <see cref="BackupService"/> that have a stream.</summary>
+/// <summary>The handlers of the methods of <see cref="BackupService"/> that carry blocks.</summary>
 internal sealed class BackupApi(ServiceClients peer, ILogger logger) : BackupService.BackupServiceBase
 {
     /// <summary>Small pins that are restored at the same time share their imports and their commits.</summary>
@@ -21,14 +21,6 @@ internal sealed class BackupApi(ServiceClients peer, ILogger logger) : BackupSer
     private readonly V1.RestoreService.RestoreServiceClient _restores = new(peer.Consensus);
 
     public ApiService Service => new(BackupService.Descriptor, binder => BackupService.BindService(binder, this));
-
-    public override async Task ExportPinset(
-        ExportPinsetRequest request, IServerStreamWriter<ExportPinsetResponse> responseStream, ServerCallContext context)
-    {
-        await context.GetRequest().BeginListAsync();
-        await foreach (var part in peer.ReadAsync(_backups.ExportPinset, request, context.CancellationToken))
-            await responseStream.WriteAsync(part, context.CancellationToken);
-    }
 
     public override async Task ReadBlocks(
         ReadBlocksRequest request, IServerStreamWriter<ReadBlocksResponse> responseStream, ServerCallContext context)

@@ -2,7 +2,6 @@ using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.PublicApi.Operations;
 using Cluster.IpfsUploads;
 using Google.Protobuf;
 using Ipld;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 using Ipld;
 

@@ -4,7 +4,8 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
-using Cluster.Gateway.PublicApi.Pins;
+using Cluster.Gateway.PublicApi.Waits;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ipld;
@@ -92,7 +93,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         if (options.Pin is { Direct: true })
             throw ApiStatus.InvalidArgument("options.pin.direct", "added content is pinned whole");
         var pin = ApiPinMapper.ToMessage(options.Pin);
-        PinStatusReader.Validate(options.Wait, pin);
+        ApiLimits.ValidateWait(options.Wait, pin);
         return new AddParameters
         {
             Options = pin.ToModel(),

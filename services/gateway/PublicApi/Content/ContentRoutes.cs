@@ -2,6 +2,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;

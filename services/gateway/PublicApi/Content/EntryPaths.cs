@@ -1,3 +1,5 @@
+using Cluster.Hosting.PublicApi;
+
 namespace Cluster.Gateway.PublicApi.Content;
 
 /// <summary>Checks that the paths of an upload are a walk of a tree. The importer would drop or replace entries that are not.</summary>

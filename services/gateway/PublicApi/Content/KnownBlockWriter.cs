@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;

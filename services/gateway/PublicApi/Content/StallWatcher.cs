@@ -1,5 +1,6 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
 using Grpc.Core;
 
 namespace Cluster.Gateway.PublicApi.Content;

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
+using Cluster.Hosting.PublicApi;
 using Cluster.Hosting.Workers;
 using Grpc.Core;
 

@@ -16,5 +16,14 @@ internal interface IRelayHook
     }
 
     /// <summary>Runs after a successful call and before the client gets the response, which the hook may change.</summary>
-    Task AfterAsync(IMessage request, IMessage response, ServerCallContext context);
+    Task AfterAsync(IMessage request, IMessage response, ServerCallContext context) => Task.CompletedTask;
+
+    /// <summary>Runs around a unary call. A hook implements this only if it has to replace the request or the response.</summary>
+    async Task<IMessage> InvokeAsync(IMessage request, ServerCallContext context, UnaryServerMethod<IMessage, IMessage> send)
+    {
+        Before(request, context);
+        var response = await send(request, context);
+        await AfterAsync(request, response, context);
+        return response;
+    }
 }

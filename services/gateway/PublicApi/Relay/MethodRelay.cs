@@ -1,5 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Gateway.Clients;
+using Cluster.Hosting.Clients;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -15,35 +17,62 @@ internal sealed class MethodRelay(ServiceClients peer, params IRelayHook[] hooks
     /// <summary>Returns a service of which the gateway implements no method itself.</summary>
     public ApiService CreateService(ServiceDescriptor descriptor) => new(descriptor, Bind: _ => { }) { Relay = this };
 
-    public UnaryServerMethod<IMessage, IMessage> CreateHandler(MethodDescriptor descriptor, ApiTimeout timeout)
+    /// <summary>Awaits a call, and tells the operator what to do if a service is too old to know its method.</summary>
+    public static async Task<T> ExplainMissingAsync<T>(string name, Task<T> call)
     {
-        if (descriptor.IsClientStreaming || descriptor.IsServerStreaming)
-            throw new InvalidOperationException($"{descriptor.FullName} cannot be relayed, because it has a stream");
-
-        var (input, output) = (CreateMarshaller(descriptor.InputType), CreateMarshaller(descriptor.OutputType));
-        var method = new Method<IMessage, IMessage>(MethodType.Unary, descriptor.Service.FullName, descriptor.Name, input, output);
-        var applying = Array.FindAll(hooks, hook => hook.AppliesTo(descriptor));
-        return async (request, context) =>
+        try
         {
-            foreach (var hook in applying)
-                hook.Before(request, context);
-            var response = await peer.UnaryAsync(
+            return await call;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented && error.GetCause() == ErrorCause.Unspecified)
+        {
+            var text = $"{name} needs a newer release ({ServiceErrors.Describe(error).TrimEnd('.')}). "
+                + "If the services of this peer run separately, upgrade consensus and the others to the release of the gateway";
+            throw ApiStatus.Create(StatusCode.Unimplemented, ErrorCause.Unspecified, text);
+        }
+    }
+
+    public UnaryServerMethod<IMessage, IMessage> CreateHandler(MethodDescriptor descriptor, ApiMethodFacts facts)
+    {
+        var method = CreateMethod(MethodType.Unary, descriptor);
+        UnaryServerMethod<IMessage, IMessage> send = async (request, context) =>
+        {
+            if (facts.IsList)
+                await context.GetRequest().BeginListAsync();
+            return await ExplainMissingAsync(method.Name, peer.UnaryAsync(
                 method.FullName,
                 options => peer.Consensus.AsyncUnaryCall(method, host: null, options, request),
-                GetLimit(timeout),
-                context.CancellationToken);
-            foreach (var hook in applying)
-                await hook.AfterAsync(request, response, context);
-            return response;
+                facts.Timeout.ToTimeSpan(),
+                context.CancellationToken));
+        };
+        return hooks.Where(hook => hook.AppliesTo(descriptor))
+            .Aggregate(send, (inner, hook) => (request, context) => hook.InvokeAsync(request, context, inner));
+    }
+
+    /// <summary>Relays a stream of responses. A repeatable call is sent again only until its first response has arrived.</summary>
+    public ServerStreamingServerMethod<IMessage, IMessage> CreateStreamHandler(MethodDescriptor descriptor, ApiMethodFacts facts)
+    {
+        var method = CreateMethod(MethodType.ServerStreaming, descriptor);
+        return async (request, responses, context) =>
+        {
+            if (facts.IsList)
+                await context.GetRequest().BeginListAsync();
+            var (call, hasMessage) = await ExplainMissingAsync(method.Name, peer.OpenAsync(
+                method.FullName,
+                options => peer.Consensus.AsyncServerStreamingCall(method, host: null, options, request),
+                facts.Timeout.ToTimeSpan(),
+                context.CancellationToken));
+            using (call)
+            {
+                for (; hasMessage; hasMessage = await call.ResponseStream.MoveNext(context.CancellationToken))
+                    await responses.WriteAsync(call.ResponseStream.Current, context.CancellationToken);
+            }
         };
     }
 
-    private static TimeSpan GetLimit(ApiTimeout timeout) => timeout switch
-    {
-        ApiTimeout.Count => ServiceClients.CountDeadline,
-        ApiTimeout.List => ServiceClients.ListDeadline,
-        _ => ServiceClients.CallDeadline,
-    };
+    private static Method<IMessage, IMessage> CreateMethod(MethodType type, MethodDescriptor method) => method.IsClientStreaming
+        ? throw new InvalidOperationException($"{method.FullName} cannot be relayed, because it takes a stream")
+        : new(type, method.Service.FullName, method.Name, CreateMarshaller(method.InputType), CreateMarshaller(method.OutputType));
 
     private static Marshaller<IMessage> CreateMarshaller(MessageDescriptor type) =>
         Marshallers.Create<IMessage>(GrpcRoutes.Serialize, input => type.Parser.ParseFrom(input.PayloadAsReadOnlySequence()));

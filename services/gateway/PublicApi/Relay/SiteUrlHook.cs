@@ -1,4 +1,5 @@
 using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
 using Cluster.Model.Configuration;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;

@@ -3,8 +3,7 @@ using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
-using Cluster.Gateway.PublicApi.Operations;
-using Cluster.Gateway.PublicApi.Pins;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -35,7 +34,7 @@ internal sealed class UploadApi(ServiceClients peer, KeyRing keys) : UploadServi
             throw ApiStatus.InvalidArgument("ttl", $"expected 1 to {MaxTtlSeconds} seconds");
         if (options.CalculateSize() > MaxOptionsBytes)
             throw ApiStatus.InvalidArgument("options", $"they may have {MaxOptionsBytes} bytes; add larger metadata with UpdatePin");
-        PinStatusReader.Validate(options.Wait, ApiPinMapper.ToMessage(options.Pin));
+        ApiLimits.ValidateWait(options.Wait, ApiPinMapper.ToMessage(options.Pin));
 
         var expires = DateTimeOffset.FromUnixTimeSeconds(peer.Time.GetUtcNow().ToUnixTimeSeconds() + ttl);
         var terms = new UploadTerms { Expires = expires.ToMessage(), MaxBytes = request.MaxBytes, Options = options.ToByteString() };

@@ -1,6 +1,7 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Http;
+using Cluster.Hosting.PublicApi;
 using Google.Protobuf;
 using Grpc.Core;
 

@@ -4,7 +4,6 @@ using Cluster.Contracts.V1;
 using Cluster.Gateway.Adder;
 using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
-using Cluster.Gateway.PublicApi.Operations;
 using Google.Protobuf;
 using Grpc.Core;
 using AddOptions = Cluster.Contracts.Api.V1.AddOptions;

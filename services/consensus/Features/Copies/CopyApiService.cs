@@ -1,0 +1,84 @@
+using Cluster.Consensus.Replication;
+using Cluster.Consensus.Status;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
+using Grpc.Core;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>The handlers of <see cref="CopyService"/>.</summary>
+internal sealed class CopyApiService(CopyQueries copies, ClusterScrubApiService scrubs, IConsensus consensus)
+    : CopyService.CopyServiceBase
+{
+    public override async Task<CountCopiesResponse> CountCopies(CountCopiesRequest request, ServerCallContext context) =>
+        CopyMapper.ToMessage(await copies.CountAsync(new V1.CountCopiesRequest(), context.CancellationToken));
+
+    public override async Task<CheckStopResponse> CheckStop(CheckStopRequest request, ServerCallContext context)
+    {
+        if (request.Peers.Count == 0)
+            throw ApiStatus.InvalidArgument("peers", "name the peers that are to stop");
+        var query = new V1.CountCopiesRequest { Stopping = { OperationFields.ParsePeers(request.Peers, "peers") } };
+        var count = await copies.CountAsync(query, context.CancellationToken);
+        return new()
+        {
+            Ok = count.LastCopies == 0,
+            LastCopies = count.LastCopies,
+            Verifying = count.Verifying,
+            Peers = { CopyMapper.ToMessage(count).Peers },
+        };
+    }
+
+    public override async Task<ListCopiesResponse> ListCopies(ListCopiesRequest request, ServerCallContext context)
+    {
+        var query = CreateQuery(request.StoppingPeers);
+        query.Health = Enum.IsDefined(request.Health)
+            ? (V1.PinHealth)request.Health
+            : throw ApiStatus.InvalidArgument("health", "expected a value of PinHealth");
+        if (request.PageToken.Length > 0)
+            query.After = Cid.TryParse(request.PageToken, out var last, out _) ? last.ToByteString() : throw ApiStatus.InvalidPageToken();
+        var response = new ListCopiesResponse();
+        var filler = new PageFiller<CountedPin>(response.Pins, request.PageSize, pin => pin.Cid);
+        await copies.ListAsync(
+            query, page => Task.FromResult(page.Pins.Select(CopyMapper.ToMessage).All(filler.TryAdd)), context.CancellationToken);
+        response.NextPageToken = filler.NextToken;
+        return response;
+    }
+
+    public override Task StreamCopies(
+        StreamCopiesRequest request, IServerStreamWriter<StreamCopiesResponse> responseStream, ServerCallContext context) =>
+        copies.ListAsync(CreateQuery(request.StoppingPeers), async page =>
+        {
+            await responseStream.WriteAsync(new() { Pins = { page.Pins.Select(CopyMapper.ToMessage) } }, context.CancellationToken);
+            return true;
+        }, context.CancellationToken);
+
+    public override async Task<CountedPin> GetCopies(GetCopiesRequest request, ServerCallContext context) =>
+        CopyMapper.ToMessage(await copies.GetAsync(await ChooseCidAsync(request.Cid, context), context.CancellationToken));
+
+    public override Task<ScrubReport> StartScrub(StartScrubRequest request, ServerCallContext context) =>
+        ScrubAsync(request.Cid, request.Peer, start: true, context);
+
+    public override Task<ScrubReport> GetScrub(GetScrubRequest request, ServerCallContext context) =>
+        ScrubAsync(request.Cid, request.Peer, start: false, context);
+
+    private static V1.ListCopiesRequest CreateQuery(IEnumerable<string> stopping) =>
+        new() { Stopping = { OperationFields.ParsePeers(stopping, "stopping_peers") } };
+
+    private Task<Cid> ChooseCidAsync(string text, ServerCallContext context) => PinnedCid.ChooseAsync(text, async cid =>
+    {
+        await consensus.SynchronizeAsync(context.CancellationToken);
+        return consensus.State.Find(cid);
+    });
+
+    private async Task<ScrubReport> ScrubAsync(string cid, string peer, bool start, ServerCallContext context)
+    {
+        var request = new V1.ScrubPeersRequest { Scrub = new() { Start = start }, Peer = OperationFields.ParseOptionalPeer(peer) };
+        if (cid.Length > 0)
+            request.Scrub.Cid = (await ChooseCidAsync(cid, context)).ToByteString();
+        var response = await scrubs.ScrubPeers(request, context);
+        return new() { Peers = { response.Items.Select(CopyMapper.ToMessage) } };
+    }
+}

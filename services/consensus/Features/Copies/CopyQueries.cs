@@ -1,0 +1,184 @@
+using Cluster.Consensus.Census;
+using Cluster.Consensus.Clients;
+using Cluster.Consensus.Metrics;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Model;
+using Cluster.Pinset.SystemRecords;
+using Google.Protobuf;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Copies;
+
+/// <summary>Counts and lists the copies of pins for clients.</summary>
+public sealed class CopyQueries(
+    ICopyCensus census, ICopyConfirmer confirmer, IConsensus consensus, KnownMembers knownMembers, LocalPeer local, MetricCache metrics,
+    IClusterDagReader dags, FollowerSampler sampler, PassedSamples samples, TimeProvider timeProvider)
+{
+    private const int MaxPageBytes = 64 << 10;
+
+    private readonly SharedCount _refreshedCount = new(census, new CensusQuery { Refresh = true });
+
+    public async Task<V1.CountCopiesResponse> CountAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+    {
+        var summary = await SummarizeAsync(request, cancellationToken);
+        return new V1.CountCopiesResponse
+        {
+            Pins = { summary.Pins.ToDictionary(pins => (int)pins.Key, pins => pins.Value) },
+            LastCopies = summary.LastCopies,
+            Verifying = summary.Verifying,
+            Peers = { summary.Peers.Select(ToMessage) },
+        };
+    }
+
+    /// <summary>Passes pages of pins to a function, until that returns false.</summary>
+    public async Task ListAsync(
+        V1.ListCopiesRequest request, Func<V1.ListCopiesResponse, Task<bool>> visit, CancellationToken cancellationToken)
+    {
+        var (page, bytes, wantsMore) = (new V1.ListCopiesResponse(), 0, true);
+        var query = await CreateQueryAsync(request.Stopping, cancellationToken);
+        if (!request.After.IsEmpty)
+            query = query with { After = request.After.ToCid(), Refresh = false };
+        if (request.Health is not PinHealth.Unspecified and var health)
+            query = query with { Filter = count => count.Health == health };
+        if (request.Stopping.Count == 0)
+            await census.TakeAsync(query with { VisitsRoots = true }, AddAsync, cancellationToken);
+        else
+            await CreateStopCheck().WalkAsync(query, AddIfAtRiskAsync, cancellationToken);
+        if (wantsMore)
+            await visit(page);
+
+        async ValueTask<bool> AddIfAtRiskAsync(PinCensus pin, StopRisk risk) =>
+            risk is StopRisk.None or StopRisk.NothingStored || await AddAsync(pin);
+
+        async ValueTask<bool> AddAsync(PinCensus pin)
+        {
+            page.Pins.Add(ToMessage(pin));
+            bytes += page.Pins[^1].CalculateSize();
+            if (bytes >= MaxPageBytes)
+            {
+                wantsMore = await visit(page);
+                (page, bytes) = (new V1.ListCopiesResponse(), 0);
+            }
+
+            return wantsMore;
+        }
+    }
+
+    public async Task<V1.CountedPin> GetAsync(Ipld.Cid cid, CancellationToken cancellationToken)
+    {
+        var stored = await GetStoredCidsAsync(cid, cancellationToken);
+        List<V1.CountedPin> counts = [];
+        foreach (var chunk in stored.Distinct().Chunk(CopyLimits.MaxCids))
+            await census.TakeAsync(new CensusQuery { Cids = chunk, Refresh = true }, AddAsync, cancellationToken);
+        if (consensus.State.Find(cid) is { Type: PinType.Meta } root)
+            return ShardedCopies.Count(root, stored, counts);
+        return counts is [var count] ? count : throw ClusterException.NotPinned();
+
+        ValueTask<bool> AddAsync(PinCensus pin)
+        {
+            counts.Add(ToMessage(pin));
+            return new(true);
+        }
+    }
+
+    public async Task<IEnumerable<V1.NamedPeer>> ListPeerNamesAsync(CancellationToken cancellationToken) =>
+        (await GetPeersAsync(cancellationToken)).Select(ToMessage);
+
+    /// <summary>A file whose list of shards is lost has no shard that could be counted.</summary>
+    private async Task<IReadOnlyList<Ipld.Cid>> GetStoredCidsAsync(Ipld.Cid cid, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await dags.GetStoredCidsAsync(consensus.State, cid, cancellationToken);
+        }
+        catch (ClusterException error) when (ShardLists.IsLost(error))
+        {
+            return [];
+        }
+    }
+
+    private StopCheck CreateStopCheck() => new(census, confirmer, new StopCheckOptions(), timeProvider);
+
+    private async Task<CensusSummary> SummarizeAsync(V1.CountCopiesRequest request, CancellationToken cancellationToken)
+    {
+        if (request is { Stopping.Count: 0, Silent.Count: 0, WithoutRefresh: false })
+            return await _refreshedCount.TakeAsync(cancellationToken);
+        var query = await CreateQueryAsync(request.Stopping, cancellationToken) with
+        {
+            Refresh = !request.WithoutRefresh,
+            Silent = [.. request.Silent.Select(static peer => peer.ToPeerId())],
+        };
+        return request.Stopping.Count > 0
+            ? await CreateStopCheck().CountAsync(query, cancellationToken)
+            : await census.TakeAsync(query, null, cancellationToken);
+    }
+
+    private async Task<PeerId[]> GetPeersAsync(CancellationToken cancellationToken)
+    {
+        var members = await consensus.PeersAsync(cancellationToken);
+        var known = await knownMembers.GetQuorumAsync(cancellationToken);
+        using var snapshot = consensus.State.CreateSnapshot();
+
+        // A drained peer that has stopped is neither a member nor allocated, but its job is still to be cancelled.
+        var withJobs = consensus.State.Jobs.All.Where(job => job.Type is ClusterJobType.Drain or ClusterJobType.Maintenance)
+            .Select(job => job.Peer);
+        return [.. members.Union(known.Members).Union(snapshot.GetAllocatedPeers()).Union(withJobs)];
+    }
+
+    private async Task<CensusQuery> CreateQueryAsync(IEnumerable<ByteString> stopping, CancellationToken cancellationToken)
+    {
+        PeerId[] peers = [.. stopping.Select(peer => peer.ToPeerId())];
+
+        // A wrong ID, such as that of an IPFS daemon, holds nothing and would always be safe to stop.
+        if (peers.Except(await GetPeersAsync(cancellationToken)).ToArray() is [var unknown, ..])
+            throw new ClusterException(ClusterErrorKind.NotFound, $"{unknown} is not a peer of this cluster, and has no allocations");
+        return new CensusQuery
+        {
+            Leaving = peers,
+            Refresh = true,
+            Filter = peers.Length > 0 ? null : static count => count.Health != PinHealth.Healthy,
+        };
+    }
+
+    private V1.NamedPeer ToMessage(PeerId peer) =>
+        new() { Id = peer.ToByteString(), Name = peer == local.Id ? local.Name : metrics.PingOf(peer).PeerName };
+
+    private V1.CountCopiesResponse.Types.Holder ToMessage(PeerCensus peer) => new()
+    {
+        Peer = ToMessage(peer.Peer),
+        Presence = peer.Presence,
+        Error = peer.Error,
+        Follower = sampler.Covers(peer.Peer),
+        Sampled = Math.Min(samples.Counts.GetValueOrDefault(peer.Peer), peer.Copies.GetValueOrDefault(CopyState.Good)),
+        Copies = { peer.Copies.ToDictionary(copies => (int)copies.Key, copies => copies.Value) },
+    };
+
+    internal V1.CountedPin ToMessage(PinCensus pin) => new()
+    {
+        Cid = pin.Pin.Cid.ToByteString(),
+        Name = pin.Pin.Options.Name,
+        Health = pin.Count.Health,
+        Good = pin.Count.Good,
+        Needed = pin.Count.Needed,
+        Holders = { pin.Copies.Select(ToMessage) },
+    };
+
+    private V1.CountedPin.Types.Holder ToMessage(PeerCopy copy) => new()
+    {
+        Peer = ToMessage(copy.Peer),
+        Copy = new()
+        {
+            State = copy.State,
+            Error = copy.Error,
+            Since = copy.Since?.ToMessage(),
+            Size = copy.Size,
+            CheckedAt = copy.CheckedAt?.ToMessage(),
+            Verified = copy.IsVerified,
+            Attempts = copy.Attempts,
+            Fetch = copy.Fetch,
+            FetchRoute = copy.Route,
+        },
+    };
+}

@@ -1,0 +1,68 @@
+using Cluster.Consensus.Allocation;
+using Cluster.Consensus.Peerset;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.PinningService;
+using Cluster.Consensus.Placement;
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Cluster.Model;
+using Libp2p;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Figures;
+
+/// <summary>Reads the figures of the cluster, and previews the allocation of a new pin.</summary>
+public sealed class ClusterFigures(
+    IConsensus consensus, IPinAllocator allocator, PlacementReader placement, PeerFiguresReader reader, PinPlanner planner,
+    PinOperations pins, PeersetService peerset, ExpiryDiagnosis expiry, ListIndexWorker listIndex)
+{
+    public async Task<V1.GetFiguresResponse> ReadAsync(CancellationToken cancellationToken)
+    {
+        var figures = new V1.GetFiguresResponse
+        {
+            Peers = { await reader.ReadAsync(cancellationToken) },
+            Pins = (ulong)consensus.State.CountListedPins(),
+            Consensus = consensus.Kind,
+            UnservedSites = { UnservedSites.List(consensus.State.Sites.Current) },
+            UnjoinedAddresses = { await reader.GetUnjoinedAddressesAsync(cancellationToken) },
+            ExpiryObstacle = await expiry.RunAsync(cancellationToken) is { } found ? $"{found.Description} {found.Cure}" : "",
+        };
+        if (listIndex.Percent is { } percent)
+            figures.ListIndexPercent = percent;
+        if (consensus.State.LastBackup is { } backup)
+        {
+            figures.Backup = new()
+            {
+                Id = backup.Id,
+                Started = backup.Started.ToMessage(),
+                UnsavedPins = backup.UnsavedPins,
+                Completed = backup.Completed?.ToMessage(),
+                WarnAfterSeconds = (long)backup.WarnAfter.TotalSeconds,
+                Partial = backup.IsPartial,
+                MissingLocations = consensus.State.BackupHistory.CountMissing(backup.Started),
+            };
+        }
+
+        return figures;
+    }
+
+    public V1.PreviewAllocationResponse PreviewAllocation(PinScope scope, V1.PinOptions requested)
+    {
+        var pin = Pin.WithOptions(default, requested.ToModel());
+        var options = planner.CompleteOptions(scope.Owner is { } owner ? pins.Owned.PlanPreview(owner, pin) : pin);
+        var peers = options.Replication.IsAllPeers ? peerset.ReachablePeers() : Allocate(options);
+        return new V1.PreviewAllocationResponse
+        {
+            Peers = { peers.Select(reader.GetName) },
+            Needed = Math.Max(1, options.Replication.Minimum),
+        };
+    }
+
+    private IReadOnlyList<PeerId> Allocate(PinOptions options)
+    {
+        var (view, metrics) = (placement.CreateView(), allocator.GetMetrics());
+        PeerId[] candidates = [.. metrics.Peers.Where(view.CanReceive)];
+        var request = new AllocationRequest(options.Replication) { Priority = options.UserAllocations ?? [], Eligible = view.CanReceive };
+        return candidates.Length < options.Replication.Minimum ? candidates : Allocator.Allocate(request, metrics, Random.Shared);
+    }
+}

@@ -1,0 +1,128 @@
+using Cluster.Consensus.Copies;
+using Cluster.Consensus.Placement;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
+using Google.Protobuf.WellKnownTypes;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Figures;
+
+/// <summary>
+/// Builds the part of the overview that is the same for all callers. Counts that read the whole pinset are repeated at their own pace,
+/// and do not hold the rest up. Not thread-safe.
+/// </summary>
+internal sealed class OverviewBuilder(
+    PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
+    TimeProvider timeProvider, IHostApplicationLifetime lifetime)
+{
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(2);
+
+    private readonly RecentCount _census = new(
+        (request, cancellationToken) =>
+            steps.RunAsync("CountCopies", ApiTimeout.Count.ToTimeSpan(), token => copies.CountAsync(request, token), cancellationToken),
+        timeProvider,
+        lifetime.ApplicationStopping);
+
+    private Dictionary<Job, SharedResult<JobProgress>> _surveys = [];
+    private ProgressEstimator _scrub = new();
+    private ProgressEstimator _queue = new();
+    private DateTimeOffset _builtAt;
+
+    public async Task<Overview> BuildAsync(CancellationToken cancellationToken)
+    {
+        var isFollower = settings.FollowerMode;
+        var (peers, jobs, figures) = await directory.ReadAsync(cancellationToken);
+
+        // The other peers do not report to a follower, so all its pins would look degraded.
+        var (census, isOutdated) = isFollower ? default : await _census.GetAsync(figures);
+        var count = census?.Value is { } counted ? CopyMapper.ToMessage(counted) : null;
+        var plan = isFollower ? null : PinPreview.ToPlan(cluster.PreviewAllocation(PinScope.Background, new()));
+        var errors = await AddProgressAsync(isFollower ? [] : Array.FindAll(jobs, job => job.Type != JobType.Maintenance));
+        var overview = new Overview
+        {
+            Consensus = figures.Consensus,
+            PinCount = figures.Pins.ToApi(),
+            Pins = count?.Pins,
+            CountTime = count is null ? null : census!.Time.ToTimestamp(),
+            CountOutdated = count is not null && isOutdated,
+            Counts = Sum([.. peers.Select(peer => peer.Counts).OfType<PeerCounts>()]),
+            FreeBytes = figures.Peers.Sum(peer => peer.GetFreeBytes().GetValueOrDefault().ToApi()),
+            CapacityBytes = figures.Peers.Where(peer => peer.GetFreeBytes() is not null).Sum(peer => peer.Space.StorageMax.ToApi()),
+            Peers = { peers },
+            Jobs = { jobs },
+        };
+        AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
+        if (figures.HasListIndexPercent)
+            overview.ListIndex = new() { Percent = figures.ListIndexPercent };
+        if (figures.UnjoinedAddresses.Count > 0)
+            overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
+        if (figures.ExpiryObstacle.Length > 0)
+            overview.Problems.Add(ProblemFinder.DescribeWaitingExpiry(figures.ExpiryObstacle));
+        if (figures.Backup is not null)
+        {
+            overview.Backup = BackupJudge.ToStatus(figures.Backup);
+            overview.Problems.Add(BackupJudge.FindProblems(overview.Backup, timeProvider.GetUtcNow()));
+        }
+
+        overview.Problems.Add(ProblemFinder.FindChangedMachines(figures.Peers));
+        overview.Problems.Add(ProblemFinder.FindWaitingCollections(figures.Peers));
+        overview.Problems.Add(figures.UnservedSites.Select(site => ProblemFinder.DescribeUnserved(site.Name, site.Reason)));
+        ProblemFinder.Judge(overview, count?.Peers ?? [], plan, census is { Value: null } ? [census.Status.Detail, .. errors] : errors);
+        return overview;
+    }
+
+    private static PeerCounts Sum(PeerCounts[] peers) => new()
+    {
+        Copies = peers.Sum(peer => peer.Copies),
+        Waiting = peers.Sum(peer => peer.Waiting),
+        Pinning = peers.Sum(peer => peer.Pinning),
+        Unpinning = peers.Sum(peer => peer.Unpinning),
+        Failed = peers.Sum(peer => peer.Failed),
+        OldestScrubTime = peers.Min(peer => peer.OldestScrubTime),
+    };
+
+    private void AddEstimates(Overview overview, V1.ScrubResponse[] scrubs)
+    {
+        var now = timeProvider.GetUtcNow();
+        var (waiting, toScrub) = (overview.Counts.Waiting + overview.Counts.Pinning, scrubs.Sum(scrub => scrub.Remaining.ToApi()));
+
+        // After a pause the work may be another one.
+        if (waiting == 0 || now - _builtAt > MaxPause)
+            _queue = new();
+        if (toScrub == 0 || now - _builtAt > MaxPause)
+            _scrub = new();
+        _builtAt = now;
+        overview.CreateTime = now.ToTimestamp();
+        overview.WaitingTimeLeft = _queue.Observe(now, waiting, 0).TimeLeft;
+        var progress = _scrub.Observe(now, toScrub, scrubs.Sum(scrub => scrub.RemainingBytes.ToApi()));
+        if (toScrub > 0)
+            overview.Jobs.Add(new Job { Type = JobType.Scrub, Progress = progress });
+    }
+
+    /// <returns>The errors of the surveys that failed.</returns>
+    private async Task<string[]> AddProgressAsync(Job[] jobs)
+    {
+        _surveys = jobs.Distinct().ToDictionary(job => job.Clone(), job => _surveys.GetValueOrDefault(job) ?? CreateSurvey(job));
+        var outcomes = await Task.WhenAll(jobs.Select(job => _surveys[job].GetLatestAsync(lifetime.ApplicationStopping)));
+        foreach (var (job, outcome) in jobs.Zip(outcomes))
+            job.Progress = outcome?.Value;
+        return [.. outcomes.Where(outcome => outcome is { Value: null }).Select(outcome => outcome!.Status.Detail)];
+    }
+
+    private SharedResult<JobProgress> CreateSurvey(Job job)
+    {
+        var (estimator, request) = (new ProgressEstimator(), new V1.SurveyMovesRequest { Order = JobMapper.ToOrder(job.Type, job.Peer) });
+        return new(SurveyAsync, RecentCount.TtlFactor, timeProvider);
+
+        async Task<JobProgress> SurveyAsync()
+        {
+            var report = await steps.RunAsync(
+                "SurveyMoves", ApiTimeout.Count.ToTimeSpan(), token => requests.SurveyAsync(request, token), lifetime.ApplicationStopping);
+            var pins = report.Queued + report.Fetching + report.Confirming + report.Releasing + report.Blocked;
+            var progress = estimator.Observe(timeProvider.GetUtcNow(), pins, report.Bytes, report.Blocked);
+            progress.Settled = report.Settled;
+            return progress;
+        }
+    }
+}

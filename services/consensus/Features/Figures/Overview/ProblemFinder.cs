@@ -1,0 +1,123 @@
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
+
+namespace Cluster.Consensus.Figures;
+
+/// <summary>Derives the problems and the verdict of an overview.</summary>
+internal static class ProblemFinder
+{
+    private const int FullPercent = 90;
+    private const string PeerAdvice = "Check that it runs, and that the other peers can reach it.";
+    private const string IpfsAdvice = "Run \"ipfs-cluster-service doctor\" on that machine.";
+
+    /// <summary>Completes an overview.</summary>
+    /// <param name="overview">It has all figures, and may have problems already.</param>
+    /// <param name="copies">The counted copies of the peers; empty without a count.</param>
+    /// <param name="plan">The plan of a default pin; null on a follower.</param>
+    /// <param name="errors">The reasons why counts have failed.</param>
+    public static void Judge(Overview overview, IEnumerable<PeerCopies> copies, PlanPinResponse? plan, IEnumerable<string> errors)
+    {
+        var byPeer = copies.ToDictionary(holder => holder.Peer.Id);
+        var problems = overview.Problems.Concat(FindInCluster(overview, plan))
+            .Concat(overview.Peers.SelectMany(peer => FindOnPeer(peer, byPeer.GetValueOrDefault(peer.Id))))
+            .Concat(errors.Distinct().Select(error => Create(ProblemType.NotCounted, null, 0, $"A count has failed: {error}")))
+            .ToList();
+        overview.Problems.Clear();
+        overview.Problems.Add(problems.OrderByDescending(problem => problem.Severity).ThenBy(problem => problem.Type));
+        overview.Verdict = overview.Problems is [var worst, ..] ? worst.Severity
+            : overview.Pins is null || overview.CountOutdated ? Verdict.Unknown
+            : Verdict.Healthy;
+    }
+
+    /// <summary>Returns the problem of a peer that has not reached the cluster at these addresses.</summary>
+    public static Problem DescribeUnjoined(IEnumerable<string> addresses)
+    {
+        const string Advice = "Check the address, the firewall and the cluster secret.";
+        var targets = string.Join(" or ", addresses);
+        return Create(ProblemType.NotJoined, null, 0, $"This peer has not reached the cluster at {targets}, and works alone. {Advice}");
+    }
+
+    /// <summary>Returns the problem of expired pins that wait for a majority.</summary>
+    public static Problem DescribeWaitingExpiry(string obstacle) => Create(ProblemType.ExpiryWaits, null, 0, $"{obstacle}");
+
+    /// <summary>Returns a problem for each peer whose automatic garbage collection is held up.</summary>
+    public static IEnumerable<Problem> FindWaitingCollections(IEnumerable<Contracts.V1.PeerFigures> peers)
+    {
+        foreach (var figures in peers.Where(static figures => figures.Counts is { CollectionObstacle.Length: > 0 }))
+        {
+            var peer = new Peer { Id = ApiFields.FormatPeer(figures.Peer.Id), Name = figures.Peer.Name };
+            var obstacle = figures.Counts.CollectionObstacle;
+            yield return Create(ProblemType.CollectionWaits, peer, 0, $"{GetName(peer)} cannot collect garbage, because {obstacle}.");
+        }
+    }
+
+    /// <summary>Returns a problem for each peer whose clock has jumped, or whose IPFS daemon has another identity.</summary>
+    public static IEnumerable<Problem> FindChangedMachines(IEnumerable<Contracts.V1.PeerFigures> peers)
+    {
+        foreach (var figures in peers.Where(static figures => figures.Counts is not null))
+        {
+            var peer = new Peer { Id = ApiFields.FormatPeer(figures.Peer.Id), Name = figures.Peer.Name };
+            if (figures.Counts.ClockJump is { Length: > 0 } jump)
+                yield return Create(ProblemType.ClockJumped, peer, 0, $"{GetName(peer)}: {jump}");
+            if (figures.Counts.IpfsReplacement is { Length: > 0 } replacement)
+                yield return Create(ProblemType.IpfsReplaced, peer, 0, $"{GetName(peer)}: {replacement}");
+        }
+    }
+
+    /// <summary>Returns the problem of a site whose readers get an error.</summary>
+    public static Problem DescribeUnserved(string site, string reason) => new()
+    {
+        Type = ProblemType.SiteUnserved,
+        Severity = Verdict.Critical,
+        Site = site,
+        Message = $"The site {site} cannot be served. {reason}",
+    };
+
+    private static IEnumerable<Problem> FindInCluster(Overview overview, PlanPinResponse? plan)
+    {
+        if (overview.Pins is { Unavailable: > 0 and var unavailable })
+            yield return Create(ProblemType.PinsUnavailable, null, unavailable, $"No good copy is left of {Pins(unavailable)}.");
+        if (overview.Pins is { Degraded: > 0 and var degraded })
+            yield return Create(ProblemType.PinsDegraded, null, degraded, $"There are too few good copies of {Pins(degraded)}.");
+        if (plan is { Possible: false })
+            yield return Create(ProblemType.TooFewPeers, null, plan.Needed, $"{plan.Reason}");
+        foreach (var job in overview.Jobs.Where(job => job.Progress is { BlockedPins: > 0 }))
+        {
+            var (peer, blocked) = (overview.Peers.FirstOrDefault(peer => peer.Id == job.Peer), job.Progress.BlockedPins);
+            var subject = job.Type.ToString().ToLowerInvariant() + (peer is null ? string.Empty : " of " + GetName(peer));
+            yield return Create(ProblemType.JobBlocked, peer, blocked, $"The {subject} cannot move {Pins(blocked)}.");
+        }
+    }
+
+    private static IEnumerable<Problem> FindOnPeer(Peer peer, PeerCopies? copies)
+    {
+        // The count may be older than the outage.
+        var (name, held) = (GetName(peer), copies is null ? 0 : copies.Absent + copies.Good + copies.Retained);
+        if (peer.State == PeerState.Unreachable)
+            yield return Create(ProblemType.PeerAway, peer, held, $"{name} does not answer. {PeerAdvice}");
+        else if (peer.State == PeerState.IpfsDown)
+            yield return Create(ProblemType.IpfsDown, peer, held, $"The IPFS daemon of {name} does not answer. {IpfsAdvice}");
+        else if (copies is { Error.Length: > 0 })
+            yield return Create(ProblemType.NotCounted, peer, 0, $"The copies of {name} are not counted: {copies.Error}");
+        if ((peer.Counts?.Failed ?? copies?.Failed) is > 0 and long failed)
+            yield return Create(ProblemType.CopiesFailed, peer, failed, $"{name} fails on {Pins(failed)}.");
+        if (peer.Space is { CapacityBytes: > 0 } space && space.UsedBytes * 100 / space.CapacityBytes is >= FullPercent and var percent)
+            yield return Create(ProblemType.PeerFull, peer, percent, $"{name} uses {percent} % of its space (Datastore.StorageMax).");
+    }
+
+    private static string GetName(Peer peer) => peer.Name.Length > 0 ? peer.Name : peer.Id;
+
+    private static string Pins(long count) => count == 1 ? "1 pin" : FormattableString.Invariant($"{count:N0} pins");
+
+    private static Problem Create(ProblemType type, Peer? peer, long count, FormattableString message) => new()
+    {
+        Type = type,
+        Severity = type is ProblemType.PinsUnavailable or ProblemType.PeerAway or ProblemType.IpfsDown && peer?.MaintenanceEndTime is null
+            ? Verdict.Critical
+            : Verdict.Warning,
+        Peer = peer is null ? null : new() { Id = peer.Id, Name = peer.Name },
+        Count = count,
+        Message = ErrorWording.Simplify(FormattableString.Invariant(message)),
+    };
+}

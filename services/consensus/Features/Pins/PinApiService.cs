@@ -1,0 +1,171 @@
+using System.Buffers.Text;
+using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Search;
+using Cluster.Consensus.Status;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.Clients;
+using Cluster.Hosting.PublicApi;
+using Google.Protobuf;
+using Grpc.Core;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Pins;
+
+/// <summary>
+/// The handlers of <see cref="PinService"/>. They only validate the field <c>wait</c>. The gateway does the waiting, so that it outlasts
+/// a restart of this service without repeating the write.
+/// </summary>
+internal sealed class PinApiService(
+    PinOperations operations, PinWritePlanner planner, PinBatchRunner batches, PinEditor editor, PinQueries queries, GlobalStatus statuses,
+    ApiSteps steps) : PinService.PinServiceBase
+{
+    public override async Task<Pin> CreatePin(CreatePinRequest request, ServerCallContext context)
+    {
+        var scope = context.GetScope();
+        var write = await planner.PlanPinAsync(scope, request, request.Wait, context.CancellationToken);
+        return ToApi(await operations.WriteAsync(scope, write, context.CancellationToken));
+    }
+
+    public override async Task<Pin> GetPin(GetPinRequest request, ServerCallContext context)
+    {
+        var query = new V1.SearchPinsRequest { Cid = ApiFields.ParseCid(request.Cid, "cid") };
+        var page = await queries.SearchAsync(context.GetScope(), query, context.CancellationToken);
+        var pin = page.Pins is [var found] ? ApiPinMapper.ToApi(found) : throw ServiceErrors.NotPinned();
+        pin.Status = await GetStatusAsync(pin.Cid, context);
+        return pin;
+    }
+
+    public override async Task<Pin> UpdatePin(UpdatePinRequest request, ServerCallContext context)
+    {
+        var (scope, edit) = (context.GetScope(), PinEdits.Parse(request));
+        edit.Cid = (await ChooseCidAsync(scope, request.Cid, context.CancellationToken)).ToByteString();
+        return ToApi(await editor.EditAsync(scope, edit, context.CancellationToken));
+    }
+
+    public override async Task<Pin> DeletePin(DeletePinRequest request, ServerCallContext context)
+    {
+        ApiLimits.ValidateWait(request.Wait);
+        var scope = context.GetScope().WithForce(request.Force);
+        var write = await planner.PlanUnpinAsync(scope, request.Cid, context.CancellationToken);
+        return ToApi(await operations.WriteAsync(scope, write, context.CancellationToken));
+    }
+
+    public override async Task<PinStatus> RetryPin(RetryPinRequest request, ServerCallContext context)
+    {
+        ApiLimits.ValidateWait(request.Wait);
+        await RetryAsync(context.GetScope(), request.Cid, context.CancellationToken);
+        return await GetStatusAsync(request.Cid, context);
+    }
+
+    public override async Task<ListPinsResponse> ListPins(ListPinsRequest request, ServerCallContext context)
+    {
+        var page = await queries.SearchAsync(context.GetScope(), ApiPinMapper.ToMessage(request), context.CancellationToken);
+        var response = new ListPinsResponse
+        {
+            Pins = { page.Pins.Select(ApiPinMapper.ToApi) },
+            NextPageToken = Base64Url.EncodeToString(page.NextPageToken.Span),
+            PreviousPageToken = Base64Url.EncodeToString(page.PreviousPageToken.Span),
+            SearchedCount = page.SearchedCount,
+            TotalCount = page.TotalCount,
+        };
+        if (page.HasSiteContentCount)
+            response.SiteContentCount = page.SiteContentCount;
+        return response;
+    }
+
+    public override async Task<BatchGetPinStatusesResponse> BatchGetPinStatuses(
+        BatchGetPinStatusesRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids", ApiLimits.MaxStatuses);
+        string[] cids = [.. request.Cids.Distinct()];
+        var counts = await CountEitherVersionAsync(Array.ConvertAll(cids, static cid => ApiFields.ParseCid(cid, "cids")), context);
+        var byCid = cids.Zip(counts, ApiPinMapper.ToApi).ToDictionary(static status => status.Cid);
+        return new() { Statuses = { request.Cids.Select(cid => byCid[cid]) } };
+    }
+
+    public override async Task<BatchPinsResponse> BatchCreatePins(BatchCreatePinsRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Requests.Count, "requests");
+        if (request.Requests.Any(static item => item.Wait is not null))
+            throw ApiStatus.InvalidArgument("requests.wait", "set the wait of the batch instead");
+        ApiLimits.ValidateWait(request.Wait);
+        var scope = context.GetScope();
+        var items = await steps.RunAsync("Merge", MergeCidsAsync, context.CancellationToken);
+        return await batches.WriteAsync(scope, Array.ConvertAll(items, CreateWrite), context.CancellationToken);
+
+        // Paths and invalid CIDs are left to their own plans, which can fail alone.
+        Task<CreatePinRequest[]> MergeCidsAsync(CancellationToken token) => Task.WhenAll(request.Requests.Select(async item =>
+            item.Merge is not null && Cid.TryParse(item.Cid, out _, out _) ? await planner.MergeAsync(scope, item, token) : item));
+
+        PinBatchRunner.Write CreateWrite(CreatePinRequest item) =>
+            new(item.Cid, item.CalculateSize(), token => planner.PlanPinAsync(scope, item, request.Wait, token), pin => new()
+            {
+                Cid = pin.Cid.ToString(),
+                KeepsMoreCopies = item.Options is { } asked && pin.Options.Replication.Exceed(new(asked.MinCopies, asked.MaxCopies)),
+            });
+    }
+
+    public override Task<BatchPinsResponse> BatchDeletePins(BatchDeletePinsRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
+        ApiLimits.ValidateWait(request.Wait);
+        var scope = context.GetScope().WithForce(request.Force);
+        return batches.WriteAsync(scope, [.. request.Cids.Select(CreateWrite)], context.CancellationToken);
+
+        PinBatchRunner.Write CreateWrite(string cid) => new(cid, cid.Length, token => planner.PlanUnpinAsync(scope, cid, token), Describe);
+
+        // The options of a thousand pins may not fit into one message.
+        PinResult Describe(Model.Pin pin) =>
+            new() { Cid = pin.Cid.ToString(), Pin = request.ReturnPins ? ToApi(pin with { Options = new() }) : null };
+    }
+
+    public override async Task<BatchPinsResponse> BatchRetryPins(BatchRetryPinsRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
+        ApiLimits.ValidateWait(request.Wait);
+        var scope = context.GetScope();
+        var results = await batches.RunEachAsync(
+            request.Cids, static cid => cid, (cid, token) => RetryAsync(scope, cid, token), context.CancellationToken);
+        return new() { Results = { results } };
+    }
+
+    private static Pin ToApi(Model.Pin pin) => ApiPinMapper.ToApi(pin.ToMessage());
+
+    private Task<Cid> ChooseCidAsync(PinScope scope, string text, CancellationToken cancellationToken) =>
+        PinnedCid.ChooseAsync(text, cid => operations.FindAsync(scope, cid, cancellationToken));
+
+    private async Task<PinResult> RetryAsync(PinScope scope, string text, CancellationToken cancellationToken)
+    {
+        var cid = await ChooseCidAsync(scope, text, cancellationToken);
+        var status = await statuses.RecoverAsync(scope, cid, local: false, cancellationToken);
+        return status.InPinset || status.Peers.Any(static info => info.Status != V1.TrackerStatus.Unpinned)
+            ? new() { Cid = cid.ToString() }
+            : throw ServiceErrors.NotPinned();
+    }
+
+    private async Task<PinStatus> GetStatusAsync(string cid, ServerCallContext context) =>
+        (await BatchGetPinStatuses(new() { Cids = { cid } }, context)).Statuses[0];
+
+    /// <summary>Counts the copies of each CID or, if it has no pin, those of its other version.</summary>
+    private async Task<V1.PinCount[]> CountEitherVersionAsync(ByteString[] cids, ServerCallContext context)
+    {
+        var counts = await CountAsync(cids, context);
+        var others = new List<(int Index, ByteString Cid)>();
+        for (var i = 0; i < cids.Length; i++)
+        {
+            if (counts[i].Pin is null && cids[i].ToCid().TryGetOtherVersion(out var other))
+                others.Add((i, other.ToByteString()));
+        }
+
+        var substitutes = await CountAsync([.. others.Select(other => other.Cid)], context);
+        foreach (var (other, count) in others.Zip(substitutes))
+            counts[other.Index] = count;
+        return counts;
+    }
+
+    private async Task<V1.PinCount[]> CountAsync(ByteString[] cids, ServerCallContext context) => cids.Length == 0
+        ? []
+        : [.. (await queries.CountAsync(context.GetScope(), new() { Cids = { cids } }, context.CancellationToken)).Counts];
+}

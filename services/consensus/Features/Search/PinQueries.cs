@@ -1,0 +1,43 @@
+using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Search;
+
+/// <summary>Searches pins and reads their progress. Each method first waits until the pinset is current.</summary>
+internal sealed class PinQueries(
+    IConsensus consensus, TimedCensus timed, PinCounter counter, UnpinCheckerFactory unpins, TimeProvider timeProvider)
+{
+    public async Task<V1.SearchPinsResponse> SearchAsync(PinScope scope, V1.SearchPinsRequest request, CancellationToken cancellationToken)
+    {
+        if (scope.Owner is { } owner)
+        {
+            if (request.Owner.Length > 0 && request.Owner != owner)
+                return new V1.SearchPinsResponse();
+            request.Owner = owner;
+        }
+
+        await consensus.SynchronizeAsync(cancellationToken);
+        using var snapshot = consensus.State.CreateSnapshot();
+        var search = new PinSearch(snapshot, consensus.State.Sites.Current, request, timed.Census, timeProvider);
+        return await search.RunAsync(cancellationToken);
+    }
+
+    public async Task<V1.CountPinsResponse> CountAsync(PinScope scope, V1.CountPinsRequest request, CancellationToken cancellationToken)
+    {
+        CopyLimits.ThrowIfTooMany(request.Cids.Count);
+        Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
+        await consensus.SynchronizeAsync(cancellationToken);
+        return new V1.CountPinsResponse { Counts = { await counter.CountAsync(scope, cids, cancellationToken) } };
+    }
+
+    public async Task<V1.CheckUnpinsResponse> CheckUnpinsAsync(
+        PinScope scope, V1.CheckUnpinsRequest request, CancellationToken cancellationToken)
+    {
+        CopyLimits.ThrowIfTooMany(request.Pins.Count);
+        await consensus.SynchronizeAsync(cancellationToken);
+        var checks = await unpins.Create().CheckAsync(scope, request.Pins, cancellationToken);
+        return new V1.CheckUnpinsResponse { Checks = { checks } };
+    }
+}

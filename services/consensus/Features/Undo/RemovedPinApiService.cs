@@ -1,0 +1,104 @@
+using System.Globalization;
+using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting.PublicApi;
+using Grpc.Core;
+using Ipld;
+using V1 = Cluster.Contracts.V1;
+
+namespace Cluster.Consensus.Undo;
+
+/// <summary>The handlers of <see cref="RemovedPinService"/>.</summary>
+internal sealed class RemovedPinApiService(UndoRequests undo, ApiSteps steps) : RemovedPinService.RemovedPinServiceBase
+{
+    // Restores that run at the same time share a commit.
+    private const int MaxConcurrentRestores = 64;
+
+    public override async Task<ListRemovedPinsResponse> ListRemovedPins(ListRemovedPinsRequest request, ServerCallContext context)
+    {
+        var selection = request.PageToken.Length > 0 ? ParseToken(request.PageToken) : new();
+        if (request.MaxAge is not null)
+            selection.SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age");
+        selection.NewestFirst = request.NewestFirst;
+        var query = request.Query.Trim();
+        var pins = undo.ListAsync(selection, context.CancellationToken)
+            .SelectMany(ToMessages).Where(removed => Matches(removed.Pin, query));
+        var response = new ListRemovedPinsResponse();
+        var filler = new PageFiller<RemovedPin>(response.RemovedPins, request.PageSize, FormatToken);
+        if (!await pins.AllAsync(filler.TryAdd, context.CancellationToken))
+            response.NextPageToken = filler.NextToken;
+        return response;
+    }
+
+    public override async Task<RemovedPin> GetRemovedPin(GetRemovedPinRequest request, ServerCallContext context) =>
+        await undo.ListAsync(Select(request.Cid), context.CancellationToken)
+            .SelectMany(ToMessages).SingleAsync(context.CancellationToken);
+
+    public override async Task<RemovedPin> RestorePin(RestorePinRequest request, ServerCallContext context) =>
+        await RestoreAsync(context.GetScope(), request.Cid, context.CancellationToken);
+
+    public override async Task<BatchPinsResponse> BatchRestorePins(BatchRestorePinsRequest request, ServerCallContext context)
+    {
+        ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
+        PinResult[] results = [.. request.Cids.Select(cid => new PinResult { Cid = cid })];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentRestores, CancellationToken = context.CancellationToken };
+        var scope = context.GetScope();
+        await Parallel.ForEachAsync(results, options, async (result, token) =>
+        {
+            try
+            {
+                result.ContentUnconfirmed = (await RestoreAsync(scope, result.Cid, token)).ContentUnconfirmed;
+            }
+            catch (Exception error)
+            {
+                result.Error = ApiStatus.ToPinError(steps.Translate(error));
+            }
+        });
+        return new() { Results = { results } };
+    }
+
+    public override async Task RestorePins(
+        RestorePinsRequest request, IServerStreamWriter<RestorePinsResponse> responseStream, ServerCallContext context)
+    {
+        var selection = new V1.RemovedSelection { SinceNanos = OperationFields.ParseNanoseconds(request.MaxAge, "max_age") };
+        await foreach (var page in undo.RestoreAsync(context.GetScope(), selection, context.CancellationToken))
+            await responseStream.WriteAsync(new() { RemovedPins = { ToMessages(page) } }, context.CancellationToken);
+    }
+
+    public override async Task<PurgePinResponse> PurgePin(PurgePinRequest request, ServerCallContext context)
+    {
+        var purge = new V1.PurgeRequest { Cid = ApiFields.ParseCid(request.Cid, "cid") };
+        var response = await undo.PurgeAsync(purge, context.CancellationToken);
+        var peers = response.Items.Select(item =>
+            new PeerPurge { Peer = ApiFields.FormatPeer(item.Peer), Purged = item.Result.Ended > 0, Error = item.Result.Error });
+        return new() { Peers = { peers } };
+    }
+
+    // The parts of sharded content precede its root.
+    private ValueTask<RemovedPin> RestoreAsync(PinScope scope, string cid, CancellationToken cancellationToken) =>
+        undo.RestoreAsync(scope, Select(cid), cancellationToken).SelectMany(ToMessages).LastAsync(cancellationToken);
+
+    private static bool Matches(Pin pin, string query) =>
+        pin.Name.Contains(query, StringComparison.OrdinalIgnoreCase) || pin.Cid.StartsWith(query, StringComparison.Ordinal);
+
+    private static V1.RemovedSelection Select(string cid) => new() { Cid = ApiFields.ParseCid(cid, "cid") };
+
+    private static IEnumerable<RemovedPin> ToMessages(V1.RemovedPins page) => page.Items.Select(item => new RemovedPin
+    {
+        Pin = ApiPinMapper.ToApi(item.Pin),
+        RemoveTime = item.RemovedAt.ToApi(),
+        SkipReason = item.Skipped,
+        ContentUnconfirmed = item.Unconfirmed,
+        Remover = item.Pin.RemovedBy,
+    });
+
+    private static string FormatToken(RemovedPin last) =>
+        string.Create(CultureInfo.InvariantCulture, $"{last.RemoveTime.Seconds}.{last.RemoveTime.Nanos}.{last.Pin.Cid}");
+
+    private static V1.RemovedSelection ParseToken(string token) => token.Split('.', 3) is [var first, var second, var third]
+        && long.TryParse(first, CultureInfo.InvariantCulture, out var seconds)
+        && int.TryParse(second, CultureInfo.InvariantCulture, out var nanos)
+        && Cid.TryParse(third, out var cid, out _)
+            ? new() { AfterTime = new() { Seconds = seconds, Nanos = nanos }, AfterCid = cid.ToByteString() }
+            : throw ApiStatus.InvalidPageToken();
+}

@@ -1,0 +1,140 @@
+using Cluster.Consensus.Pins;
+using Cluster.Consensus.Search;
+using Cluster.Consensus.Tests.Users;
+using Cluster.Contracts.Api.V1;
+using Cluster.Hosting;
+using Cluster.Testing.Services;
+using Grpc.Core;
+using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;
+
+namespace Cluster.Consensus.Tests.PublicApi;
+
+public sealed class PinApiTests : IAsyncLifetime
+{
+    private const string Old = "QmfDmsHTywy6L9Ne5RXsj5YumDedfBLMvCvmaxjBoe6w4d";
+    private const string New = "bafybeih22o2lqjyoumhqtqjwjomq3mzvdmxxeaivw52aoh2mytrlujo7yi";
+
+    private readonly TestPeer _peer = new();
+    private GrpcTestServer _server = null!;
+
+    private PinService.PinServiceClient Pins => new(_server.Channel);
+
+    private long PinCount => _peer.State.CountListedPins();
+
+    public async Task InitializeAsync()
+    {
+        _peer.HaveFreeSpace(0);
+        var queries = new PinQueries(_peer.Consensus, timed: null!, counter: null!, unpins: null!, _peer.Clock);
+        _server = await GrpcTestServer.StartAsync(_peer.Create<PinApiService>(queries));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        await _peer.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Each_item_of_a_batch_has_its_own_result()
+    {
+        CreatePinRequest[] requests =
+            [new() { Cid = "x" }, new() { Cid = "bafkqaaa" }, new() { Cid = "bafkqaalb", Options = new() { MinCopies = 2 } }];
+
+        var pinned = await Pins.BatchCreatePinsAsync(new() { Requests = { requests } });
+        var unpinned = await Pins.BatchDeletePinsAsync(new() { Cids = { requests.Select(request => request.Cid) } });
+
+        Assert.Equal(["INVALID_ARGUMENT", null, "RESOURCE_EXHAUSTED"], pinned.Results.Select(result => result.Error?.Status));
+        Assert.Equal(["INVALID_ARGUMENT", null, "NOT_FOUND"], unpinned.Results.Select(result => result.Error?.Status));
+        Assert.Equal(0, PinCount);
+    }
+
+    [Fact]
+    public async Task A_write_returns_times_in_the_whole_seconds_that_are_stored()
+    {
+        var options = new PinOptions { ExpireTime = new() { Seconds = 9_000_000_000, Nanos = 500_000_000 } };
+
+        var pin = await Pins.CreatePinAsync(new() { Cid = "bafkqaaa", Options = options });
+
+        Assert.Equal(new() { Seconds = 9_000_000_000 }, pin.ExpireTime);
+    }
+
+    [Fact]
+    public async Task Too_large_a_batch_and_a_hopeless_wait_pin_nothing()
+    {
+        var request = new CreatePinRequest { Cid = "bafkqaaa", Options = new() { MaxCopies = 1 } };
+
+        var batch = Pins.BatchCreatePinsAsync(new() { Requests = { Enumerable.Repeat(request, 1001) } });
+        await AssertRejectedAsync(batch.ResponseAsync, "at most 1000");
+        await AssertRejectedAsync(Pins.CreatePinAsync(new(request) { Wait = new() { Copies = 2 } }).ResponseAsync, "max_copies");
+    }
+
+    [Fact]
+    public async Task A_batch_of_several_commits_keeps_the_order_of_its_CIDs_and_paths()
+    {
+        var cids = Enumerable.Range(1, 600).Select(number => TestPeer.Cid(number).ToString()).ToList();
+        var requests = cids.Select((cid, i) =>
+            new CreatePinRequest { Cid = i % 100 == 1 ? $"/ipfs/{cid}" : cid, Options = new() { Metadata = { ["n"] = new('n', 1000) } } });
+
+        var batch = await Pins.BatchCreatePinsAsync(new() { Requests = { requests } });
+
+        Assert.Equal(cids.Select(cid => new PinResult { Cid = cid }), batch.Results);
+        Assert.Equal(cids.Count, PinCount);
+    }
+
+    [Fact]
+    public async Task A_batch_records_its_author_and_a_user_cannot_unpin_it()
+    {
+        await _peer.ForceAsync(UserActions.Alice.ToPin());
+        Metadata admin = [CallerHeader.Create(new() { User = "root", Role = Contracts.V1.Role.Admin })];
+        Metadata alice = [CallerHeader.Create(new() { User = "alice", Role = Contracts.V1.Role.Pin })];
+        var request = new CreatePinRequest { Cid = Old, Options = new() { Name = "name", MinCopies = 1 } };
+        await Pins.BatchCreatePinsAsync(new() { Requests = { request } }, admin);
+
+        var refused = await Pins.BatchDeletePinsAsync(new() { Cids = { Old, New } }, alice);
+        var removed = (await Pins.BatchDeletePinsAsync(new() { Cids = { Old }, ReturnPins = true }, admin)).Results[0].Pin;
+
+        Assert.All(refused.Results, result => Assert.Equal("pin is not part of the pinset", result.Error.Message));
+        Assert.Equal(("root", "", TestPeer.Self.ToString()), (removed.Author, removed.Name, removed.Allocations.Single()));
+    }
+
+    [Theory]
+    [InlineData(Old, New)]
+    [InlineData(New, Old)]
+    public async Task An_unpin_names_the_version_of_the_CID_that_is_pinned(string pinned, string other)
+    {
+        await Pins.CreatePinAsync(new() { Cid = pinned });
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => Pins.DeletePinAsync(new() { Cid = other }).ResponseAsync);
+        var batch = await Pins.BatchDeletePinsAsync(new() { Cids = { other, $"/ipfs/{other}" } });
+
+        Assert.Equal(StatusCode.NotFound, error.StatusCode);
+        Assert.Contains($"pin is not part of the pinset: the same content is pinned as {pinned}", error.Status.Detail);
+        Assert.All(batch.Results, result => Assert.Contains(pinned, result.Error.Message));
+        Assert.Equal(1, PinCount);
+    }
+
+    [Theory]
+    [InlineData("""{"options":{"name":"a","minCopies":2}}""", Field.Name, Field.ReplicationFactorMin)]
+    [InlineData("""{"options":{"name":"a"},"updateMask":"expireTime,options.metadata"}""", Field.ExpireAt, Field.Metadata)]
+    [InlineData("""{"options":{}}""")]
+    [InlineData("""{"options":{"name":"a","direct":true}}""")]
+    [InlineData("""{"updateMask":"name,cid"}""")]
+    public void An_update_changes_the_options_of_its_mask_or_those_that_are_set(string json, params Field[] fields)
+    {
+        var request = UpdatePinRequest.Parser.ParseJson(json);
+        request.Cid = "bafkqaalb";
+
+        if (fields.Length > 0)
+            Assert.Equal(fields, PinEdits.Parse(request).Fields);
+        else
+            Assert.Equal(StatusCode.InvalidArgument, Assert.Throws<RpcException>(() => PinEdits.Parse(request)).StatusCode);
+    }
+
+    private async Task AssertRejectedAsync(Task call, string expected)
+    {
+        var error = await Assert.ThrowsAsync<RpcException>(() => call);
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+        Assert.Contains(expected, error.Status.Detail);
+        Assert.Equal(0, PinCount);
+    }
+}
