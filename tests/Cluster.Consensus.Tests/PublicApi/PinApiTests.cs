@@ -3,6 +3,7 @@ using Cluster.Consensus.Search;
 using Cluster.Consensus.Tests.Users;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Testing.Services;
 using Grpc.Core;
 using Field = Cluster.Contracts.V1.EditPinRequest.Types.Field;

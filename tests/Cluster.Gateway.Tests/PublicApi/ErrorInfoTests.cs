@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
-using Cluster.Gateway.PublicApi;
 using Cluster.Gateway.PublicApi.Relay;
 using Cluster.Hosting;
 using Cluster.Hosting.Clients;

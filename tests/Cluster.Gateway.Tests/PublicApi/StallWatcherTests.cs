@@ -1,5 +1,4 @@
 using Cluster.Contracts.Api.V1;
-using Cluster.Gateway.PublicApi;
 using Cluster.Gateway.PublicApi.Content;
 using Cluster.Hosting.PublicApi;
 using Grpc.Core;

@@ -1,5 +1,3 @@
-using Cluster.Hosting;
-
 namespace Cluster.Consensus.Search;
 
 /// <summary>Adds the search for pins.</summary>
