@@ -67,6 +67,25 @@ public sealed class PropertyTests
             return plain.ToArray().SequenceEqual((writes ?? []).SelectMany(w => w ?? []));
         }).Check(Settings);
 
+    [Theory]
+    [InlineData(NoiseStream.MaxPlain, int.MaxValue)]
+    [InlineData(NoiseStream.MaxPlain + 10, int.MaxValue)]
+    [InlineData(128 * 1024, int.MaxValue)]
+    [InlineData(128 * 1024, 100_000)]
+    public async Task Full_noise_frames_are_read_whole_into_a_buffer_of_any_size(int bufferSize, int maxRead)
+    {
+        var data = TestHosts.Pattern((5 * NoiseStream.MaxPlain) + 10);
+        var sent = new ScriptedStream();
+        await new NoiseStream(sent, new byte[32], new byte[32]).WriteAsync(data);
+        var received = new ScriptedStream { MaxRead = maxRead };
+        received.Feed(sent.Written);
+        received.FeedEnd();
+
+        var (opening, plain, buffer) = (new NoiseStream(received, new byte[32], new byte[32]), new MemoryStream(), new byte[bufferSize]);
+        while (await opening.ReadAsync(buffer) is > 0 and var length) plain.Write(buffer, 0, length);
+        Assert.Equal(data, plain.ToArray());
+    }
+
     [Fact]
     public void Yamux_streams_are_read_in_whatever_pieces_their_frames_come() =>
         Prop.ForAll<int, byte[][]>((seed, writes) =>

@@ -8,7 +8,7 @@ internal sealed class YamuxSession : IAsyncDisposable
 {
     // Unacknowledged streams a Go peer allows, and so do we.
     private const int MaxInFlight = 256;
-    private const int ReadBuffer = 64 * 1024;
+    private const int ReadBuffer = 128 * 1024;
     private const int MaxWidenedStreams = 8;
     private const int MinWideningFactor = 8;
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);

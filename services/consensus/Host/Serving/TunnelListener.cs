@@ -54,6 +54,7 @@ internal sealed partial class TunnelListener(
     {
         // This kind of send takes no token.
         await using var cancellation = cancellationToken.Register(socket.Dispose);
+        socket.SendBufferSize = MaxSendBytes;
         var segments = new List<ArraySegment<byte>>();
         while ((await stream.Input.ReadAsync(cancellationToken)).Buffer is { IsEmpty: false } received)
         {

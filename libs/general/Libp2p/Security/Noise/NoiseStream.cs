@@ -48,6 +48,8 @@ internal sealed class NoiseStream : AsyncStreamDecorator
             if (_plainEnd > _plainStart) return TakePlain(destination.Span);
             if (TryOpen(destination.Span, out int n))
             {
+                // A full frame is part of a larger write, whose rest has usually arrived with it.
+                if (n == MaxPlain) return n + OpenFollowing(destination.Span[n..]);
                 // An empty frame is legal and is not the end.
                 if (n > 0) return n;
                 continue;
@@ -56,6 +58,19 @@ internal sealed class NoiseStream : AsyncStreamDecorator
             if (read == 0) return _end == _start ? 0 : throw new EndOfStreamException("The connection ended inside a Noise frame.");
             _end += read;
         }
+    }
+
+    /// <summary>Opens the further frames that have arrived whole and fit, so that the layers above handle them in one step.</summary>
+    private int OpenFollowing(Span<byte> destination)
+    {
+        int total = 0;
+        while (_plainEnd == _plainStart && _end - _start >= Prefix)
+        {
+            int frame = Prefix + BinaryPrimitives.ReadUInt16BigEndian(_buffer.AsSpan(_start));
+            if (frame - Overhead > destination.Length - total || !TryOpen(destination[total..], out int count)) break;
+            total += count;
+        }
+        return total;
     }
 
     private int TakePlain(Span<byte> destination)
