@@ -3,9 +3,10 @@
 
 # ./build keeps the checksum outside out/, because that folder is packed as it is.
 built_sources=app/bin/sources
+source_paths=(app cli console libs protos services build Directory.*)
 
 sum_sources() {
-  find app cli console libs protos services build Directory.* \
+  find "${source_paths[@]}" \
     \( -name bin -o -name obj -o -name node_modules -o -path console/dist -o -name schema.ts -o -name '.*' \) -prune \
     -o -type f -exec sha256sum {} + | LC_ALL=C sort | sha256sum
 }
