@@ -3,7 +3,7 @@ namespace Cluster.Model.PinningService;
 /// <summary>The reason why a pin exists. <see cref="PinPurposeRules"/> says how each kind is treated.</summary>
 public enum PinPurpose
 {
-    /// <summary>Somebody has asked the cluster to keep it.</summary>
+    /// <summary>A client has asked the cluster to keep it.</summary>
     Content,
 
     /// <summary>It keeps blocks of an unfinished upload, whose sender still has them.</summary>

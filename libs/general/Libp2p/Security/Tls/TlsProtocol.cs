@@ -11,16 +11,18 @@ internal sealed class TlsProtocol : ISecurityProtocol
 {
     private static readonly SslApplicationProtocol NoEarlyMuxer = new("libp2p");
 
-    private readonly X509Certificate2 _certificate;
     private readonly List<SslApplicationProtocol> _applicationProtocols;
-    private readonly SslStreamCertificateContext _context;
+    private readonly Lazy<SslStreamCertificateContext> _context;
     private readonly TimeProvider _time;
 
     public TlsProtocol(PrivateKey identity, IReadOnlyList<string> muxers, TimeProvider timeProvider)
     {
         _time = timeProvider;
-        _certificate = TlsCertificate.Create(identity, timeProvider.GetUtcNow());
-        _context = SslStreamCertificateContext.Create(_certificate, additionalCertificates: null, offline: true);
+        // The context loads all root certificates of the system, which takes megabytes, and most hosts only ever agree on Noise.
+        var created = timeProvider.GetUtcNow();
+        _context = new(
+            () => SslStreamCertificateContext.Create(TlsCertificate.Create(identity, created), additionalCertificates: null, offline: true),
+            LazyThreadSafetyMode.PublicationOnly);
         _applicationProtocols = [.. muxers.Select(muxer => new SslApplicationProtocol(muxer)), NoEarlyMuxer];
     }
 
@@ -56,7 +58,7 @@ internal sealed class TlsProtocol : ISecurityProtocol
                         // No server name is sent, and none is checked.
                         TargetHost = "",
                         EnabledSslProtocols = SslProtocols.Tls13,
-                        ClientCertificateContext = _context,
+                        ClientCertificateContext = _context.Value,
                         ApplicationProtocols = _applicationProtocols,
                         RemoteCertificateValidationCallback = Validate,
                         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
@@ -69,7 +71,7 @@ internal sealed class TlsProtocol : ISecurityProtocol
                 await stream.AuthenticateAsServerAsync(
                     (_, hello, _, _) => ValueTask.FromResult(new SslServerAuthenticationOptions
                     {
-                        ServerCertificateContext = _context,
+                        ServerCertificateContext = _context.Value,
                         EnabledSslProtocols = SslProtocols.Tls13,
                         ClientCertificateRequired = true,
                         ApplicationProtocols = _applicationProtocols,
