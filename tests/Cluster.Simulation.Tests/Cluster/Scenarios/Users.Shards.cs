@@ -109,7 +109,7 @@ internal sealed partial class Users
             }
             catch (RpcException error)
             {
-                cluster.Note("failed calls", $"the operator unpins {part} through {peer.Machine}, which fails: {error.Status.Detail}", part);
+                cluster.Note("failed calls", $"the operator unpins {part} through {peer.Machine}, and fails: {error.Status.Detail}", part);
             }
         }
     }

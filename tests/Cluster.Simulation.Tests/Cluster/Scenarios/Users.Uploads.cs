@@ -185,7 +185,7 @@ internal sealed partial class Users
         }
         catch (RpcException error)
         {
-            cluster.Note("failed calls", $"{text}, which fails: {error.Status.Detail}", subject);
+            cluster.Note("failed calls", $"{text}, and fails: {error.Status.Detail}", subject);
             return error;
         }
     }

@@ -248,7 +248,7 @@ internal sealed partial class Users(SimCluster cluster)
         }
         catch (RpcException error)
         {
-            cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, which fails: {error.Status.Detail}", content);
+            cluster.Note("failed calls", $"{call.Text} through {peer.Machine}, and fails: {error.Status.Detail}", content);
             failure = error;
         }
 
