@@ -73,7 +73,7 @@ internal sealed class ClaimOracle(SimCluster cluster)
             return ledger.IsWanted ? $"check 5: {machine} does not list {content}, which is still wanted" : null;
         if (!ledger.MayBePinned)
             return $"check 7: {machine} still lists {content}, which no party wants";
-        if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies)
+        if (Wish.ToCopies(pin.Options.Replication.Minimum) > ledger.MaxCopies && !MustStayOnAllPeers(pin, ledger))
             return $"check 7: {machine} shows {content} with the factor {pin.Options.Replication.Minimum}, which no party wants";
         if (machine.Replica!.State.Requests.GetTally(content.Root.Cid).Count is var requests && requests > ledger.MaxRequests)
             return $"check 7: {machine} has {requests} requests for {content}, which is more than were ever made";
@@ -85,6 +85,10 @@ internal sealed class ClaimOracle(SimCluster cluster)
             ? $"check 8: {machine} does not charge {free.Payer} for {content}"
             : null;
     }
+
+    /// <summary>A pin cannot leave all peers while too few followers are left to be its holders.</summary>
+    private bool MustStayOnAllPeers(Pin pin, Ledger ledger) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers
+        && pin.IsOnAllPeers && ledger.WasOnAllPeers && cluster.Oracle.CountPossibleCopies(ledger.MaxCopies) < ledger.MaxCopies;
 
     private IEnumerable<(Content Content, Ledger Ledger)> ListCertain() => cluster.Contents.Concat(cluster.Files.Select(file => file.Root))
         .Select(content => (Content: content, Ledger: cluster.Oracle.GetLedger(content)))

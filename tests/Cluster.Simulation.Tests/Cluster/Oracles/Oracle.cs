@@ -206,7 +206,7 @@ internal sealed class Oracle(SimCluster cluster)
     }
 
     /// <summary>Returns how many of the wanted copies have a machine. A follower that has failed a sample gets none for a day.</summary>
-    private int CountPossibleCopies(int wanted)
+    public int CountPossibleCopies(int wanted)
     {
         var honest = cluster.Machines.Where(machine => !machine.IsLying);
         return wanted == Wish.AllPeers ? honest.Count() : Math.Min(wanted, honest.Count(MayReceive));
