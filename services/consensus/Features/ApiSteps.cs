@@ -33,6 +33,19 @@ internal sealed class ApiSteps(TimeProvider timeProvider, ILogger logger)
         }
     }
 
+    /// <summary>Runs a step that callers share. Only the stop of this service cancels it, so they are told to try again.</summary>
+    public async Task<T> RunSharedAsync<T>(string name, Func<CancellationToken, Task<T>> step, CancellationToken stopping)
+    {
+        try
+        {
+            return await RunAsync(name, step, stopping);
+        }
+        catch (RpcException) when (stopping.IsCancellationRequested)
+        {
+            throw ApiStatus.Create(StatusCode.Unavailable, ErrorCause.ServiceRestarting, "a service of this peer is stopping, try again");
+        }
+    }
+
     /// <summary>Sends a read to another service of this peer. While that restarts, it is sent again until the API call ends.</summary>
     public async Task<TResponse> ReadAsync<TRequest, TResponse>(
         Func<TRequest, CallOptions, AsyncUnaryCall<TResponse>> method, TRequest request, ServerCallContext context)

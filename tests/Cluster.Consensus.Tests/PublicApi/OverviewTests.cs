@@ -61,7 +61,7 @@ public sealed class OverviewTests
         var settings = new ClusterOptions { DefaultReplication = new(-1, -1), DisableRepinning = true };
         var steps = new ApiSteps(TimeProvider.System, NullLogger.Instance);
         await using var server = await GrpcTestServer.StartAsync(
-            new OverviewApiService(null!, null!, null!, null!, settings, null!, null!, steps, TimeProvider.System));
+            new OverviewApiService(null!, null!, null!, null!, settings, null!, null!, steps, TimeProvider.System, null!));
         var overview = await new OverviewService.OverviewServiceClient(server.Channel)
             .GetOverviewAsync(new() { Brief = brief }, headers: [CallerHeader.Create(new() { User = "anna", Role = role })]);
 

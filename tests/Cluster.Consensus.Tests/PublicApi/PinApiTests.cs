@@ -83,6 +83,36 @@ public sealed class PinApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_batch_merges_an_item_only_after_it_has_committed_the_large_ones_before()
+    {
+        await Pins.CreatePinAsync(new() { Cid = Old, Options = new() { Metadata = { ["large"] = new('n', 200_000) } } });
+        var requests = Enumerable.Range(1, 3).Select(number =>
+            new CreatePinRequest { Cid = Old, Merge = new(), Options = new() { Metadata = { [$"key{number}"] = "value" } } });
+
+        await Pins.BatchCreatePinsAsync(new() { Requests = { requests } });
+
+        var pin = await Pins.CreatePinAsync(new() { Cid = $"/ipfs/{Old}", Merge = new() });
+        Assert.Equal(["key1", "key2", "key3", "large"], pin.Metadata.Keys.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_cancelled_batch_plans_no_further_items()
+    {
+        using var call = new CancellationTokenSource();
+        var planned = 0;
+        var write = new PinBatchRunner.Write(Old, 1, async token =>
+        {
+            planned++;
+            call.Cancel();
+            return await _peer.Get<PinWritePlanner>().PlanPinAsync(PinScope.All, new() { Cid = Old }, null, token);
+        }, _ => new());
+
+        await Assert.ThrowsAsync<RpcException>(() => _peer.Get<PinBatchRunner>().WriteAsync(PinScope.All, [write, write], call.Token));
+
+        Assert.Equal(1, planned);
+    }
+
+    [Fact]
     public async Task A_batch_records_its_author_and_a_user_cannot_unpin_it()
     {
         await _peer.ForceAsync(UserActions.Alice.ToPin());

@@ -11,7 +11,7 @@ internal sealed class PeerDirectory(
     ClusterFigures cluster, JobRequests requests, ApiSteps steps, TimeProvider timeProvider, IHostApplicationLifetime lifetime)
 {
     private readonly SharedResult<V1.GetFiguresResponse> _figures =
-        new(() => steps.RunAsync("GetFigures", cluster.ReadAsync, lifetime.ApplicationStopping), 0, timeProvider);
+        new(() => steps.RunSharedAsync("GetFigures", cluster.ReadAsync, lifetime.ApplicationStopping), 0, timeProvider);
 
     public async Task<(Peer[] Peers, Job[] Jobs, V1.GetFiguresResponse Figures)> ReadAsync(CancellationToken cancellationToken)
     {

@@ -167,7 +167,14 @@ public sealed class PinOperations
     /// <summary>Returns the caller's own claim, without what the requests of others add to the pin; null if there is none.</summary>
     public async ValueTask<Pin?> FindClaimAsync(PinScope scope, Cid cid, CancellationToken cancellationToken)
     {
-        var pin = await FindAsync(scope, cid, cancellationToken);
+        await _consensus.SynchronizeAsync(cancellationToken);
+        return FindClaim(scope, cid);
+    }
+
+    /// <summary>Returns the caller's own claim as this peer has it now, without waiting for the changes of other peers.</summary>
+    public Pin? FindClaim(PinScope scope, Cid cid)
+    {
+        var pin = Find(scope, cid);
         return pin is not null && scope.Owner is null ? ClaimRule.GetOwn(pin) : pin;
     }
 

@@ -92,12 +92,13 @@ internal sealed class PinApiService(
             throw ApiStatus.InvalidArgument("requests.wait", "set the wait of the batch instead");
         ApiLimits.ValidateWait(request.Wait);
         var scope = context.GetScope();
-        var items = await steps.RunAsync("Merge", MergeCidsAsync, context.CancellationToken);
-        return await batches.WriteAsync(scope, Array.ConvertAll(items, CreateWrite), context.CancellationToken);
+        if (request.Requests.Any(static item => item.Merge is not null))
+            await steps.RunAsync("Merge", planner.SynchronizeAsync, context.CancellationToken);
+        return await batches.WriteAsync(scope, request.Requests.Select(MergeCid).Select(CreateWrite), context.CancellationToken);
 
         // Paths and invalid CIDs are left to their own plans, which can fail alone.
-        Task<CreatePinRequest[]> MergeCidsAsync(CancellationToken token) => Task.WhenAll(request.Requests.Select(async item =>
-            item.Merge is not null && Cid.TryParse(item.Cid, out _, out _) ? await planner.MergeAsync(scope, item, token) : item));
+        CreatePinRequest MergeCid(CreatePinRequest item) =>
+            item.Merge is not null && Cid.TryParse(item.Cid, out var cid, out _) ? planner.Merge(scope, item, cid) : item;
 
         PinBatchRunner.Write CreateWrite(CreatePinRequest item) =>
             new(item.Cid, item.CalculateSize(), token => planner.PlanPinAsync(scope, item, request.Wait, token), pin => new()
@@ -112,7 +113,7 @@ internal sealed class PinApiService(
         ApiLimits.ThrowIfTooMany(request.Cids.Count, "cids");
         ApiLimits.ValidateWait(request.Wait);
         var scope = context.GetScope().WithForce(request.Force);
-        return batches.WriteAsync(scope, [.. request.Cids.Select(CreateWrite)], context.CancellationToken);
+        return batches.WriteAsync(scope, request.Cids.Select(CreateWrite), context.CancellationToken);
 
         PinBatchRunner.Write CreateWrite(string cid) => new(cid, cid.Length, token => planner.PlanUnpinAsync(scope, cid, token), Describe);
 

@@ -17,17 +17,15 @@ internal sealed class PinBatchRunner(PinOperations operations, ApiSteps steps) :
 
     public void Dispose() => _batches.Dispose();
 
-    public async Task<BatchPinsResponse> WriteAsync(PinScope scope, Write[] writes, CancellationToken cancellationToken)
+    /// <summary>Reads the writes only as far as the next commit, because merged options can be far larger than the request.</summary>
+    public async Task<BatchPinsResponse> WriteAsync(PinScope scope, IEnumerable<Write> writes, CancellationToken cancellationToken)
     {
-        var results = new PinResult[writes.Length];
-        var byIsPath = writes.Index().ToLookup(static write => PinWritePlanner.IsPath(write.Item.Target));
+        var response = new BatchPinsResponse();
+        var paths = new List<(int Index, Write Item)>();
         await _batches.WaitAsync(cancellationToken);
         try
         {
-            var written = await steps.RunAsync(
-                "Batch", token => WriteTogetherAsync(scope, byIsPath[false].Select(static write => write.Item), token), cancellationToken);
-            foreach (var (write, result) in byIsPath[false].Zip(written))
-                results[write.Index] = result;
+            response.Results.Add(await steps.RunAsync("Batch", token => WriteTogetherAsync(scope, DeferPaths(), token), cancellationToken));
         }
         finally
         {
@@ -35,13 +33,24 @@ internal sealed class PinBatchRunner(PinOperations operations, ApiSteps steps) :
         }
 
         var resolved = await RunEachAsync(
-            byIsPath[true].Select(static write => write.Item),
+            paths.Select(static write => write.Item),
             static write => write.Target,
             (write, token) => WriteAloneAsync(scope, write, write.Plan(token), token),
             cancellationToken);
-        foreach (var (write, result) in byIsPath[true].Zip(resolved))
-            results[write.Index] = result;
-        return new() { Results = { results } };
+        foreach (var (write, result) in paths.Zip(resolved))
+            response.Results.Insert(write.Index, result);
+        return response;
+
+        IEnumerable<Write> DeferPaths()
+        {
+            foreach (var write in writes.Index())
+            {
+                if (PinWritePlanner.IsPath(write.Item.Target))
+                    paths.Add(write);
+                else
+                    yield return write.Item;
+            }
+        }
     }
 
     /// <summary>Runs slow items, a few at a time and each within the time limit of a call.</summary>
@@ -63,21 +72,28 @@ internal sealed class PinBatchRunner(PinOperations operations, ApiSteps steps) :
     {
         var results = new List<Task<PinResult>>();
         var commit = new SharedCommit(operations.BeginBatch());
-        foreach (var write in writes)
+        try
         {
-            // A plan that waits, such as one that asks the holders for their copies, must not delay the others.
-            var planning = write.Plan(cancellationToken);
-            results.Add(CatchAsync(write.Target, planning.IsCompletedSuccessfully
-                ? commit.AddAsync(scope, write, await planning)
-                : WriteAloneAsync(scope, write, planning, cancellationToken)));
-            if (commit.Bytes >= MessagePages.PageBytes)
+            foreach (var write in writes.TakeWhile(_ => !cancellationToken.IsCancellationRequested))
             {
-                await commit.RunAsync(cancellationToken);
-                commit = new(operations.BeginBatch());
+                // A plan that waits, such as one that asks the holders for their copies, must not delay the others.
+                var planning = write.Plan(cancellationToken);
+                results.Add(CatchAsync(write.Target, planning.IsCompletedSuccessfully
+                    ? commit.AddAsync(scope, write, await planning)
+                    : WriteAloneAsync(scope, write, planning, cancellationToken)));
+                if (commit.Bytes >= MessagePages.PageBytes)
+                {
+                    await commit.RunAsync(cancellationToken);
+                    commit = new(operations.BeginBatch());
+                }
             }
         }
+        finally
+        {
+            // Even if reading an item has failed, the earlier ones have reserved quota, which their commit releases.
+            await commit.RunAsync(cancellationToken);
+        }
 
-        await commit.RunAsync(cancellationToken);
         var completed = await Task.WhenAll(results);
         cancellationToken.ThrowIfCancellationRequested();
         return completed;

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Clients;
@@ -9,17 +10,17 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Pins;
 
 /// <summary>Plans the pins and unpins of the public API, which name a CID or a path.</summary>
-internal sealed class PinWritePlanner(PinOperations operations)
+internal sealed class PinWritePlanner(PinOperations operations, IConsensus consensus)
 {
     public static bool IsPath(string text) => text.Contains('/', StringComparison.Ordinal);
 
-    /// <summary>Resolves the option <c>merge</c>. A path is resolved first, so that the pin that was read is the one written.</summary>
-    public async Task<CreatePinRequest> MergeAsync(PinScope scope, CreatePinRequest request, CancellationToken cancellationToken)
+    /// <summary>Waits until the pinset is current, which <see cref="Merge"/> needs.</summary>
+    public Task<bool> SynchronizeAsync(CancellationToken cancellationToken) => consensus.SynchronizeAsync(cancellationToken).AsTask();
+
+    /// <summary>Turns a request with the option <c>merge</c> into a plain one for this CID.</summary>
+    public CreatePinRequest Merge(PinScope scope, CreatePinRequest request, Cid cid)
     {
-        if (request.Merge is null)
-            return request;
-        var cid = await ResolveAsync(request.Cid, cancellationToken);
-        var options = await operations.FindClaimAsync(scope, cid, cancellationToken) is { } existing
+        var options = operations.FindClaim(scope, cid) is { } existing
             ? PinMerger.Merge(ApiPinMapper.ToApi(existing.ToMessage()), request.Options ?? new(), request.Merge)
             : request.Options;
         return new() { Cid = cid.ToString(), Options = options };
@@ -28,7 +29,14 @@ internal sealed class PinWritePlanner(PinOperations operations)
     public async Task<PlannedWrite> PlanPinAsync(
         PinScope scope, CreatePinRequest request, PinWait? wait, CancellationToken cancellationToken)
     {
-        request = await MergeAsync(scope, request, cancellationToken);
+        if (request.Merge is not null)
+        {
+            // A path is resolved only once, so that the pin that was read is the one that is written.
+            var cid = await ResolveAsync(request.Cid, cancellationToken);
+            await SynchronizeAsync(cancellationToken);
+            request = Merge(scope, request, cid);
+        }
+
         var options = ApiPinMapper.ToMessage(request.Options);
         ApiLimits.ValidateWait(wait, options);
         var pin = new V1.PinRequest { Cid = (await ResolveAsync(request.Cid, cancellationToken)).ToByteString(), Options = options };

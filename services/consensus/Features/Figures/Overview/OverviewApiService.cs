@@ -12,13 +12,13 @@ namespace Cluster.Consensus.Figures;
 /// <summary>The handlers of <see cref="OverviewService"/>.</summary>
 internal sealed class OverviewApiService(
     OverviewBuilder builder, PeerDirectory directory, ClusterFigures figures, GlobalStatusListing statuses, ClusterOptions settings,
-    V1.Connector.ConnectorClient connector, V1.SeriesService.SeriesServiceClient series, ApiSteps steps, TimeProvider timeProvider)
-    : OverviewService.OverviewServiceBase
+    V1.Connector.ConnectorClient connector, V1.SeriesService.SeriesServiceClient series, ApiSteps steps, TimeProvider timeProvider,
+    IHostApplicationLifetime lifetime) : OverviewService.OverviewServiceBase
 {
     private const int DefaultMaxCids = 100;
 
     private readonly SharedResult<Overview> _overview =
-        new(() => steps.RunAsync("GetOverview", builder.BuildAsync, CancellationToken.None), 0, timeProvider);
+        new(() => steps.RunSharedAsync("GetOverview", builder.BuildAsync, lifetime.ApplicationStopping), 0, timeProvider);
 
     public override async Task<Overview> GetOverview(GetOverviewRequest request, ServerCallContext context)
     {
