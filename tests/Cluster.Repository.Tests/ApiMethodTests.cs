@@ -48,6 +48,26 @@ public sealed partial class ApiMethodTests
         Assert.DoesNotMatch(@"\b(if|switch|throw|private)\b", adapter);
     }
 
+    /// <summary>A new field belongs in the public contract. Raise a number only for a message that peers exchange too.</summary>
+    [Theory]
+    [InlineData("Census", 68)]
+    [InlineData("Figures", 34)]
+    [InlineData("Placement", 46)]
+    [InlineData("Search", 37)]
+    [InlineData("Undo", 16)]
+    public void The_messages_of_a_replaced_contract_gain_no_fields_or_enum_values(string name, int count)
+    {
+        var lines = RepositoryFiles.Read($"protos/ipfscluster/v1/{name.ToLowerInvariant()}.proto").Split('\n');
+        var unvisited = Declaration().Matches(string.Join('\n', lines.Select(static line => line.Split("//")[0])))
+            .ToDictionary(static match => match.Groups[1].Value, static match => match.Groups[2].Value);
+
+        Assert.Equal(count, CountReachable($"{name}Service"));
+
+        int CountReachable(string type) => unvisited.Remove(type, out var body)
+            ? body.Count(static letter => letter == '=') + Word().Matches(body).Sum(word => CountReachable(word.Value))
+            : 0;
+    }
+
     [Fact]
     public void No_adapter_is_added() => Assert.Equal(
         ["CensusAdapter", "FiguresAdapter", "PlacementAdapter", "ReleasedRegistration", "SearchAdapter", "UndoAdapter"],
@@ -55,6 +75,12 @@ public sealed partial class ApiMethodTests
 
     [GeneratedRegex(@"\b(?:rpc|override)\b[^(\n]* (\w+)\(")]
     private static partial Regex Method();
+
+    [GeneratedRegex(@"^\w+ (\w+) \{(\}|.*?^\})", RegexOptions.Multiline | RegexOptions.Singleline)]
+    private static partial Regex Declaration();
+
+    [GeneratedRegex(@"\w+")]
+    private static partial Regex Word();
 
     private static string[] In(string service, params string[] methods) => Array.ConvertAll(methods, method => $"{service}/{method}");
 }
