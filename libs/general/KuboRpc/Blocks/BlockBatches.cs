@@ -21,11 +21,14 @@ public static class BlockBatches
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await using var source = new PeekableBlockSource(blocks.GetAsyncEnumerator(stop.Token), timeProvider, stop.Token);
-        using var buffer = MemoryPool<byte>.Shared.Rent(BufferBytes);
         try
         {
             while (await source.PeekAsync())
+            {
+                // Each batch rents its own buffer, so that a stalled sender holds none.
+                using var buffer = MemoryPool<byte>.Shared.Rent(BufferBytes);
                 yield return await FillAsync(source, buffer.Memory);
+            }
         }
         finally
         {
