@@ -2,6 +2,7 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Deltas;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Consensus.Search;
 using Cluster.Consensus.Sites;
 using Cluster.Consensus.Tests.Sites;
 using Cluster.Consensus.Tests.Users;
@@ -330,11 +331,12 @@ public sealed class DeltaCommitTests : IAsyncLifetime
     public async Task A_piece_that_a_user_pins_loses_its_mark_and_outlives_its_upload_as_content(bool isSender)
     {
         await AddPieceAsync(Alice.GetScope(), 1, 10);
+        Assert.Empty((await SearchAsync()).Pins);
         await (isSender ? Alice : Bob).PinAsync(_peer, 1, new() { Metadata = UploadPiece.CreateMark(1) });
-        AssertListedAndSaved(1, PinPurpose.Content);
+        await AssertListedAndSavedAsync(1, PinPurpose.Content);
 
         await Pieces.DiscardAsync(Alice.GetScope(), Key, default);
-        AssertListedAndSaved(1, PinPurpose.Content);
+        await AssertListedAndSavedAsync(1, PinPurpose.Content);
     }
 
     [Fact]
@@ -344,15 +346,22 @@ public sealed class DeltaCommitTests : IAsyncLifetime
         await AddPieceAsync(Alice.GetScope(), 1, 10);
         await _peer.Operations.WriteAsync(Bob.GetScope(), write, default);
 
-        AssertListedAndSaved(1, PinPurpose.UploadPiece);
+        await AssertListedAndSavedAsync(1, PinPurpose.UploadPiece);
     }
 
-    private void AssertListedAndSaved(int number, PinPurpose marked)
+    private async Task<V1.SearchPinsResponse> SearchAsync()
+    {
+        using var snapshot = _peer.State.CreateSnapshot();
+        return await new PinSearch(snapshot, _peer.State.Sites.Current, new(), _peer.Get<ICopyCensus>(), _peer.Clock).RunAsync(default);
+    }
+
+    private async Task AssertListedAndSavedAsync(int number, PinPurpose marked)
     {
         using var snapshot = _peer.State.CreateSnapshot();
         using var listed = snapshot.List(new() { OmitsPieces = true });
         Assert.True(listed.MoveNext());
         Assert.Equal((TestPeer.Cid(number), marked), (listed.Current.Cid, listed.Current.GetPurpose()));
+        Assert.Single((await SearchAsync()).Pins);
 
         var saved = BackupLines.Write(snapshot).SelectMany(BackupLines.Read).ToList();
         Assert.Contains(saved, line => line.Cid == TestPeer.Cid(number));
