@@ -67,6 +67,9 @@ internal static partial class GatewayLog
     [LoggerMessage(5011, LogLevel.Warning, "{Method} {Target} could not be forwarded to the IPFS daemon: {Reason}", EventName = "ForwardFailed")]
     public static partial void ForwardFailed(ILogger logger, string method, string target, string reason);
 
+    [LoggerMessage(5096, LogLevel.Warning, "{Target} failed while its content was verified: {Reason}", EventName = "ProxyReadFailed")]
+    public static partial void ReadFailed(ILogger logger, string target, string reason);
+
     [LoggerMessage(5012, LogLevel.Warning, "repo/stat of peer {Peer} failed, it is not part of the sum: {Reason}", EventName = "RepoStatFailed")]
     public static partial void RepoStatFailed(ILogger logger, string peer, string reason);
 

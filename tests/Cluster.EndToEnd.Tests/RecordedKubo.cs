@@ -13,7 +13,12 @@ internal sealed class RecordedKubo : IAsyncDisposable
     private readonly FakeIpfsDaemon daemon;
 
     // The parts of all uploads, and what Kubo makes of the recorded nodes in JSON: {"d":1}, {"d":2} and {"hello":"world","n":[1,2,3]}.
-    private readonly List<byte[]> blocks = [.. new[] { "A1616401", "A1616402", "A2616E830102036568656C6C6F65776F726C64" }.Select(Convert.FromHexString)];
+    // The last block is the file that the recorded cat reads.
+    private readonly List<byte[]> blocks =
+    [
+        .. new[] { "A1616401", "A1616402", "A2616E830102036568656C6C6F65776F726C64" }.Select(Convert.FromHexString),
+        Convert.FromHexString("0A0D0802120766696C6520610A1807"),
+    ];
 
     public RecordedKubo() => daemon = new FakeIpfsDaemon(Respond);
 

@@ -58,6 +58,7 @@ public sealed class ServiceClients
         PinningService = new(WithCaller(channels, ServiceName.Consensus));
         Search = new(WithCaller(channels, ServiceName.Consensus));
         Files = new(WithCaller(channels, ServiceName.Connector));
+        StoredBlocks = new(channels(ServiceName.Connector));
         Monitor = new(WithCaller(channels, ServiceName.Monitor));
         Undo = new(WithCaller(channels, ServiceName.Consensus));
         Events = new(WithCaller(channels, ServiceName.Consensus));
@@ -86,6 +87,9 @@ public sealed class ServiceClients
 
     /// <summary>Client for reading content.</summary>
     public FileService.FileServiceClient Files { get; }
+
+    /// <summary>The blocks of the local IPFS daemon.</summary>
+    public StoredBlockService.StoredBlockServiceClient StoredBlocks { get; }
 
     /// <summary>Client for removed pins.</summary>
     public UndoService.UndoServiceClient Undo { get; }

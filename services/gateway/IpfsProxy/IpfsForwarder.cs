@@ -1,5 +1,8 @@
+using System.Buffers;
 using System.Net;
+using Cluster.Gateway.Clients;
 using Cluster.Gateway.Http;
+using Cluster.Gateway.IpfsProxy.Reading;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,13 +23,15 @@ internal sealed class IpfsForwarder : IAsyncDisposable
         VersionPolicy = HttpVersionPolicy.RequestVersionExact,
     };
 
+    private readonly ServiceClients peer;
     private readonly IpfsRpcClient daemon;
     private readonly ILogger logger;
     private readonly ServiceProvider services;
     private readonly IHttpForwarder forwarder;
 
-    public IpfsForwarder(IpfsRpcClient daemon, ILogger logger)
+    public IpfsForwarder(ServiceClients peer, IpfsRpcClient daemon, ILogger logger)
     {
+        this.peer = peer;
         this.daemon = daemon;
         this.logger = logger;
         // Errors are logged here, in the facility of the proxy.
@@ -42,7 +47,8 @@ internal sealed class IpfsForwarder : IAsyncDisposable
         var features = new FeatureCollection(exchange.Features);
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(body, original));
         var context = new DefaultHttpContext(features);
-        ForwarderError error = await forwarder.SendAsync(context, daemon.Prefix, daemon.Http, Config, new Transformer(exchange, daemon, body)).ConfigureAwait(false);
+        var transformer = new Transformer(exchange, peer, daemon, body, logger);
+        ForwarderError error = await forwarder.SendAsync(context, daemon.Prefix, daemon.Http, Config, transformer).ConfigureAwait(false);
         exchange.Count(body.Written);
         if (error == ForwarderError.None || exchange.Aborted.IsCancellationRequested) return;
         Exception? cause = context.GetForwarderErrorFeature()?.Exception;
@@ -52,8 +58,11 @@ internal sealed class IpfsForwarder : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => services.DisposeAsync();
 
-    private sealed class Transformer(RequestContext exchange, IpfsRpcClient daemon, ForwardedBody body) : HttpTransformer
+    private sealed class Transformer(RequestContext exchange, ServiceClients peer, IpfsRpcClient daemon, ForwardedBody body, ILogger logger)
+        : HttpTransformer
     {
+        private const string ErrorTrailer = "X-Stream-Error";
+
         public override async ValueTask TransformRequestAsync(HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
         {
             await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken).ConfigureAwait(false);
@@ -62,17 +71,96 @@ internal sealed class IpfsForwarder : IAsyncDisposable
             proxyRequest.Headers.Host = exchange.RequestHeaders.Host;
             ForwardedHeaders.RemoveConsumed(exchange, proxyRequest);
             ForwardedHeaders.AddForwardedFor(exchange, proxyRequest);
+
+            // A reverse proxy before Kubo must not compress what is to be hashed.
+            if (ReadCommand.Parse(exchange) is not null) proxyRequest.Headers.Remove("Accept-Encoding");
         }
 
         public override async ValueTask<bool> TransformResponseAsync(HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
         {
-            bool copiesBody = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken).ConfigureAwait(false);
-            if (proxyResponse is not null && HasUnknownLength(proxyResponse)) await body.StartChunksAsync().ConfigureAwait(false);
-            return copiesBody;
+            if (proxyResponse is not { StatusCode: HttpStatusCode.OK } || exchange.Method == "HEAD"
+                || ReadCommand.Parse(exchange) is not { } command || !await VerifiedRead.IsNeededAsync(peer, cancellationToken))
+            {
+                return await SendHeadAsync(httpContext, proxyResponse, cancellationToken);
+            }
+
+            try
+            {
+                await SendVerifiedAsync(httpContext, proxyResponse, command, exchange.Aborted);
+            }
+            catch (Exception error) when (error is IOException or HttpRequestException or OperationCanceledException or ProxyException)
+            {
+                LogFailure(error);
+                exchange.Abort();
+            }
+
+            return false;
         }
 
         public override ValueTask TransformResponseTrailersAsync(HttpContext httpContext, HttpResponseMessage proxyResponse, CancellationToken cancellationToken) =>
             body.EndAsync(proxyResponse.TrailingHeaders, cancellationToken);
+
+        private async ValueTask<bool> SendHeadAsync(HttpContext context, HttpResponseMessage? response, CancellationToken cancellationToken)
+        {
+            bool copiesBody = await base.TransformResponseAsync(context, response, cancellationToken).ConfigureAwait(false);
+            if (response is not null && HasUnknownLength(response)) await body.StartChunksAsync().ConfigureAwait(false);
+            return copiesBody;
+        }
+
+        /// <summary>Reports damage as a Kubo that hashes does: by the status before the first byte, later by a trailer.</summary>
+        private async Task SendVerifiedAsync(
+            HttpContext context, HttpResponseMessage response, ReadCommand command, CancellationToken cancellationToken)
+        {
+            Stream output = await response.Content.ReadAsStreamAsync(cancellationToken);
+            await using var read = new VerifiedRead(peer, daemon, exchange, command, output);
+            try
+            {
+                await read.BeginAsync(cancellationToken);
+            }
+            catch (ProxyException error)
+            {
+                LogFailure(error);
+                await SendErrorAsync(context, response, error.Message, cancellationToken);
+                return;
+            }
+
+            await SendHeadAsync(context, response, cancellationToken);
+            try
+            {
+                await read.CopyToAsync(body, cancellationToken);
+            }
+            catch (Exception error) when (error is ProxyException or EndOfStreamException && HasUnknownLength(response))
+            {
+                LogFailure(error);
+                string message = error is ProxyException ? error.Message : "the IPFS daemon sent only a part of the file";
+                if (!response.TrailingHeaders.NonValidated.Contains(ErrorTrailer))
+                    response.TrailingHeaders.TryAddWithoutValidation(ErrorTrailer, message);
+            }
+
+            await body.EndAsync(response.TrailingHeaders, cancellationToken);
+        }
+
+        /// <summary>Sends an error in place of the output. It keeps Kubo's other headers, which a web page needs for CORS.</summary>
+        private async Task SendErrorAsync(
+            HttpContext context, HttpResponseMessage response, string message, CancellationToken cancellationToken)
+        {
+            var document = new ArrayBufferWriter<byte>();
+            ProxyResponses.WriteError(document, 500, message);
+            response.Headers.Remove("X-Stream-Output");
+            response.Headers.Remove("X-Content-Length");
+            response.Headers.Remove("Trailer");
+            await base.TransformResponseAsync(context, response, cancellationToken);
+            context.Response.StatusCode = 500;
+            context.Response.ContentType = ProxyResponses.Json;
+            context.Response.ContentLength = document.WrittenCount;
+            await body.WriteAsync(document.WrittenMemory, cancellationToken);
+        }
+
+        private void LogFailure(Exception error)
+        {
+            if (!exchange.Aborted.IsCancellationRequested)
+                GatewayLog.ReadFailed(logger, exchange.LoggedTarget, error.Message);
+        }
 
         private bool HasUnknownLength(HttpResponseMessage response) =>
             response.Content.Headers.ContentLength is null && exchange.Method != "HEAD" && (int)response.StatusCode is >= 200 and not (204 or 304);

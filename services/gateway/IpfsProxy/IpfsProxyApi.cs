@@ -24,7 +24,7 @@ internal sealed class IpfsProxyApi : IAsyncDisposable
     {
         ILogger logger = loggers.CreateLogger("ipfsproxy");
         daemon = new IpfsRpcClient(section);
-        forwarder = new IpfsForwarder(daemon, logger);
+        forwarder = new IpfsForwarder(peer, daemon, logger);
         headers = new IpfsHeaderExtractor(daemon, section, peer.Time, logger);
         var pins = new PinCommands(peer);
         var list = new PinListCommand(peer, pins);

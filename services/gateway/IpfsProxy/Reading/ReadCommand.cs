@@ -1,0 +1,55 @@
+using System.Globalization;
+using Cluster.Gateway.Http;
+using Cluster.Model;
+using Ipld;
+
+namespace Cluster.Gateway.IpfsProxy.Reading;
+
+/// <summary>A forwarded command whose output the proxy can verify.</summary>
+internal abstract record ReadCommand
+{
+    /// <summary>Returns null for any other request, and for a spelling to which Kubo may give another meaning.</summary>
+    public static ReadCommand? Parse(RequestContext exchange)
+    {
+        var command = exchange.Target.RawPath;
+        if (command is not ("/api/v0/block/get" or "/api/v0/dag/export" or "/api/v0/cat")
+            || GetValues(exchange.Query, "arg") is not [var argument])
+        {
+            return null;
+        }
+
+        var path = argument.StartsWith("/ipfs/", StringComparison.Ordinal) ? argument["/ipfs/".Length..] : argument;
+        if (path.Split('/', StringSplitOptions.RemoveEmptyEntries) is not [var first, .. var names]
+            || !Cid.TryParse(first, out var root, out _) || names.Any(static name => name is "." or ".."))
+        {
+            return null;
+        }
+
+        return command switch
+        {
+            "/api/v0/block/get" when names.Length == 0 => new BlockGet(root),
+            "/api/v0/dag/export" => new DagExport(),
+            "/api/v0/cat" when GetNumber(GetValues(exchange.Query, "offset", "o"), 0) is { } offset
+                && GetNumber(GetValues(exchange.Query, "length", "l"), long.MaxValue) is > 0 and var length =>
+                new Cat(root, names, offset, length),
+            _ => null,
+        };
+    }
+
+    private static string[] GetValues(GoQuery query, params string[] names) =>
+        [.. query.Pairs.Where(pair => names.Contains(pair.Key)).Select(static pair => pair.Value)];
+
+    // Kubo reads a number with a leading zero as octal.
+    private static long? GetNumber(string[] values, long fallback) => values switch
+    {
+        [] => fallback,
+        [not ['0', _, ..] and var text] when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
+        _ => null,
+    };
+
+    public sealed record BlockGet(Cid Cid) : ReadCommand;
+
+    public sealed record DagExport : ReadCommand;
+
+    public sealed record Cat(Cid Root, IReadOnlyList<string> Names, long Offset, long Length) : ReadCommand;
+}

@@ -1,0 +1,202 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cluster.Contracts;
+using Cluster.Gateway.Clients;
+using Cluster.Gateway.Http;
+using Grpc.Core;
+using Ipld;
+using KuboRpc;
+
+namespace Cluster.Gateway.IpfsProxy.Reading;
+
+/// <summary>Verifies the output of one command that a Kubo without <c>HashOnRead</c> has accepted.</summary>
+/// <remarks>
+/// The client still gets Kubo's own bytes, so Kubo's denylist, access rules and fetching apply as before. Content whose hash function or
+/// layout only Kubo understands is passed on unverified. A read that must not succeed ends with a <see cref="ProxyException"/>.
+/// </remarks>
+internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, RequestContext exchange, ReadCommand command, Stream source)
+    : IAsyncDisposable
+{
+    private static readonly TimeSpan DescribeTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly PipeReader _output = PipeReader.Create(source, new(bufferSize: 64 << 10, leaveOpen: true));
+    private FileNode? _file;
+
+    /// <summary>Returns false if Kubo is known to hash what it reads.</summary>
+    public static async Task<bool> IsNeededAsync(ServiceClients peer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var options = new CallOptions(null, peer.Time.GetUtcNow().UtcDateTime + DescribeTimeout, cancellationToken);
+            return !(await peer.StoredBlocks.DescribeStoreAsync(new(), options)).HashesReads;
+        }
+        catch (RpcException)
+        {
+            // The connector is away or too old to tell, and reads must work without it.
+            return true;
+        }
+    }
+
+    /// <summary>Verifies the first block, so that its damage can still be reported by the status of the response.</summary>
+    public async Task BeginAsync(CancellationToken cancellationToken)
+    {
+        switch (command)
+        {
+            case ReadCommand.BlockGet(var cid):
+                if (await PeekAsync(KuboClient.MaxBlockSize + 1, cancellationToken) is { Length: <= KuboClient.MaxBlockSize } block)
+                    RequireMatch(cid, block);
+                break;
+            case ReadCommand.DagExport:
+                await VerifyExportedRootAsync(cancellationToken);
+                break;
+            case ReadCommand.Cat cat:
+                _file = await FindFileAsync(cat, cancellationToken);
+                break;
+        }
+    }
+
+    /// <summary>Passes the output on. A file is compared with its hashed blocks on the way.</summary>
+    /// <exception cref="EndOfStreamException">Kubo's output ends before the file does.</exception>
+    public async Task CopyToAsync(Stream destination, CancellationToken cancellationToken)
+    {
+        if (_file is not null && command is ReadCommand.Cat cat)
+        {
+            await using var expected = new ComparingStream(source, destination, () => CreateMismatch($"a block below {cat.Root}"));
+            try
+            {
+                await new DagReader(ReadBlockAsync).WriteRangeAsync(_file, cat.Offset, cat.Length, expected, cancellationToken);
+            }
+            catch (Exception error) when (IsUnusualLayout(error))
+            {
+                // The blocks match their CIDs, and Kubo tolerates more than our reader, such as wrong sizes. The rest follows below.
+            }
+        }
+
+        await _output.CopyToAsync(destination, cancellationToken);
+    }
+
+    public ValueTask DisposeAsync() => _output.CompleteAsync();
+
+    private static bool IsUnusualLayout(Exception error) => error is InvalidDataException or IpldDecodeException;
+
+    // A peer of an upper cluster recognizes damage by Kubo's words for it.
+    private static ProxyException CreateMismatch(string block) =>
+        new(500, $"block in storage has different hash than requested: {block} is damaged. Run \"ipfs-cluster-ctl scrub\" to heal it");
+
+    private static byte[] RequireMatch(Cid cid, byte[] block) =>
+        BlockHash.Matches(cid, block) == false ? throw CreateMismatch(cid.ToString()) : block;
+
+    private static string? ReadErrorMessage(byte[] body)
+    {
+        try
+        {
+            return (JsonNode.Parse(body) as JsonObject)?["Message"]?.ToString();
+        }
+        catch (JsonException)
+        {
+            return Encoding.UTF8.GetString(body).Trim();
+        }
+    }
+
+    /// <summary>Returns the first bytes of the output without consuming them.</summary>
+    private async Task<byte[]> PeekAsync(int maxLength, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var read = await _output.ReadAsync(cancellationToken);
+            if (read.IsCompleted || read.Buffer.Length >= maxLength)
+            {
+                var bytes = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, maxLength)).ToArray();
+                _output.AdvanceTo(read.Buffer.Start);
+                return bytes;
+            }
+
+            _output.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        }
+    }
+
+    /// <summary>Kubo hashes every block of an export except the root, which is the section after the header.</summary>
+    private async Task VerifyExportedRootAsync(CancellationToken cancellationToken)
+    {
+        var end = 0;
+        for (var section = 0; section < 2; section++)
+        {
+            var head = await PeekAsync(end + Varint.MaxLength, cancellationToken);
+            if (head.Length < end || !Varint.TryRead(head.AsSpan(end), out var size, out var prefix, out _)
+                || size > CarReader.MaxSectionSize)
+            {
+                return;
+            }
+
+            end += prefix + (int)size;
+        }
+
+        try
+        {
+            using var sections = new MemoryStream(await PeekAsync(end, cancellationToken));
+            using var car = await CarReader.OpenAsync(sections, acceptVersion2: false, cancellationToken);
+            await car.ReadBlockAsync(cancellationToken);
+        }
+        catch (Exception error) when (error is CidFormatException or CarException { IsTruncated: true })
+        {
+            // Only Kubo knows the hash function, or Kubo has ended the export with an error of its own.
+        }
+        catch (CarException)
+        {
+            throw CreateMismatch("the root");
+        }
+    }
+
+    /// <summary>Returns null unless the path leads through UnixFS directories to a file.</summary>
+    private async Task<FileNode?> FindFileAsync(ReadCommand.Cat cat, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var node = FileNode.Parse(cat.Root, await ReadBlockAsync(cat.Root, cancellationToken));
+            foreach (var name in cat.Names)
+            {
+                if (node is not { IsDirectory: true })
+                    return null;
+                var cid = await new DagReader(ReadBlockAsync).FindAsync(node, Encoding.UTF8.GetBytes(name), cancellationToken);
+                node = cid.IsDefined ? FileNode.Parse(cid, await ReadBlockAsync(cid, cancellationToken)) : null;
+            }
+
+            return node is { IsFile: true } ? node : null;
+        }
+        catch (Exception error) when (IsUnusualLayout(error))
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Reads a block within the limits that the client has set for its command.</summary>
+    private async Task<byte[]> ReadBlockAsync(Cid cid, CancellationToken cancellationToken)
+    {
+        var limits = exchange.Query.Pairs.Where(static pair => pair.Key is "offline" or "local" or "L" or "timeout")
+            .Select(static pair => $"&{pair.Key}={Uri.EscapeDataString(pair.Value)}");
+        using var request = daemon.CreateCommand(exchange, $"block/get?arg={cid}{string.Concat(limits)}");
+        try
+        {
+            using var response = await daemon.Http.SendAsync(request, cancellationToken);
+            if (response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized)
+            {
+                // The client's credentials may allow nothing but its own command.
+                var stored = await peer.Connector.GetBlockAsync(new() { Cid = cid.ToByteString() }, cancellationToken: cancellationToken);
+                return RequireMatch(cid, stored.Data.ToByteArray());
+            }
+
+            await response.Content.LoadIntoBufferAsync(KuboClient.MaxBlockSize, cancellationToken);
+            var body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
+            return response.IsSuccessStatusCode ? RequireMatch(cid, body) : throw new IOException(ReadErrorMessage(body));
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or RpcException)
+        {
+            var reason = error is RpcException call ? call.Status.Detail : error.Message;
+            throw new ProxyException(500, $"could not read the block {cid}: {reason}", error);
+        }
+    }
+}
