@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Text;
 using Cluster.Connector.Healing;
 using Cluster.Connector.Reading;
@@ -63,15 +64,42 @@ public sealed class StoredBlockTests
         await Assert.ThrowsAsync<KuboResponseException>(() => ReadAsync(kubo, Leaves[..1]));
     }
 
+    [Fact]
+    public async Task A_block_that_a_lower_cluster_withholds_for_its_hash_is_damage()
+    {
+        const string body = """{"Message":"block in storage has different hash than requested"}""";
+        const string head = "HTTP/1.1 500 Error\r\nServer: ipfs-cluster/ipfsproxy\r\nContent-Type: application/json";
+        await using var daemon = new FakeIpfsDaemon(request => request.Command.StartsWith("pin/ls?stream", StringComparison.Ordinal)
+            ? Step.Answer(500, """{"Message":"it is not pinned"}""")
+            : [Step.Text($"{head}\r\nContent-Length: {body.Length}\r\n\r\n{body}")]);
+        await using var kubo = new KuboClient(new KuboOptions { Address = KuboEndpoint.Tcp("127.0.0.1", daemon.Port) });
+        Assert.True(await kubo.IsClusterProxyAsync(default));
+        var (repository, folder) = (CreateRepository(kubo), Directory.CreateTempSubdirectory("healing-"));
+        try
+        {
+            using var meter = new Meter("stored block tests");
+            using var pins = new PinSuspender(repository, new HealingJournal(folder.FullName, NullLogger.Instance));
+            var verifier = new ContentVerifier(kubo, repository, pins, new ScrubThrottle(1, TimeProvider.System), meter);
+
+            Assert.NotEmpty((await verifier.VerifyAsync(Leaves[0].Cid, direct: false, throttled: false, default)).Damage);
+            Assert.Equal("lacks it", Assert.Single(await ReadAsync(kubo, Leaves[..1], expected: true)));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
     private static string Format(KuboBlock block) => Convert.ToHexString(block.Data.Span);
 
     private static KuboBlockRepository CreateRepository(KuboClient kubo) =>
         new(kubo, new(kubo.IsPinnedAsync, TimeProvider.System), new(), TimeProvider.System);
 
-    private static async Task<string[]> ReadAsync(KuboClient kubo, KuboBlock[] blocks)
+    private static async Task<string[]> ReadAsync(KuboClient kubo, KuboBlock[] blocks, bool expected = false)
     {
         var store = new StoreInspector(kubo, new(kubo, TimeProvider.System, NullLogger.Instance), TimeProvider.System);
-        var request = new StoredBlocksRequest { Cids = { blocks.Select(block => block.Cid.ToByteString()) }, Bulk = true };
+        var request = new StoredBlocksRequest { Bulk = true, Expected = expected };
+        request.Cids.Add(blocks.Select(block => block.Cid.ToByteString()));
         var results = new SortedList<int, string>();
         await new StoredBlockReader(kubo, CreateRepository(kubo), store, NullLogger.Instance).ReadAsync(request, AddAsync, default);
         return [.. results.Values];

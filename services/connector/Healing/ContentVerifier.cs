@@ -45,7 +45,9 @@ public sealed class ContentVerifier(KuboClient client, IBlockRepository reposito
         }
 
         // The proxy of another cluster shows the blocks of only one of its peers, so a block that is missing there is no damage.
-        if (damage is { IsMissing: true, Block: var missing } && await client.IsClusterProxyAsync(cancellationToken))
+        // A block that it withholds because of a wrong hash is damage.
+        if (damage is { IsMissing: true, Block: var missing } && await client.IsClusterProxyAsync(cancellationToken)
+            && await client.InspectLocalBlockAsync(missing, new(), cancellationToken) != LocalBlockState.Corrupt)
         {
             if (!mayFetch || !await repository.TryFetchAsync(missing, cancellationToken))
                 throw new InvalidKuboResponseException($"the cluster behind the IPFS proxy has not delivered block {missing}");

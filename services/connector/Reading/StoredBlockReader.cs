@@ -106,10 +106,12 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
     private async Task<BlockResult?> ReadOneAsync(
         StoredBlocksRequest request, int index, Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
     {
-        if (!await kubo.TryReadLocalBlockAsync(cid, buffer, cancellationToken))
+        var state = await kubo.InspectLocalBlockAsync(cid, buffer, cancellationToken);
+        if (state != LocalBlockState.Read)
         {
             // The proxy of another cluster shows the blocks of only one of its peers, which has to fetch the rest from the others.
-            if (!request.Fetch && !(request.Expected && (await store.DescribeAsync(cancellationToken)).IsCluster))
+            var mayBeElsewhere = request.Expected && state == LocalBlockState.Missing;
+            if (!request.Fetch && !(mayBeElsewhere && (await store.DescribeAsync(cancellationToken)).IsCluster))
                 return null;
             var isFetched = await repository.TryFetchAsync(cid, cancellationToken);
             if (!isFetched || !await kubo.TryReadLocalBlockAsync(cid, buffer, cancellationToken))
