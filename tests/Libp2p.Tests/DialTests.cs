@@ -209,6 +209,24 @@ public sealed class DialTests
         foreach (var spoke in spokes) await spoke.DisposeAsync();
     }
 
+    [Fact]
+    public async Task A_dial_uses_the_connection_that_the_peer_makes_during_the_lookup()
+    {
+        HostOptions Options() => new() { Key = PrivateKey.GenerateEd25519(), Listen = [Multiaddr.Parse("/ip4/127.0.0.1/tcp/0")] };
+        await using var seeker = new Libp2pHost(Options());
+        await using var sought = new Libp2pHost(Options());
+        await seeker.StartAsync();
+        await sought.StartAsync();
+        seeker.FindPeer = async (_, token) =>
+        {
+            await sought.DialAsync(seeker.Address(), token);
+            await Eventually.HoldsAsync(() => seeker.IsConnected(sought.Id), "not connected");
+            return [];
+        };
+
+        Assert.Equal(sought.Id, (await seeker.DialAsync(sought.Id, TestHosts.Deadline())).RemotePeer);
+    }
+
     [Theory]
     [InlineData("/ip4/10.0.0.0/ipcidr/8", "/ip4/10.1.2.3/tcp/9096", true)]
     [InlineData("/ip4/10.0.0.0/ipcidr/8", "/ip4/11.1.2.3/tcp/9096", false)]

@@ -238,6 +238,8 @@ public sealed class Libp2pHost : IAsyncDisposable
         catch (DialException e) when (peer != Id && e.Failure != DialFailure.LimitReached)
         {
             var found = await _routing.FindOthersAsync(peer, [.. at, .. e.Attempts.Select(a => a.Address)], _stopping.Token, cancellationToken);
+            // The peer may have connected by itself during the lookup.
+            if (_pool.SelectConnection(peer) is { } open) return open;
             if (found.Count == 0) throw;
             return await DialAsync(peer, found, ignoreBackoff: true, cancellationToken);
         }
