@@ -171,8 +171,8 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
 
             // The library takes the length of Output.GetSpan() for the size of its blocks.
             var bytes = stream.AsStream();
-            Transport = new Duplex(
-                new ConnectionReader(PipeReader.Create(bytes, new StreamPipeReaderOptions(bufferSize: BlockBytes, minimumReadSize: 4096, leaveOpen: true))),
+            Transport = new RaftPipe(
+                PipeReader.Create(bytes, new StreamPipeReaderOptions(bufferSize: BlockBytes, minimumReadSize: 4096, leaveOpen: true)),
                 PipeWriter.Create(bytes, new StreamPipeWriterOptions(minimumBufferSize: BlockBytes, leaveOpen: true)));
         }
 
@@ -207,36 +207,5 @@ internal sealed class RaftTransport : IConnectionFactory, IConnectionListenerFac
             if (_ended.TrySetResult())
                 _closed.Cancel();
         }
-
-        private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
-    }
-
-    /// <summary>
-    /// Reports the end of a stream by the exception that the library expects. It logs any other as an error, but members end streams whenever they stop or the
-    /// leader changes.
-    /// </summary>
-    private sealed class ConnectionReader(PipeReader input) : PipeReader
-    {
-        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
-        {
-            try
-            {
-                return await input.ReadAsync(cancellationToken);
-            }
-            catch (Exception e) when (e is StreamResetException or ConnectionClosedException)
-            {
-                throw new ConnectionResetException(e.Message, e);
-            }
-        }
-
-        public override bool TryRead(out ReadResult result) => input.TryRead(out result);
-
-        public override void AdvanceTo(SequencePosition consumed) => input.AdvanceTo(consumed);
-
-        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => input.AdvanceTo(consumed, examined);
-
-        public override void CancelPendingRead() => input.CancelPendingRead();
-
-        public override void Complete(Exception? exception = null) => input.Complete(exception);
     }
 }
