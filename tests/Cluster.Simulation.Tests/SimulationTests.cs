@@ -7,6 +7,7 @@ namespace Cluster.Simulation.Tests;
 /// Many small clusters with many faults. A violation names its seed; <c>SIMULATION_SEED=n</c> replays that one and prints what happened,
 /// <c>SIMULATION_FIRST=n</c> begins the others at another seed.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     private const int TraceLines = 400;

@@ -6,6 +6,7 @@ using Libp2p;
 namespace Cluster.Consensus.Tests.Peering;
 
 /// <summary>Tests of the metrics page: what a relay and the two peers that meet through it report.</summary>
+[Trait("Category", "Slow")]
 public sealed class RelayMetricsTests
 {
     private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;

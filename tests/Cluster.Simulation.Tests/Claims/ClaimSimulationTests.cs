@@ -4,6 +4,7 @@ using Cluster.Pinset.SystemRecords;
 namespace Cluster.Simulation.Tests.Claims;
 
 /// <summary>Checks that no party can harm another in Raft mode and with direct pins, which the simulated cluster lacks.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClaimSimulationTests
 {
     /// <summary>To repeat a failure, run its world from the first seed on.</summary>

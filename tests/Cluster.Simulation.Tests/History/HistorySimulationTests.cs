@@ -1,5 +1,6 @@
 namespace Cluster.Simulation.Tests.History;
 
+[Trait("Category", "Slow")]
 public sealed class HistorySimulationTests
 {
     [Fact]

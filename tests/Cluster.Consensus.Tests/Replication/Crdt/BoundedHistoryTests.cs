@@ -13,6 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.CrdtReplication;
 
+[Trait("Category", "Slow")]
 public sealed class BoundedHistoryTests
 {
     private static readonly CrdtOptions Unlimited = new() { HistoryInterval = TimeSpan.FromMilliseconds(50) };

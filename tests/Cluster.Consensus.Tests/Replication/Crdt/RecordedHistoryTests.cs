@@ -10,6 +10,7 @@ namespace Cluster.Consensus.Tests.CrdtReplication;
 
 /// <summary>Fetches and merges recorded histories of v1.1.6's replicas: the pinset must be the recorded one.</summary>
 [Trait("Category", "Golden")]
+[Trait("Category", "Slow")]
 public sealed class RecordedHistoryTests
 {
     public static TheoryData<string> Files =>

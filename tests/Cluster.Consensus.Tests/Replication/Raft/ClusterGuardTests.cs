@@ -3,6 +3,7 @@ using Cluster.Pinset.RaftStore;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
+[Trait("Category", "Slow")]
 public sealed class ClusterGuardTests
 {
     /// <summary>Peer 1 leads the peers 1, 2 and 3, and sends to peer 3. Leader 0 and ID 0 are unknown ones.</summary>

@@ -5,6 +5,7 @@ using Libp2p;
 namespace Cluster.Consensus.Tests.RaftReplication;
 
 /// <summary>What a user is told when peers form no cluster.</summary>
+[Trait("Category", "Slow")]
 public sealed class ExplanationTests
 {
     private const string NotRaft = "does not run in Raft mode. Peers in Raft mode, peers in CRDT mode and Raft peers of v1.1.6 cannot be in one cluster";

@@ -8,6 +8,7 @@ using Cluster.Storage;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
+[Trait("Category", "Slow")]
 public sealed class IdentityTests : IDisposable
 {
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(3));

@@ -1,5 +1,6 @@
 namespace Cluster.Consensus.Tests.RaftReplication;
 
+[Trait("Category", "Slow")]
 public sealed class InterruptedJoinTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Cluster.Consensus.Tests.RaftReplication;
 
 /// <summary>Tests of a Raft peer that removes itself.</summary>
+[Trait("Category", "Slow")]
 public sealed class LeavingTests
 {
     // Shorter than the minute for which the test peers wait for a leader.

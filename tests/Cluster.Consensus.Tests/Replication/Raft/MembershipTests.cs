@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
+[Trait("Category", "Slow")]
 public sealed class MembershipTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Cluster.Model;
 
 namespace Cluster.Consensus.Tests.RaftReplication;
 
+[Trait("Category", "Slow")]
 public sealed class ReplicationTests
 {
     [Fact]

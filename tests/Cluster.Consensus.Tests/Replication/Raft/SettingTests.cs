@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Consensus.Tests.RaftReplication;
 
 /// <summary>Timeouts of <c>consensus.raft</c>. Only lower bounds are compared: a busy machine adds to each.</summary>
+[Trait("Category", "Slow")]
 public sealed class SettingTests
 {
     [Fact]

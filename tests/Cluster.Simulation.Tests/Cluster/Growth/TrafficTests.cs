@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>Bounds the number of messages that a peer receives, as the cluster grows. See <see cref="TrafficScenario"/>.</summary>
+[Trait("Category", "Slow")]
 public sealed class TrafficTests
 {
     [Fact]
