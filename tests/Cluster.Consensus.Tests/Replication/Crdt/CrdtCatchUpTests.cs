@@ -20,6 +20,14 @@ public sealed class CrdtCatchUpTests
     }
 
     [Fact]
+    public void A_replica_does_not_catch_up_by_its_own_broadcast()
+    {
+        _catchUp.OnWritten([new CrdtInput.HeadsReceived(TestPeer.Id(0), default, IsOwn: true)], isFetching: false);
+
+        Assert.False(_catchUp.WaitAsync(() => true, _timeProvider, CancellationToken.None).IsCompleted);
+    }
+
+    [Fact]
     public async Task A_replica_without_peers_goes_on_after_a_second()
     {
         var waiting = _catchUp.WaitAsync(() => false, _timeProvider, CancellationToken.None);

@@ -29,7 +29,9 @@ internal sealed class CrdtCatchUp
         _isFetching = isFetching;
         if (_completed.Task.IsCompleted)
             return;
-        if (inputs.Exists(static input => input is CrdtInput.HeadsReceived))
+
+        // Gossipsub also delivers the broadcasts of this peer, which say nothing about the others.
+        if (inputs.Exists(static input => input is CrdtInput.HeadsReceived { IsOwn: false }))
             _headsReceived.TrySetResult();
         if (_headsReceived.Task.IsCompleted && !isFetching)
             _completed.TrySetResult();

@@ -196,7 +196,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
     {
         if (!IsTrusted(author))
             return;
-        if (_inbox.Add(new CrdtInput.HeadsReceived(author, message)))
+        if (_inbox.Add(new CrdtInput.HeadsReceived(author, message, IsOwn: author == _self)))
             Volatile.Write(ref _dropping, 0);
         else if (Interlocked.Exchange(ref _dropping, 1) == 0)
             CrdtLog.AnnouncementsDropped(_logger, CrdtInputQueue.MaxPendingHeads);

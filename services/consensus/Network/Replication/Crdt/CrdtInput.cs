@@ -11,7 +11,7 @@ internal abstract record CrdtInput
     internal virtual int Size => 0;
 
     /// <summary>A peer announced heads.</summary>
-    internal sealed record HeadsReceived(PeerId Author, ReadOnlyMemory<byte> Message) : CrdtInput;
+    internal sealed record HeadsReceived(PeerId Author, ReadOnlyMemory<byte> Message, bool IsOwn = false) : CrdtInput;
 
     /// <summary>A block was fetched.</summary>
     internal sealed record BlockReceived(BlockId Block, ReadOnlyMemory<byte> Bytes, PeerId? From) : CrdtInput
