@@ -32,6 +32,26 @@ public sealed class ReplicaPositionTests
     }
 
     [Fact]
+    public void Replicas_that_lack_the_same_block_include_each_other_after_trimming()
+    {
+        var (lost, one, other) = (new Copy(hasStamps: true), new Copy(hasStamps: true), new Copy(hasStamps: true));
+        lost.Put("/lost");
+        lost.Put("/first");
+        one.Fetch(lost, rounds: 1);
+        one.Put("/second");
+        other.Fetch(one, rounds: 2);
+        other.Put("/third");
+        Assert.False(ReplicaPosition.IsIncluded(one.Store, ReplicaPosition.Read(other.Store)));
+        one.Fetch(other, rounds: 1);
+
+        // The two wait for the lost block under different roots, and each deletes the root of the other.
+        one.Trim();
+        other.Trim();
+        Assert.True(ReplicaPosition.IsIncluded(one.Store, ReplicaPosition.Read(other.Store)));
+        Assert.True(ReplicaPosition.IsIncluded(other.Store, ReplicaPosition.Read(one.Store)));
+    }
+
+    [Fact]
     public void Any_position_is_included_or_not()
     {
         var replica = new Copy();
@@ -44,7 +64,11 @@ public sealed class ReplicaPositionTests
     {
         private readonly MerkleCrdt _core;
 
-        public Copy() => _core = MerkleCrdt.Open(Store);
+        public Copy(bool hasStamps = false)
+        {
+            _core = MerkleCrdt.Open(Store);
+            _core.Writer = hasStamps ? Guid.NewGuid() : Guid.Empty;
+        }
 
         public MemoryStore Store { get; } = new();
 
@@ -56,6 +80,8 @@ public sealed class ReplicaPositionTests
             delta.Put(key, new byte[] { 1 });
             _core.Commit(Store, delta, new CrdtOutput());
         }
+
+        public void Trim() => _core.Trim(Store, maxBytes: 0, belowHeight: ulong.MaxValue);
 
         /// <summary>Merges the heads of another replica and some generations of their ancestors.</summary>
         public void Fetch(Copy from, int rounds)

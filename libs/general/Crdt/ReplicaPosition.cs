@@ -12,9 +12,14 @@ public static class ReplicaPosition
     /// <summary>Returns a position that includes all that was committed before the call. The store may be written meanwhile.</summary>
     public static byte[] Read(ICrdtTransaction store)
     {
+        // A root with a parent is left out, because a newer node stands for it. If its ancestor is lost, it remains a root long after
+        // other replicas have deleted its block, and they could not tell that they have merged it.
+        var hasParent = store.Scan(CrdtKeys.Roots.ToArray())
+            .ToLookup(static row => PendingRoot.Parse(row.Value).HasParent, static row => CrdtKeys.Id(row.Key));
+
         // A root may become a head between two scans, and a head may be covered by a root.
         var heads = HeadsBroadcast.Encode(
-            [.. Scan(store, CrdtKeys.Roots).Union(Scan(store, CrdtKeys.Heads)).Union(Scan(store, CrdtKeys.Roots))]);
+            [.. hasParent[false].Union(Scan(store, CrdtKeys.Heads)).Union(Scan(store, CrdtKeys.Roots).Except(hasParent[true]))]);
         return FromHeads(heads, ReadMissing(store));
     }
 
