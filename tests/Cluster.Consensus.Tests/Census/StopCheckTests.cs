@@ -82,6 +82,18 @@ public sealed class StopCheckTests : IAsyncLifetime
         Assert.Equal("done", await DrainAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_drain_believes_the_report_of_a_peer_whose_pings_have_expired(bool isOnAllPeers)
+    {
+        Silence(2, PeerPresence.Present);
+        await PinAsync(isOnAllPeers ? [] : [1]);
+        Array.ForEach([0, 1], peer => _reports.Set(peer, (1, Failed)));
+        _reports.Set(2, (1, isOnAllPeers ? Good : Retained));
+        Assert.NotEqual("done", await DrainAsync());
+    }
+
     [Fact]
     public async Task The_drain_of_a_dead_peer_is_blocked_instead_of_waiting_for_its_report()
     {

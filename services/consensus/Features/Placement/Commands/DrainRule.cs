@@ -40,7 +40,9 @@ internal sealed record DrainRule(PeerId Peer, DateTimeOffset Since)
     /// <param name="view">The peers, with the drained one among those that are to hold nothing.</param>
     public MoveStatus GetStatus(PinCensus pin, StopRisk risk, bool isSilent, PlacementView view)
     {
-        if (WasNeverOnPeer(pin.Pin))
+        // A clock that jumps ahead makes the pings of a running peer look old, so its report counts for more than their time.
+        var isUnreported = pin.Count.MayBeRetained || pin.GetCopy(Peer).State == CopyState.Absent;
+        if (isUnreported && WasNeverOnPeer(pin.Pin))
             return MoveStatus.Completed;
 
         var mayHaveLastCopy = risk == StopRisk.LastCopy;
