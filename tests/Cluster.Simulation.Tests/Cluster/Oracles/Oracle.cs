@@ -183,13 +183,20 @@ internal sealed class Oracle(SimCluster cluster)
 
             // The real connector removes the pin of an upload whose record never arrives.
             var holder = cluster.Machines.Find(machine => machine.Repo is var repo && !repo.Leftovers.Contains(content)
-                && (repo.DirectPins.Contains(content) || (repo.Pins.Contains(content) && !repo.Uploads.Contains(content))));
+                && (repo.DirectPins.Contains(content) || (repo.Pins.Contains(content) && !repo.Uploads.Contains(content)))
+                && !WaitsForFollower(machine, content));
             if (ledger.IsUnwanted && holder is not null && !WaitsForUpdate(ledger))
                 return (content, $"{holder} still pins {content}, which no party wants");
         }
 
         return null;
     }
+
+    /// <summary>An old version stays on a peer that lacks its update, if too few holders of the update can confirm it.</summary>
+    private bool WaitsForFollower(Machine machine, Content old) => !machine.IsFollower && GetLedger(old).Successors.Exists(version =>
+        machine.Replica!.State.Find(version.Root.Cid) is { } pin && pin.IsRemoteFor(machine.Id)
+        && cluster.Machines.FindAll(each => pin.IsAllocatedTo(each.Id)) is var holders && holders.Exists(each => each.ReleasesAtOnce)
+        && holders.Count(each => !each.ReleasesAtOnce) < pin.Options.Replication.Minimum);
 
     /// <summary>An old version stays while its update has no copy. If that update was removed, it stays for the updates of that.</summary>
     private bool WaitsForUpdate(Ledger ledger)
