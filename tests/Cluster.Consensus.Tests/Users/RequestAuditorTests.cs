@@ -142,6 +142,15 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
         Assert.Equal(5, FetchState.FromCopies(copies, _ => false).Bytes);
     }
 
+    [Fact]
+    public void A_follower_that_has_failed_a_sample_does_not_hide_a_size()
+    {
+        var good = new PeerCopy(TestPeer.Id(1), CopyState.Good) { Size = 5 };
+        var silent = new PeerCopy(TestPeer.Id(2), CopyState.Absent);
+        Assert.Equal(0, FetchState.FromCopies([good, silent], _ => false).Bytes);
+        Assert.Equal(5, FetchState.FromCopies([good, silent with { HasFailedSample = true }], _ => false).Bytes);
+    }
+
     Task<CensusSummary> ICopyCensus.TakeAsync(
         CensusQuery query, Func<PinCensus, ValueTask<bool>>? visit, CancellationToken cancellationToken) =>
         _peer.Copies.TakeAsync(query, counted => visit!(WithReportedCopy(counted)), cancellationToken);
