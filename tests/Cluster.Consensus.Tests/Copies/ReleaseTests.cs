@@ -12,6 +12,8 @@ namespace Cluster.Consensus.Tests.Copies;
 /// <summary>Peer 0 retains a pin with two copies. Peer 1 confirms by the protocol; peer 2 lacks it, as v1.1.6 does.</summary>
 public sealed class ReleaseTests : IAsyncLifetime
 {
+    private static readonly ClusterOptions Volunteer = new() { FollowerMode = true, PinOnlyOnUntrustedPeers = true };
+
     private readonly FakeCopyClient _tracker = new();
     private RpcTestPeer[] _peers = [];
 
@@ -65,6 +67,33 @@ public sealed class ReleaseTests : IAsyncLifetime
         Assert.Null(await FindObstacleAsync(new ClusterOptions { PinOnlyOnUntrustedPeers = true }));
     }
 
+    [Fact]
+    public async Task A_follower_relies_on_another_one_only_as_long_as_a_trusted_peer_does()
+    {
+        var (follower, trusted) = (_peers[1].Id, _peers[2]);
+        _peers[0].Consensus.Trusted.Remove(follower);
+        trusted.Consensus.Trusted.Remove(follower);
+        trusted.Consensus.Trusted.Remove(_peers[0].Id);
+        var pin = TestPeer.Request(1, TestPeer.Factors(1, 1)) with { Allocations = [follower] };
+        await _peers[0].Core.ForceAsync(pin);
+        await trusted.Core.ForceAsync(pin);
+        var handler = trusted.Core.Create<SampleHandler>(trusted.Core.Create<FollowerSampler>(trusted.CreateCalls()));
+        trusted.Serve(Volunteer with { FollowerMode = false }, PeerHandler.ForCall(SampleHandler.Method, handler.HandleAsync));
+        Assert.Null(await FindObstacleAsync(Volunteer));
+
+        trusted.Core.Get<SampleMisses>().OnDenied(new(follower, TestPeer.Cid(2), TestPeer.Cid(2)));
+        Assert.Contains("has not passed a sample", await FindObstacleAsync(Volunteer));
+    }
+
+    [Fact]
+    public async Task A_follower_needs_no_sample_among_older_trusted_peers_but_keeps_its_copy_without_any()
+    {
+        _peers[0].Consensus.Trusted.Remove(_peers[1].Id);
+        Assert.Null(await FindObstacleAsync(Volunteer));
+        _peers[0].Consensus.Trusted.Remove(_peers[2].Id);
+        Assert.StartsWith("0 of 2", await FindObstacleAsync(Volunteer));
+    }
+
     [Theory]
     [InlineData(ClusterJobType.Drain)]
     [InlineData(ClusterJobType.Maintenance)]
@@ -91,7 +120,8 @@ public sealed class ReleaseTests : IAsyncLifetime
         var calls = local.CreateCalls();
         var links = new IpfsLinkWorker(calls, local.Remote, null!, TimeProvider.System, NullLogger.Instance);
         other.Serve(options, PeerHandler.ForCall(ConfirmationHandler.Method, new ConfirmationHandler(_tracker, links).HandleAsync));
-        var client = new ConfirmationClient(calls, local.Remote, local.Core.Create<FollowerSampler>(calls), TimeProvider.System);
+        var samples = local.Core.Create<SampleClient>(calls, local.Core.Create<FollowerSampler>(calls, options));
+        var client = new ConfirmationClient(calls, local.Remote, samples, TimeProvider.System);
         var service = new ReleaseApiService(calls, local.Consensus, options, local.Core.Daemon, client, links, TimeProvider.System);
         return Assert.Single(await service.FindObstaclesAsync([TestPeer.Cid(1)], CancellationToken.None));
     }

@@ -10,7 +10,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Copies;
 
 /// <summary>Requests confirmations of copies from a peer, which may be the local one. Thread-safe.</summary>
-public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, FollowerSampler sampler, TimeProvider timeProvider)
+public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, SampleClient samples, TimeProvider timeProvider)
     : ICopyConfirmer
 {
     private const int MaxConcurrentStatuses = 8;
@@ -35,13 +35,10 @@ public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, Fol
         return [.. response.Confirmations.Select(static each => each.HasPinned ? each.Pinned : (bool?)null)];
     }
 
-    private static V1.ConfirmCopiesRequest CreateRequest(IEnumerable<Pin> pins)
-    {
-        var request = new V1.ConfirmCopiesRequest();
-        foreach (var pin in pins)
-            request.Copies.Add(new V1.ConfirmCopiesRequest.Types.Copy { Cid = pin.Cid.ToByteString(), Direct = pin.MaxDepth == 0 });
-        return request;
-    }
+    internal static V1.ConfirmCopiesRequest.Types.Copy ToCopy(Pin pin) =>
+        new() { Cid = pin.Cid.ToByteString(), Direct = pin.MaxDepth == 0 };
+
+    private static V1.ConfirmCopiesRequest CreateRequest(IEnumerable<Pin> pins) => new() { Copies = { pins.Select(ToCopy) } };
 
     /// <summary>Another copy may go because of a confirmation, so that of a follower needs a sample too.</summary>
     private async Task<PeerConfirmation[]> RequestAsync(
@@ -49,10 +46,9 @@ public sealed class ConfirmationClient(IPeerCalls calls, IRemotePeers peers, Fol
     {
         const string Unproven = "it is a follower, and its copy has not passed a sample";
         var responses = await CallAsync(peer, pins, stop, cancellationToken);
-        if (!sampler.Covers(peer) || pins.Where((_, i) => responses[i].Obstacle is null).ToList() is not [_, ..] confirmed)
-            return responses;
-        var unproven = await sampler.FindUnprovenAsync(peer, confirmed, cancellationToken);
-        return [.. responses.Select((each, i) => unproven.Contains(pins[i].Cid) ? each with { Obstacle = Unproven } : each)];
+        Pin[] confirmed = [.. pins.Where((_, i) => responses[i].Obstacle is null)];
+        var proven = (await samples.ListProvenAsync(peer, confirmed, cancellationToken)).Select(static pin => pin.Cid).ToHashSet();
+        return [.. responses.Select((each, i) => proven.Contains(pins[i].Cid) ? each : each with { Obstacle = each.Obstacle ?? Unproven })];
     }
 
     private async Task<PeerConfirmation[]> CallAsync(

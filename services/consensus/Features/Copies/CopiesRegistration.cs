@@ -23,8 +23,11 @@ internal static class CopiesRegistration
         services.AddSingleton<SampleMisses>();
         services.AddSingleton<PassedSamples>();
         services.AddSingleton<FollowerSampler>();
+        services.AddSingleton<SampleClient>();
         if (options.FollowerMode)
             return;
+        services.AddSingleton<SampleHandler>();
+        services.AddPeerHandler(SampleHandler.Method, static provider => provider.GetRequiredService<SampleHandler>().HandleAsync);
         services.AddSingleton<SamplingWorker>();
         services.AddSingleton<IWorker>(static provider =>
         {

@@ -69,12 +69,13 @@ public sealed class FollowerSampler(
         return (true, sample.Bytes);
     }
 
-    /// <summary>Returns those of the pins that a follower has confirmed for which no sample backs its word yet.</summary>
-    public async Task<HashSet<Cid>> FindUnprovenAsync(PeerId follower, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
+    /// <summary>Returns those of the pins that a follower has confirmed for which a sample backs its word.</summary>
+    /// <returns>Null if the follower does not trust the local peer, which therefore cannot sample it.</returns>
+    public async Task<List<Pin>?> ListProvenAsync(PeerId follower, IReadOnlyList<Pin> pins, CancellationToken cancellationToken)
     {
         var (presence, claimed) = await ReadReportAsync(follower, pins, cancellationToken);
         if (presence is PeerPresence.Legacy or PeerPresence.Rejecting && !misses.IsFailing(follower))
-            return [];
+            return presence == PeerPresence.Legacy ? [.. pins] : null;
 
         // One copy is sampled in any case, which finds a follower that has deleted everything since its last samples.
         var (start, proven) = (timeProvider.GetTimestamp(), new List<Pin>());
@@ -86,7 +87,7 @@ public sealed class FollowerSampler(
                 proven.Add(pin);
         }
 
-        return [.. pins.Select(static pin => pin.Cid).Except(misses.IsFailing(follower) ? [] : proven.Select(static pin => pin.Cid))];
+        return misses.IsFailing(follower) ? [] : proven;
     }
 
     /// <summary>Asks again for a block that a follower owes, unless it admits the damage.</summary>
