@@ -22,6 +22,9 @@ public class RaceConditionTests
         await house.UntilAsync(C(1), TrackerStatus.Pinned);
         house.Connector.Silent[C(1)] = true;
         var asked = house.Connector.Questions;
+
+        // The timer of the status call above can outlive its response, and must not be taken for that of the next call.
+        time.Advance(TimeSpan.FromMilliseconds(1));
         var first = house.StatusAsync(C(1));
         await TrackerFixture.UntilAsync(() => house.Connector.Questions == asked + 1);
 
