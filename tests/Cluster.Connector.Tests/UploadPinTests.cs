@@ -71,6 +71,30 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Assert.False((await _connector.Client.PinStatusAsync(request)).HasUpload);
     }
 
+    [KuboTheory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task A_release_waits_until_the_record_of_an_upload_has_arrived_or_is_overdue(bool wasPinned, bool arrives)
+    {
+        if (wasPinned)
+        {
+            await UploadAsync(UploadPinning.Roots);
+            await TrackAsync();
+        }
+
+        await UploadAsync(UploadPinning.Roots);
+        Assert.Equal(DaemonPin.Recursive, (await ReleaseAsync()).Status?.Pin);
+        Assert.Equal(3, await CountBlocksAsync());
+        if (arrives)
+            await TrackAsync();
+        else
+            _timeProvider.Advance(UploadPinSweeper.RecordDelay);
+        Assert.NotNull((await ReleaseAsync()).Done);
+        Assert.Equal(0, await CountBlocksAsync());
+    }
+
     [KuboFact]
     public async Task A_jump_of_the_clock_does_not_shorten_the_hour_of_an_upload()
     {
@@ -328,6 +352,15 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         _pinset.Records[Root] = new PinRecord(isLocal, MaxDepth: -1, MinCopies: 2, _timeProvider.GetUtcNow().ToUnixTimeSeconds());
 
     private Task TrackAsync() => _pins.PinAsync(new KuboPinRequest { Cid = Root }, null, default);
+
+    private async Task<ConnectorCallResult> ReleaseAsync()
+    {
+        using var stream = _connector.Client.Calls();
+        var call = new ConnectorCall { Id = 1, Unpin = new() { Cid = Root.ToByteString(), Release = true } };
+        await stream.RequestStream.WriteAsync(new ConnectorCallBatch { Calls = { call } });
+        await stream.RequestStream.CompleteAsync();
+        return await stream.ResponseStream.ReadAllAsync().SelectMany(static batch => batch.Results).SingleAsync();
+    }
 
     private UploadEnd CreateEnd(UploadPinning pinning) =>
         new() { UploadId = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Roots = { Root.ToByteString() }, Pinning = pinning };

@@ -48,6 +48,9 @@ internal sealed class ConnectorCallHandler(PinKeeper pins, IpfsHealthWatcher hea
                 case ConnectorCall.CallOneofCase.Pin:
                     await pins.PinAsync(ConnectorMapper.Pin(call.Pin), new ProgressSender(call.Id, sendInterim), cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };
+                case ConnectorCall.CallOneofCase.Unpin when call.Unpin.Release && pins.IsUploading(call.Unpin.Cid.ToCid()):
+                    var kept = new PinStatusRequest { Cid = call.Unpin.Cid };
+                    return new ConnectorCallResult { Status = await pins.GetStatusAsync(kept, cancellationToken) };
                 case ConnectorCall.CallOneofCase.Unpin:
                     await pins.UnpinAsync(call.Unpin, cancellationToken);
                     return new ConnectorCallResult { Done = new Empty() };

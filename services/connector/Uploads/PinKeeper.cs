@@ -20,6 +20,7 @@ public sealed class PinKeeper
     private readonly KuboClient _client;
     private readonly UploadJournal _journal;
     private readonly UploadPinSweeper _sweeper;
+    private readonly UncommittedUploads _uncommitted;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
 
@@ -32,6 +33,7 @@ public sealed class PinKeeper
         _journal = journal;
         _timeProvider = timeProvider;
         _logger = logger;
+        _uncommitted = new UncommittedUploads(timeProvider);
         _sweeper = new UploadPinSweeper(client, journal, _gate, pinset, new(timeProvider, lastRun), timeProvider, logger);
         Room = new RoomGuard(fetcher ?? client, timeProvider, logger);
     }
@@ -54,6 +56,7 @@ public sealed class PinKeeper
         Task PinOnceAsync(CancellationToken interrupted)
         {
             _journal.Remove(request.Cid, request.Cid);
+            _uncommitted.Remove(request.Cid);
             var named = _journal.GetByRoot(request.Cid).FirstOrDefault(static entry => entry.Name.Length > 0);
             return Room.PinAsync(named is null ? request : request with { Name = named.Name }, progress, interrupted);
         }
@@ -94,6 +97,9 @@ public sealed class PinKeeper
         if (!request.DirectOnly || await _client.CheckPinAsync(cid, direct: false, cancellationToken) != KuboPinStatus.Recursive)
             await UnpinAsync(cid, cancellationToken);
     }
+
+    /// <summary>Returns whether an upload of a CID is ending or waits for its record, so that its copy must not be released.</summary>
+    public bool IsUploading(Cid cid) => _gate.IsHeld(cid) || _uncommitted.Contains(cid);
 
     /// <summary>Replaces the recursive pin of a CID by a direct one. A running upload and <c>unpin_disable</c> keep it recursive.</summary>
     public async Task MakeDirectAsync(Cid cid, CancellationToken cancellationToken)
@@ -144,6 +150,7 @@ public sealed class PinKeeper
         while (true)
         {
             await Task.Delay(SweepInterval, _timeProvider, cancellationToken);
+            _uncommitted.RemoveExpired();
             await SweepAsync(cancellationToken);
         }
     }
@@ -153,7 +160,7 @@ public sealed class PinKeeper
 
     /// <summary>Starts an upload.</summary>
     internal UploadSession BeginUpload() =>
-        new(_client, _journal, _gate, _timeProvider) { IsSuspended = cid => Suspended?.Find(cid) is { IsDirect: false } };
+        new(_client, _journal, _gate, _uncommitted, _timeProvider) { IsSuspended = cid => Suspended?.Find(cid) is { IsDirect: false } };
 
     /// <summary>Ends an upload that has failed, and removes its pins.</summary>
     internal Task FailAsync(UploadSession session, CancellationToken cancellationToken)

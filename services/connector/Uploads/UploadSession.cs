@@ -18,7 +18,8 @@ namespace Cluster.Connector.Uploads;
 /// <see cref="UploadPinSweeper"/> can remove it if the add never reaches the pinset. The session also holds these CIDs in the
 /// <see cref="PinGate"/> until it is disposed, so that the tracker does not change their pins in the middle of the upload.
 /// </remarks>
-internal sealed class UploadSession(KuboClient client, UploadJournal journal, PinGate gate, TimeProvider timeProvider) : IDisposable
+internal sealed class UploadSession(
+    KuboClient client, UploadJournal journal, PinGate gate, UncommittedUploads uncommitted, TimeProvider timeProvider) : IDisposable
 {
     private const int MaxJournalEntries = 500_000;
     private const int MaxUploadIdLength = 64;
@@ -30,6 +31,7 @@ internal sealed class UploadSession(KuboClient client, UploadJournal journal, Pi
     private readonly ConcurrentQueue<IDisposable> _holds = new();
     private readonly ConcurrentQueue<UploadPin> _entries = new();
     private readonly ConcurrentQueue<Cid> _knownRoots = new();
+    private readonly ConcurrentQueue<Cid> _namedRoots = new();
     private readonly HashSet<Cid> _heldAnchors = [];
 
     /// <summary>Returns whether healing has removed the pin of a CID for a while.</summary>
@@ -72,6 +74,8 @@ internal sealed class UploadSession(KuboClient client, UploadJournal journal, Pi
         var aged = _entries.Where(entry =>
             entry.Pinning != UploadPinning.Candidates && now - entry.Since > UploadPinSweeper.RecordDelay / 2);
         journal.Update(aged, entry => entry with { Since = now });
+        while (_namedRoots.TryDequeue(out var root))
+            uncommitted.Add(root);
         while (_holds.TryDequeue(out var hold))
             hold.Dispose();
     }
@@ -122,6 +126,8 @@ internal sealed class UploadSession(KuboClient client, UploadJournal journal, Pi
     private async Task<Cid?> ClaimRootAsync(Cid root, Cid[] anchors, UploadEnd end, CancellationToken cancellationToken)
     {
         var isBeingUnpinned = await HoldAsync(root, cancellationToken);
+        if (end.Pinning != UploadPinning.Candidates)
+            _namedRoots.Enqueue(root);
         var entry = new UploadPin(root, root, timeProvider.GetUtcNow()) { UploadId = end.UploadId.ToBase64(), Pinning = end.Pinning };
         foreach (var earlierAnchor in anchors[..^1])
             TryRecord(entry with { Pin = earlierAnchor });

@@ -87,7 +87,10 @@ internal sealed class ConnectorSession : IRequestSink
     private static ConnectorCall CreateCall(TrackerCommand action) => action switch
     {
         StartPin pin => new ConnectorCall { Pin = PinRequest(pin.Pin, pin.IsBatchOnly, pin.ReplacesRecursive) },
-        StartUnpin unpin => new ConnectorCall { Unpin = new ConnectorUnpinRequest { Cid = unpin.Cid.ToByteString(), DirectOnly = unpin.DirectOnly } },
+        StartUnpin unpin => new ConnectorCall
+        {
+            Unpin = new ConnectorUnpinRequest { Cid = unpin.Cid.ToByteString(), DirectOnly = unpin.DirectOnly, Release = unpin.IsRelease },
+        },
         // Depth 0 finds both kinds of pins.
         StartCheck check => new ConnectorCall { Status = new PinStatusRequest { Cid = check.Cid.ToByteString(), MaxDepth = 0 } },
         _ => throw new ArgumentException($"{action.GetType().Name} is not a request to the connector", nameof(action)),

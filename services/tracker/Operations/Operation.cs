@@ -92,7 +92,8 @@ public sealed record StartPin(ulong Id, TrackedPin Pin, bool IsBatchOnly = false
 
 /// <summary>Unpins in the IPFS daemon.</summary>
 /// <param name="DirectOnly">Whether a recursive pin stays, because other peers have confirmed the root block only.</param>
-public sealed record StartUnpin(ulong Id, Cid Cid, bool DirectOnly) : TrackerCommand(Id);
+/// <param name="IsRelease">Whether the content stays on other peers. An upload may keep the pin then, and the result says so.</param>
+public sealed record StartUnpin(ulong Id, Cid Cid, bool DirectOnly, bool IsRelease) : TrackerCommand(Id);
 
 /// <summary>Checks whether the IPFS daemon has a recursive or direct pin.</summary>
 public sealed record StartCheck(ulong Id, Cid Cid) : TrackerCommand(Id);

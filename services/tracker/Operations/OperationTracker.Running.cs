@@ -59,7 +59,7 @@ public sealed partial class OperationTracker
     /// <summary>Returns the CID of a running operation.</summary>
     public Cid? FindRunning(ulong id) => _running.TryGetValue(id, out var operation) ? operation.Cid : null;
 
-    /// <summary>A request succeeded. <paramref name="isPinned"/> is the result of a <see cref="StartCheck"/>.</summary>
+    /// <summary>A request succeeded. <paramref name="isPinned"/> is the result of a <see cref="StartCheck"/> or a release.</summary>
     public void Completed(ulong id, DateTimeOffset now, bool isPinned = false)
     {
         if (!TryGetRunning(id, out var operation))
@@ -281,7 +281,9 @@ public sealed partial class OperationTracker
         _actions.Add(operation.Kind == OperationType.Pin
             ? new StartPin(operation.Id, pin, operation.IsBatchOnly, operation.ReplacesRecursive && pin.MaxDepth == 0)
             : pin.State == TrackedPinState.Remote && settings.CopyBeforeRelease ? new StartCheck(operation.Id, operation.Cid)
-            : new StartUnpin(operation.Id, operation.Cid, pin is { State: TrackedPinState.Retained, MaxDepth: 0 }));
+            : new StartUnpin(
+                operation.Id, operation.Cid, DirectOnly: pin is { State: TrackedPinState.Retained, MaxDepth: 0 },
+                IsRelease: pin.State is TrackedPinState.Retained or TrackedPinState.Remote));
     }
 
     private bool TryGetRunning(ulong id, [NotNullWhen(true)] out Operation? operation) => _running.TryGetValue(id, out operation);

@@ -34,10 +34,23 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void A_copy_that_an_upload_keeps_is_retained_until_it_is_confirmed_again()
+    {
+        _peer.Confirm(_peer.RequestConfirmations());
+        Assert.True(Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).IsRelease);
+        _peer.Complete(_peer.RequestOf(1), isPinned: true);
+        Assert.Equal(TrackedPinState.Retained, _peer.State(1));
+        Assert.Empty(_peer.Requests);
+        _peer.Confirm(_peer.RequestConfirmations());
+        _peer.Complete(1);
+        Assert.Empty(_peer.Index.Rows);
+    }
+
+    [Fact]
     public void An_unpin_releases_a_copy()
     {
         _peer.Untrack(1);
-        Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value);
+        Assert.False(Assert.IsType<StartUnpin>(Assert.Single(_peer.Requests).Value).IsRelease);
     }
 
     [Theory]

@@ -10,6 +10,8 @@ internal sealed partial class SimConnector
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(20);
 
+    private readonly UncommittedUploads _uncommitted = new(process.Clock);
+
     public override async Task PutBlocks(
         IAsyncStreamReader<PutBlocksRequest> requestStream, IServerStreamWriter<PutBlocksResponse> responseStream,
         ServerCallContext context)
@@ -50,6 +52,7 @@ internal sealed partial class SimConnector
             }
 
             Claim(repo, new(root, blocks, end.UploadId, process.Clock.GetUtcNow()), isWhole: end.Pinning == UploadPinning.Roots);
+            _uncommitted.Add(root.Root.Cid);
             _cluster.Oracle.OnBlocksChanged();
             _cluster.Note("uploads received", $"  {_machine} receives {blocks.Length} blocks of {root}", root);
         }

@@ -72,7 +72,11 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         switch (call.CallCase)
         {
             case ConnectorCall.CallOneofCase.Pin:
+                _uncommitted.Remove(call.Pin.Cid.ToCid());
                 return await PinAsync(call, sendInterim, cancellationToken);
+            case ConnectorCall.CallOneofCase.Unpin when call.Unpin.Release && _uncommitted.Contains(call.Unpin.Cid.ToCid()):
+                _cluster.Count("releases that waited for an upload");
+                return new() { Status = new() { Pin = GetPin(_cluster.FindContent(call.Unpin.Cid)) } };
             case ConnectorCall.CallOneofCase.Unpin:
                 Unpin(_cluster.FindContent(call.Unpin.Cid), call.Unpin.DirectOnly);
                 return new() { Done = new() };
