@@ -68,6 +68,15 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_peer_whose_copies_count_gets_samples_and_none_of_an_unknown_pin()
+    {
+        var request = Parse($"16 0a06 0004'peer' 120c 0a08{Cid} 1001");
+        Assert.Equal(Parse("00"), await server.ExchangeAsync(server.Trusted, "samples", request));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "samples", request));
+        Assert.Equal(Parse($"0a08{Cid}"), SampleHandler.Method.Response.Encode(new() { ProvenCids = { ByteString.CopyFrom(Parse(Cid)) } }));
+    }
+
+    [Fact]
     public async Task A_holder_describes_its_IPFS_daemon_on_request() =>
         Assert.Equal(Parse("06 0801 1a02 0801"), await server.ExchangeAsync(server.Trusted, "holds", Parse($"0c 1208{Cid} 2001")));
 
