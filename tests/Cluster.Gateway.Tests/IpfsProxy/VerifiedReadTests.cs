@@ -96,6 +96,28 @@ public sealed class VerifiedReadTests
         AssertDamaged(await ReadAsync($"block/get?arg=/ipfs/{cid}", ""));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("/f")]
+    public async Task An_archive_is_sent_only_if_all_its_blocks_match_their_CIDs(string path)
+    {
+        Assert.Equal("archive", (await ReadAsync($"get?arg={_directory}{path}", "archive")).Body);
+        foreach (var block in _blocks.Values)
+        {
+            block[^1]++;
+            AssertDamaged(await ReadAsync($"get?arg={_directory}{path}", "archive"));
+            block[^1]--;
+        }
+    }
+
+    [Fact]
+    public async Task A_decoded_node_is_sent_only_if_its_block_matches_its_CID()
+    {
+        Assert.Equal("{}", (await ReadAsync($"dag/get?arg={_file}", "{}")).Body);
+        _blocks[_file][^1]++;
+        AssertDamaged(await ReadAsync($"dag/get?arg={_file}", "{}"));
+    }
+
     [Fact]
     public async Task An_export_is_sent_only_if_its_root_matches_its_CID()
     {

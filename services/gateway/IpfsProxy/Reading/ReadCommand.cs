@@ -12,7 +12,7 @@ internal abstract record ReadCommand
     public static ReadCommand? Parse(RequestContext exchange)
     {
         var command = exchange.Target.RawPath;
-        if (command is not ("/api/v0/block/get" or "/api/v0/dag/export" or "/api/v0/cat")
+        if (command is not ("/api/v0/block/get" or "/api/v0/dag/export" or "/api/v0/dag/get" or "/api/v0/cat" or "/api/v0/get")
             || GetValues(exchange.Query, "arg") is not [var argument])
         {
             return null;
@@ -29,6 +29,8 @@ internal abstract record ReadCommand
         {
             "/api/v0/block/get" when names.Length == 0 => new BlockGet(root),
             "/api/v0/dag/export" => new DagExport(),
+            "/api/v0/dag/get" when names.Length == 0 => new DagGet(root),
+            "/api/v0/get" => new Get(root, names),
             "/api/v0/cat" when GetNumber(GetValues(exchange.Query, "offset", "o"), 0) is { } offset
                 && GetNumber(GetValues(exchange.Query, "length", "l"), long.MaxValue) is > 0 and var length =>
                 new Cat(root, names, offset, length),
@@ -50,6 +52,10 @@ internal abstract record ReadCommand
     public sealed record BlockGet(Cid Cid) : ReadCommand;
 
     public sealed record DagExport : ReadCommand;
+
+    public sealed record DagGet(Cid Cid) : ReadCommand;
+
+    public sealed record Get(Cid Root, IReadOnlyList<string> Names) : ReadCommand;
 
     public sealed record Cat(Cid Root, IReadOnlyList<string> Names, long Offset, long Length) : ReadCommand;
 }

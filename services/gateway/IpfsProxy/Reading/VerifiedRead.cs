@@ -21,6 +21,8 @@ namespace Cluster.Gateway.IpfsProxy.Reading;
 internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, RequestContext exchange, ReadCommand command, Stream source)
     : IAsyncDisposable
 {
+    private const int MaxConcurrentReads = 8;
+
     private static readonly TimeSpan DescribeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly PipeReader _output = PipeReader.Create(source, new(bufferSize: 64 << 10, leaveOpen: true));
@@ -41,7 +43,7 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
         }
     }
 
-    /// <summary>Verifies the first block, so that its damage can still be reported by the status of the response.</summary>
+    /// <summary>Verifies at least the first block, so that its damage can still be reported by the status of the response.</summary>
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         switch (command)
@@ -53,8 +55,15 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
             case ReadCommand.DagExport:
                 await VerifyExportedRootAsync(cancellationToken);
                 break;
+            case ReadCommand.DagGet(var cid):
+                await ReadBlockAsync(cid, cancellationToken);
+                break;
+            case ReadCommand.Get get:
+                if (await ResolveAsync(get.Root, get.Names, cancellationToken) is { } target)
+                    await VerifyDagAsync(target.Cid, cancellationToken);
+                break;
             case ReadCommand.Cat cat:
-                _file = await FindFileAsync(cat, cancellationToken);
+                _file = await ResolveAsync(cat.Root, cat.Names, cancellationToken) is (_, { IsFile: true } file) ? file : null;
                 break;
         }
     }
@@ -151,21 +160,34 @@ internal sealed class VerifiedRead(ServiceClients peer, IpfsRpcClient daemon, Re
         }
     }
 
-    /// <summary>Returns null unless the path leads through UnixFS directories to a file.</summary>
-    private async Task<FileNode?> FindFileAsync(ReadCommand.Cat cat, CancellationToken cancellationToken)
+    /// <summary>Hashes all blocks in advance. A client unpacks an archive as it arrives, and may overlook an error at its end.</summary>
+    private async Task VerifyDagAsync(Cid root, CancellationToken cancellationToken)
+    {
+        var pending = new Stack<Cid>([root]);
+        while (pending.Count > 0)
+        {
+            Cid[] cids = [.. Enumerable.Range(0, Math.Min(pending.Count, MaxConcurrentReads)).Select(_ => pending.Pop())];
+            var blocks = await Task.WhenAll(cids.Select(cid => ReadBlockAsync(cid, cancellationToken)));
+            foreach (var link in cids.SelectMany((cid, i) => BlockLinks.Read(cid.Codec, blocks[i]) ?? []).Distinct())
+                pending.Push(link);
+        }
+    }
+
+    /// <summary>Returns null unless the path leads through UnixFS directories to a UnixFS node.</summary>
+    private async Task<(Cid Cid, FileNode Node)?> ResolveAsync(Cid cid, IReadOnlyList<string> names, CancellationToken cancellationToken)
     {
         try
         {
-            var node = FileNode.Parse(cat.Root, await ReadBlockAsync(cat.Root, cancellationToken));
-            foreach (var name in cat.Names)
+            var node = FileNode.Parse(cid, await ReadBlockAsync(cid, cancellationToken));
+            foreach (var name in names)
             {
                 if (node is not { IsDirectory: true })
                     return null;
-                var cid = await new DagReader(ReadBlockAsync).FindAsync(node, Encoding.UTF8.GetBytes(name), cancellationToken);
+                cid = await new DagReader(ReadBlockAsync).FindAsync(node, Encoding.UTF8.GetBytes(name), cancellationToken);
                 node = cid.IsDefined ? FileNode.Parse(cid, await ReadBlockAsync(cid, cancellationToken)) : null;
             }
 
-            return node is { IsFile: true } ? node : null;
+            return node is null ? null : (cid, node);
         }
         catch (Exception error) when (IsUnusualLayout(error))
         {
