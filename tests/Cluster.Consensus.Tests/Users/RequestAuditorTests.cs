@@ -143,12 +143,11 @@ public sealed class RequestAuditorTests : IAsyncLifetime, ICopyCensus
     }
 
     [Fact]
-    public void A_follower_that_has_failed_a_sample_does_not_hide_a_size()
+    public void A_size_waits_for_a_follower_that_is_fetching_but_not_for_an_absent_one()
     {
         var good = new PeerCopy(TestPeer.Id(1), CopyState.Good) { Size = 5 };
-        var silent = new PeerCopy(TestPeer.Id(2), CopyState.Absent);
-        Assert.Equal(0, FetchState.FromCopies([good, silent], _ => false).Bytes);
-        Assert.Equal(5, FetchState.FromCopies([good, silent with { HasFailedSample = true }], _ => false).Bytes);
+        Assert.Equal(0, FetchState.FromCopies([good, new(TestPeer.Id(2), CopyState.Waiting)], _ => false).Bytes);
+        Assert.Equal(5, FetchState.FromCopies([good, new(TestPeer.Id(2), CopyState.Absent)], _ => false).Bytes);
     }
 
     Task<CensusSummary> ICopyCensus.TakeAsync(

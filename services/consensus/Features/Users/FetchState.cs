@@ -23,8 +23,8 @@ public readonly record struct FetchState(bool HasCopy, bool IsCertain, long Byte
         var counted = trusted.Length > 0 ? trusted : copies;
         var hasCopy = copies.Any(copy => copy.State is CopyState.Good or CopyState.Retained or CopyState.Damaged || copy.Size > 0);
 
-        // A follower that has failed a sample has no size, and would keep the lowest at 0 for as long as it is allocated.
-        var sizes = counted.Where(copy => !(hasCopy && copy.HasFailedSample))
+        // A follower that is gone or has failed a sample has no size, and would keep the lowest at 0 for as long as it is allocated.
+        var sizes = counted.Where(copy => !(hasCopy && copy.State == CopyState.Absent))
             .Select(copy => (long)Math.Min(hasCopy ? copy.Size : copy.FetchedBytes, MaxBytes)).DefaultIfEmpty();
         var isCertain = counted.Count > 0 && counted.All(copy => copy.State is CopyState.Waiting or CopyState.Failed);
         return new(hasCopy, isCertain, trusted.Length > 0 ? sizes.Max() : sizes.Min());

@@ -108,7 +108,6 @@ public sealed class CopyCounter
         {
             IsReliable = holder.IsReliable,
             IsLegacy = holder.Report.Presence == PeerPresence.Legacy,
-            HasFailedSample = holder.Report.Presence == PeerPresence.FailedSample,
             Error = holder.Report.Current?.Error ?? holder.Report.Error,
             LacksSpace = holder.Report.Current is { State: CopyState.Failed } failed
                 && (failed.HasLacksSpace ? failed.LacksSpace : OlderPeerErrors.RecognizeStatus(failed.Error) == ErrorCause.DiskFull),

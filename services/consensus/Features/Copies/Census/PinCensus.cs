@@ -23,9 +23,6 @@ public sealed record PeerCopy(PeerId Peer, CopyState State)
     /// <summary>Whether the peer runs a version that cannot hash its copies, such as v1.1.6.</summary>
     public bool IsLegacy { get; init; }
 
-    /// <summary>Whether the peer is a follower that was not asked, because it has failed a sample.</summary>
-    public bool HasFailedSample { get; init; }
-
     /// <summary>The reason why the copy is not good.</summary>
     public string Error { get; init; } = string.Empty;
 
