@@ -20,7 +20,7 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
         var copies = request.Copies.Select(copy => (Cid: copy.Cid.ToCid(), copy.Direct)).ToList();
         var stop = request.Stop is { } terms ? new StopTerms(terms.AfterReleaseDelay, TimeSpan.FromSeconds(terms.WaitedSeconds)) : null;
         var confirmations = await Task.WhenAll(copies.Select(copy => request.Probe
-            ? ProbeAsync(copy.Cid, context.CancellationToken)
+            ? ProbeAsync(copy.Cid, copy.Direct, context.CancellationToken)
             : ConfirmAsync(copy.Cid, copy.Direct, stop, context.CancellationToken)));
         return new ConfirmCopiesResponse { IpfsPeerId = connector.DaemonId, Confirmations = { confirmations } };
     }
@@ -33,19 +33,21 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
 
     /// <summary>
     /// Tells whether the IPFS daemon keeps content of a CID. An add pins its content before the tracker learns of it, and the parts of a
-    /// split CAR file are kept by other pins until the last one arrives.
+    /// split CAR file are kept by other pins until the last one arrives. A disk that comes back may have pins that are allocated to other
+    /// peers by now, for which the index has no row.
     /// </summary>
-    private async Task<Confirmation> ProbeAsync(Cid cid, CancellationToken cancellationToken)
+    private async Task<Confirmation> ProbeAsync(Cid cid, bool direct, CancellationToken cancellationToken)
     {
         var row = tracker.View(cid).Pin;
         if (row is { HasCopy: true })
             return new Confirmation { Pinned = true };
-        if (row is null || connector.Health is not { Up: true })
-            return new Confirmation { Reason = "it cannot tell yet" };
-        var result = await connector.CallAsync(cid, row.MaxDepth == 0 ? 0 : -1, cancellationToken);
-        return result.Error is { } error
-            ? new Confirmation { Reason = error }
-            : new Confirmation { Pinned = result.HasUpload || result.Kind is IpfsPinStatus.Recursive or IpfsPinStatus.Direct };
+        if (connector.Health is not { Up: true })
+            return new Confirmation { Reason = "its IPFS daemon is unavailable" };
+        var result = await connector.CallAsync(cid, direct || row is { MaxDepth: 0 } ? 0 : -1, cancellationToken);
+        if (result.Error is { } error)
+            return new Confirmation { Reason = error };
+        var isPinned = result.HasUpload || result.Kind is IpfsPinStatus.Recursive or IpfsPinStatus.Direct;
+        return isPinned || row is not null ? new Confirmation { Pinned = isPinned } : new Confirmation { Reason = "it cannot tell yet" };
     }
 
     private async Task<Confirmation> ConfirmAsync(Cid cid, bool direct, StopTerms? stop, CancellationToken cancellationToken)

@@ -30,10 +30,11 @@ internal sealed class TrackerFixture : IAsyncDisposable
         Settings = settings ?? new TrackerOptions();
         _state = Server("state", s => s.AddSingleton(State), a => a.MapGrpcService<FakeState>());
         _connector = Server("connector", s => s.AddSingleton(Connector), a => a.MapGrpcService<FakeConnector>());
-        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports), a =>
+        _tracker = Server("tracker", s => s.AddSingleton(_parts!.Service).AddSingleton(_parts.Reports).AddSingleton(_parts.Copies), a =>
         {
             a.MapGrpcService<Cluster.Tracker.Services.TrackerService>();
             a.MapGrpcService<Cluster.Tracker.Services.CopyReportApiService>();
+            a.MapGrpcService<Cluster.Tracker.Services.CopyApiService>();
         });
     }
 
@@ -131,6 +132,13 @@ internal sealed class TrackerFixture : IAsyncDisposable
         var request = new ReportCopiesRequest { AtLeastSequence = State.Sequence };
         using var call = new CopyReportService.CopyReportServiceClient(_channels[^1]).ReportCopies(request, deadline: Soon);
         return await call.ResponseStream.ReadAllAsync().SingleAsync();
+    }
+
+    public async Task<Confirmation> ProbeAsync(Cid cid)
+    {
+        var request = new ConfirmCopiesRequest { Probe = true };
+        request.Copies.Add(new ConfirmCopiesRequest.Types.Copy { Cid = ByteString.CopyFrom(cid.Bytes) });
+        return (await new CopyService.CopyServiceClient(_channels[^1]).ConfirmCopiesAsync(request, deadline: Soon)).Confirmations.Single();
     }
 
     /// <summary>Waits for a status; fails after a timeout.</summary>
