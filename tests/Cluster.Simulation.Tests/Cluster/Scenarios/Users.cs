@@ -52,6 +52,10 @@ internal sealed partial class Users(SimCluster cluster)
         var old = _random.Pick([.. cluster.Contents.Except([call.Content]).OrderBy(each => !_oracle.GetLedger(each).IsWanted).Take(3)]);
         call.Text = $"{Wish.Administrator} updates {old} to {call.Content}";
         PublishIfUnused(call.Content);
+
+        // An update that is repeated after its source has left the pinset keeps the options of its target.
+        var isRepeated = _oracle.GetLedger(old).Successors.Contains(call.Content) && !call.Peer.Consensus.State.Contains(old.Root.Cid);
+        var source = isRepeated ? call.Ledger : _oracle.GetLedger(old);
         _oracle.GetLedger(old).Successors.Add(call.Content);
         if (_oracle.GetLedger(old).MayHaveBeenDirect)
             call.BeginDirect(isCertain: false);
@@ -62,7 +66,7 @@ internal sealed partial class Users(SimCluster cluster)
         if (call.Ledger.IsAdministratorsAlone)
             call.AddCopiedWish(pin);
         else
-            call.AddWish(Wish.Administrator, 1, _oracle.GetLedger(old).EarliestExpiry, TimeSpan.MaxValue).MaxCopies = Wish.AllPeers;
+            call.AddWish(Wish.Administrator, 1, source.EarliestExpiry, TimeSpan.MaxValue).MaxCopies = Wish.AllPeers;
     });
 
     public Task RestoreAsync() => CallAsync("restores", PickContent(isUnused: false, isWanted: false), async call =>
