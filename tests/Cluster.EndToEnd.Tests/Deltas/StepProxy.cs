@@ -27,6 +27,9 @@ internal sealed class StepProxy : IAsyncDisposable
     private readonly Lazy<Task> _action;
     private readonly Task _accepting;
 
+    // An action that kills the client can end the upload before the lazy value counts as created.
+    private volatile bool _isReached;
+
     public StepProxy(int target, UploadStep step, Func<Task> action)
     {
         (_step, _action) = (step, new(action));
@@ -40,7 +43,7 @@ internal sealed class StepProxy : IAsyncDisposable
     public required Func<bool> IsClientGone { get; init; }
 
     /// <summary>The run of the action; null if the step was not reached.</summary>
-    public Task? Action => _action.IsValueCreated ? _action.Value : null;
+    public Task? Action => _isReached ? _action.Value : null;
 
     public async ValueTask DisposeAsync()
     {
@@ -56,7 +59,13 @@ internal sealed class StepProxy : IAsyncDisposable
             _ = PassAsync(await _listener.AcceptTcpClientAsync(_stopping.Token), target);
     }
 
-    private Task ReachAsync(UploadStep step, bool applies) => applies && step == _step ? _action.Value : Task.CompletedTask;
+    private Task ReachAsync(UploadStep step, bool applies)
+    {
+        if (!applies || step != _step)
+            return Task.CompletedTask;
+        _isReached = true;
+        return _action.Value;
+    }
 
     private async Task PassAsync(TcpClient accepted, int target)
     {
