@@ -105,6 +105,26 @@ public sealed class ReplicatedRequestTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Content_stays_when_a_peer_removes_a_request_before_it_has_fetched_an_older_one()
+    {
+        var (one, two) = (Request("one"), Request("two"));
+        Part();
+        await OperationsOf(_a).AddAsync(PinScope.All, one, CancellationToken.None);
+        await OperationsOf(_a).AddAsync(PinScope.All, two, CancellationToken.None);
+        await _a.PublishedAsync();
+        _network.FetchLimit = _network.Fetches + 1;
+        _b.Join();
+        await _b.UntilAsync(() => _b.State.Contains(two.Cid));
+
+        await OperationsOf(_b).RemoveAsync(PinScope.All, two.Id.ToString(), CancellationToken.None);
+        Assert.Equal((1, true), (_b.Missing, _b.State.Contains(one.Cid)));
+
+        _network.FetchLimit = int.MaxValue;
+        await MeetAsync();
+        Assert.Equal(new RequestTotals(1, 1, 0), _a.State.Requests.Totals);
+    }
+
+    [Fact]
     public async Task A_request_survives_the_unpin_of_its_content_that_another_peer_does_at_once()
     {
         var (one, two) = (Request("one"), Request("two"));

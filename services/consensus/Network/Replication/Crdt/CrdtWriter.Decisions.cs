@@ -67,12 +67,8 @@ internal sealed partial class CrdtWriter
     /// Returns whether the pinset is too incomplete for an operation, because a pin may have arrived before its claims. The content then
     /// stays unsettled or expired, and a worker tries again.
     /// </summary>
-    private bool MustWaitForMerge(StateOperationKind kind) => kind switch
-    {
-        StateOperationKind.Recompute => _core.IsCatchingUp,
-        StateOperationKind.Settle or StateOperationKind.Expire => _core.IsMergingState || _core.IsExpectingState,
-        _ => false,
-    };
+    private bool MustWaitForMerge(StateOperationKind kind) =>
+        kind is StateOperationKind.Recompute or StateOperationKind.Settle or StateOperationKind.Expire && _core.IsCatchingUp;
 
     private void Remove(StateOperation operation, LocalWrite write)
     {
