@@ -208,8 +208,12 @@ internal sealed class Oracle(SimCluster cluster)
                 later.AddRange([.. removed.Successors.Except(later)]);
         }
 
-        return later.Exists(version => CountCopies(version) == 0
+        return later.Exists(version => (CountCopies(version) == 0 || LacksFollowers(GetLedger(version)))
             && (ledger.Successors.Contains(version) || !GetLedger(version).IsUnwanted));
+
+        // It also stays if too few honest followers are left for the minimum of the update.
+        bool LacksFollowers(Ledger update) => cluster.Settings.Cluster.PinOnlyOnUntrustedPeers
+            && update is { IsWanted: true, MaxCopies: not Wish.AllPeers } && CountPossibleCopies(update.MaxCopies) < update.MaxCopies;
     }
 
     /// <summary>Returns how many of the wanted copies have a machine. A follower that has failed a sample gets none for a day.</summary>

@@ -140,7 +140,7 @@ internal sealed partial class Users
         if (call.Ledger.MayHaveBeenDirect)
             call.BeginDirect(isCertain: false);
         cluster.Uploads.Begin(content);
-        var result = await new SimGateway(call.Peer, caller: null) { Committed = _ => Record() }.RestoreAsync(saved.Request);
+        var result = await new SimGateway(call.Peer, caller: null) { Committed = Record }.RestoreAsync(saved.Request);
         if (mayBePresent && result.Outcome == Api.RestoreOutcome.Present)
         {
             // The shard of another file is not written again, but the restored root is a new reason to keep it.
@@ -161,8 +161,11 @@ internal sealed partial class Users
         if (saved.Pin.Type == Model.PinType.ClusterDag)
             cluster.Uploads.CheckAcknowledged(call.Peer, content, Wish.AllPeers);
 
-        void Record()
+        void Record(IMessage commit)
         {
+            // The pin may have expired while its blocks were sent.
+            if (commit is Api.RestoreResult { Outcome: Api.RestoreOutcome.Skipped })
+                return;
             cluster.Uploads.OnCommitted(call.Peer, content);
             cluster.Note("commits of restores", $"{call.Text}, which {call.Peer.Machine} commits", content);
             call.Ledger.RestoreBackup(call.KnowsAllCalls ? saved.Wishes : [], call.Known, call.Acknowledge());
