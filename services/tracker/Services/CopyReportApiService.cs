@@ -31,9 +31,10 @@ public sealed class CopyReportApiService(
         Cid[] cids = [.. request.Cids.Select(cid => cid.ToCid())];
         var (presence, error) = await PrepareAsync(request, cids, cancellationToken);
         var page = new ReportCopiesResponse { Header = new() { Presence = presence, Error = error, IpfsPeerId = connector.DaemonId } };
+        page.Header.ListsGood = request.ListGood;
         if (presence == PeerPresence.Present && cids.Length == 0)
             page.Header.MayRetainMore = !await finder.TryRefreshAsync(cancellationToken);
-        var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : ListExceptions(request.After.ToOptionalCid());
+        var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : List(request);
         if (request.Measure && presence == PeerPresence.Present)
             Measure(cids);
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
@@ -65,9 +66,11 @@ public sealed class CopyReportApiService(
             tracker.RequestCheck(row.Cid);
     }
 
-    private IEnumerable<TrackedPin> ListExceptions(Cid after)
+    private IEnumerable<TrackedPin> List(ReportCopiesRequest request)
     {
-        using var reader = tracker.OpenRows(CopyReportMapper.Exceptions, after.IsDefined ? after : null)
+        var after = request.After.ToOptionalCid();
+        var states = request.ListGood ? CopyReportMapper.Exceptions.Append(TrackedPinState.Pinned) : CopyReportMapper.Exceptions;
+        using var reader = tracker.OpenRows(states, after.IsDefined ? after : null)
             ?? throw new RpcException(new Status(StatusCode.Unavailable, DiskFull));
         while (reader.MoveNext())
             yield return reader.Current;

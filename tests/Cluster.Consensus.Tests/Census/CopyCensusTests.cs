@@ -122,6 +122,36 @@ public sealed class CopyCensusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_follower_whose_pinset_is_ahead_has_only_the_copies_that_it_lists()
+    {
+        Consensus.Trusted.Remove(TestPeer.Id(1));
+        await _peer.ForceAsync(CreatePin(1, 2, 0, 1), CreatePin(2, 2, 0, 1));
+        _reports.Set(1)[0].Header.Position = ByteString.CopyFrom(1);
+        _reports.BeforeEach = () =>
+        {
+            if (_reports.Requests.Any(request => request.ListGood))
+                _reports.Set(1, (2, Good))[0].Header.ListsGood = true;
+            return Task.CompletedTask;
+        };
+        var listing = ListAsync();
+        await _peer.Clock.PassUntilAsync(listing, TimeSpan.FromSeconds(1));
+        Assert.Equal(["Degraded 1/2", "Healthy 2/2"], await listing);
+    }
+
+    [Theory]
+    [InlineData(0, 50)]
+    [InlineData(-1, 0)]
+    public async Task The_size_of_a_direct_copy_is_not_that_of_a_recursive_pin(int depth, ulong expected)
+    {
+        await _peer.ForceAsync(CreatePin(1, 1, 1) with { MaxDepth = depth });
+        var copy = _reports.Set(1, (1, Good))[1].Copies[0];
+        (copy.Direct, copy.Size) = (true, 50);
+        var sizes = new HashSet<ulong>();
+        await Census.TakeAsync(new() { Cids = [TestPeer.Cid(1)] }, pin => new(sizes.Add(pin.Copies.Single().Size)), default);
+        Assert.Equal(expected, Assert.Single(sizes));
+    }
+
+    [Fact]
     public async Task An_allocation_made_during_the_count_is_no_copy()
     {
         await _peer.ForceAsync(CreatePin(1, 1, 0), CreatePin(3, 1, 0));

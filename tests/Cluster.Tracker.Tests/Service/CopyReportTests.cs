@@ -26,6 +26,23 @@ public sealed class CopyReportTests
         Assert.Equal((CidOf(1), true), (copy.Cid.ToCid(), copy.MayBeLost));
     }
 
+    [Fact]
+    public async Task A_report_lists_good_copies_among_the_others_on_request()
+    {
+        await using var peer = await TrackerFixture.OpenAsync();
+        peer.Connector.Hanging[CidOf(2)] = true;
+        peer.State.Put(FakeState.PinOf(CidOf(1)), FakeState.PinOf(CidOf(2)), FakeState.PinOf(CidOf(3)));
+        await peer.UntilAsync(CidOf(1), TrackerStatus.Pinned);
+        await peer.UntilAsync(CidOf(3), TrackerStatus.Pinned);
+        await WaitUntilPresentAsync(peer);
+
+        var report = await peer.ReportCopiesAsync(listGood: true);
+
+        Assert.True(report.Header.ListsGood);
+        (Ipld.Cid, CopyState)[] expected = [(CidOf(1), CopyState.Good), (CidOf(2), CopyState.Waiting), (CidOf(3), CopyState.Good)];
+        Assert.Equal(expected.Order(), report.Copies.Select(copy => (copy.Cid.ToCid(), copy.State)));
+    }
+
     /// <summary>Returns the first report whose copies count.</summary>
     private static async Task<ReportCopiesResponse> WaitUntilPresentAsync(TrackerFixture peer)
     {

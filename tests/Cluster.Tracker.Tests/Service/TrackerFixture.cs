@@ -127,9 +127,9 @@ internal sealed class TrackerFixture : IAsyncDisposable
 
     public Task<List<PinInfo>> RecoverAllAsync() => ReadAsync(Client.RecoverAll(new TrackerRecoverAllRequest(), deadline: Soon));
 
-    public async Task<ReportCopiesResponse> ReportCopiesAsync()
+    public async Task<ReportCopiesResponse> ReportCopiesAsync(bool listGood = false)
     {
-        var request = new ReportCopiesRequest { AtLeastSequence = State.Sequence };
+        var request = new ReportCopiesRequest { AtLeastSequence = State.Sequence, ListGood = listGood };
         using var call = new CopyReportService.CopyReportServiceClient(_channels[^1]).ReportCopies(request, deadline: Soon);
         return await call.ResponseStream.ReadAllAsync().SingleAsync();
     }

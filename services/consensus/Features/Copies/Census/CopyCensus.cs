@@ -23,6 +23,9 @@ public sealed class CopyCensus(
     /// <summary>A peer may have gone on accepting content for this long after its last ping.</summary>
     public static readonly TimeSpan SilenceMargin = TimeSpan.FromMinutes(1);
 
+    /// <summary>A follower can stay ahead for good, and every count then waits this long.</summary>
+    private static readonly TimeSpan FollowerLeadTimeout = TimeSpan.FromMilliseconds(300);
+
     private readonly SharedReportSource _source = new(source);
     private readonly TrustPolicy _trust = new(consensus, options);
     private readonly DateTimeOffset _startedAt = timeProvider.GetUtcNow();
@@ -149,11 +152,22 @@ public sealed class CopyCensus(
         if (await streams.ReadAsync(report) is not { Header: { Presence: PeerPresence.Present, Position: { IsEmpty: false } position } })
             return;
 
-        // The index of another Raft log says nothing here, and the changes of an untrusted peer never arrive.
+        // The index of another Raft log says nothing here.
         if (!consensus.IsMember(report.Peer))
+        {
             report.Fail(PeerPresence.Lagging, "it does not follow the log of this cluster");
-        else if (consensus.IsTrusted(report.Peer) && !await consensus.TryReachAsync(position.Memory, timeProvider, cancellationToken))
+        }
+        else if (!consensus.IsTrusted(report.Peer))
+        {
+            // Changes that only a follower has never arrive, such as the last ones of a peer that lost its disk. They may have removed
+            // a pin there, so its silence about a copy proves nothing.
+            if (!await consensus.TryReachAsync(position.Memory, FollowerLeadTimeout, timeProvider, cancellationToken))
+                await streams.ListGoodCopiesAsync(report);
+        }
+        else if (!await consensus.TryReachAsync(position.Memory, timeProvider, cancellationToken))
+        {
             report.Fail(PeerPresence.Lagging, "its pinset is ahead of that of the counting peer");
+        }
     }
 
     private PeerReport[] CreateReports(IEnumerable<PeerId> peers, IReadOnlyList<PeerId> members, CensusQuery query)

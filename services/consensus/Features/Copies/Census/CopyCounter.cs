@@ -112,7 +112,7 @@ public sealed class CopyCounter
             LacksSpace = holder.Report.Current is { State: CopyState.Failed } failed
                 && (failed.HasLacksSpace ? failed.LacksSpace : OlderPeerErrors.RecognizeStatus(failed.Error) == ErrorCause.DiskFull),
             Since = ToTime(holder.Report.Current?.Since),
-            Size = holder.Report.Current?.Size ?? 0,
+            Size = holder.HasOnlyRoot ? 0 : holder.Report.Current?.Size ?? 0,
             FetchedBytes = (ulong)(holder.Report.Current?.Fetch?.Bytes ?? 0),
             CheckedAt = ToTime(holder.Report.Current?.CheckedAt),
             IsVerified = holder.Report.Current?.Verified ?? false,
@@ -159,6 +159,7 @@ public sealed class CopyCounter
         {
             var report = holder.Report;
             holder.State = report.GetState(holder.IsAllocated, isCovered is null || isCovered(report.Peer), pin.MaxDepth == 0);
+            holder.HasOnlyRoot = report.Current is { Direct: true } && pin.MaxDepth != 0;
             if (holder.State == CopyState.Unspecified)
             {
                 mayBeRetained |= report.IsLeaving && report.MayRetainMore;
@@ -242,6 +243,9 @@ public sealed class CopyCounter
         public CopyState State { get; set; }
 
         public bool IsReliable { get; set; }
+
+        /// <summary>Whether it reports a direct pin of what is now recursive, whose size is not that of the content.</summary>
+        public bool HasOnlyRoot { get; set; }
 
         public bool IsFaulty => State is CopyState.Failed or CopyState.Damaged or CopyState.Absent;
 

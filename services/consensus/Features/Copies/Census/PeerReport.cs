@@ -12,6 +12,7 @@ public sealed class PeerReport(PeerId peer)
     private int _next;
     private bool _isComplete;
     private bool _mayRetainMore;
+    private bool _listsGood;
 
     public PeerId Peer { get; } = peer;
 
@@ -55,7 +56,7 @@ public sealed class PeerReport(PeerId peer)
         if (page.Header is { } header)
         {
             (Presence, Error, IpfsId) = (header.Presence, header.Error, header.IpfsPeerId);
-            _mayRetainMore = header.MayRetainMore;
+            (_mayRetainMore, _listsGood) = (header.MayRetainMore, header.ListsGood);
         }
 
         (_page, _next, _isComplete) = ([.. page.Copies], 0, page.Complete);
@@ -71,6 +72,9 @@ public sealed class PeerReport(PeerId peer)
         else if (Presence is not (PeerPresence.Present or PeerPresence.Legacy))
             Fail(Presence, Error);
     }
+
+    /// <summary>Drops the first page, so that the first page of another report can follow.</summary>
+    public void Reset() => (Presence, _page, _lastCid) = (PeerPresence.Unspecified, [], default);
 
     /// <summary>Ends the report: no further copy of the peer counts.</summary>
     public void Fail(PeerPresence presence, string error) => (Presence, Error, _page, _isComplete) = (presence, error, [], true);
@@ -111,7 +115,7 @@ public sealed class PeerReport(PeerId peer)
             return isHeld ? CopyState.Good : reported;
         return Presence switch
         {
-            PeerPresence.Present when isCovered => CopyState.Good,
+            PeerPresence.Present when isCovered && !_listsGood => CopyState.Good,
             PeerPresence.Present or PeerPresence.Legacy => CopyState.Waiting,
             PeerPresence.Lagging or PeerPresence.Rejecting => CopyState.Unknown,
             _ => CopyState.Absent,

@@ -9,14 +9,19 @@ internal static class PositionWaiter
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Returns whether the local pinset includes the position of another peer in time.</summary>
+    public static Task<bool> TryReachAsync(
+        this IConsensus consensus, ReadOnlyMemory<byte> position, TimeProvider timeProvider, CancellationToken cancellationToken) =>
+        consensus.TryReachAsync(position, Timeout, timeProvider, cancellationToken);
+
     public static async Task<bool> TryReachAsync(
-        this IConsensus consensus, ReadOnlyMemory<byte> position, TimeProvider timeProvider, CancellationToken cancellationToken)
+        this IConsensus consensus, ReadOnlyMemory<byte> position, TimeSpan timeout, TimeProvider timeProvider,
+        CancellationToken cancellationToken)
     {
         // Polled: a merge that changes no pin gives no signal.
         var start = timeProvider.GetTimestamp();
         while (!consensus.Includes(position.Span))
         {
-            if (timeProvider.GetElapsedTime(start) >= Timeout)
+            if (timeProvider.GetElapsedTime(start) >= timeout)
                 return false;
             await Task.Delay(Interval, timeProvider, cancellationToken);
         }

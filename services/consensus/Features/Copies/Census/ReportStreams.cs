@@ -35,6 +35,16 @@ internal sealed class ReportStreams(
         return null;
     }
 
+    /// <summary>Replaces a report of which only the first page was read by one that lists the good copies too.</summary>
+    public async Task ListGoodCopiesAsync(PeerReport report)
+    {
+        await GetStream(report).DisposeAsync();
+        lock (_lock)
+            _streams[report] = Open(report, new(request) { ListGood = true });
+        report.Reset();
+        await ReadAsync(report);
+    }
+
     public async ValueTask DisposeAsync() => await Task.WhenAll(_streams.Values.Select(stream => stream.DisposeAsync().AsTask()));
 
     private IAsyncEnumerator<V1.ReportCopiesResponse> GetStream(PeerReport report)
@@ -42,10 +52,13 @@ internal sealed class ReportStreams(
         lock (_lock)
         {
             if (!_streams.TryGetValue(report, out var stream))
-                _streams[report] = stream = source.ReadAsync(report.Peer, request, cancellationToken).GetAsyncEnumerator(cancellationToken);
+                _streams[report] = stream = Open(report, request);
             return stream;
         }
     }
+
+    private IAsyncEnumerator<V1.ReportCopiesResponse> Open(PeerReport report, V1.ReportCopiesRequest wanted) =>
+        source.ReadAsync(report.Peer, wanted, cancellationToken).GetAsyncEnumerator(cancellationToken);
 
     /// <summary>A peer that is busy or slow has not lost anything, so its copies are unknown and not absent as long as it pings.</summary>
     private PeerPresence GetPresence(PeerId peer, ClusterException error) => error switch
