@@ -78,7 +78,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
                 _cluster.Count("releases that waited for an upload");
                 return new() { Status = new() { Pin = GetPin(_cluster.FindContent(call.Unpin.Cid)) } };
             case ConnectorCall.CallOneofCase.Unpin:
-                Unpin(_cluster.FindContent(call.Unpin.Cid), call.Unpin.DirectOnly);
+                Unpin(_cluster.FindContent(call.Unpin.Cid), call.Unpin.DirectOnly, call.Unpin.Release);
                 return new() { Done = new() };
             default:
                 var content = _cluster.FindContent(call.Status.Cid);
@@ -114,7 +114,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
         _cluster.Oracle.OnUnpinned(_machine, content, wasKept);
     }
 
-    private void Unpin(Content content, bool directOnly)
+    private void Unpin(Content content, bool directOnly, bool isRelease)
     {
         var repo = OpenRepo();
         if (directOnly && repo.Pins.Contains(content))
@@ -123,7 +123,7 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
             _cluster.Oracle.OnRootUnpinned(_machine, content);
         var wasKept = repo.Keeps(content);
         _unpins++;
-        _cluster.Graces.OnUnpinning(_machine, content);
+        _cluster.Graces.OnUnpinning(_machine, content, isRelease);
         _cluster.Uploads.OnUnpinning(_machine, content);
         repo.Uploads.Remove(content);
         if (repo.Pins.Remove(content))

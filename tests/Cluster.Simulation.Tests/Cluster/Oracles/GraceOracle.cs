@@ -60,12 +60,12 @@ internal sealed class GraceOracle(SimCluster cluster)
             facts.LastUseful = Now;
     }
 
-    /// <summary>Called before a machine unpins a content.</summary>
-    public void OnUnpinning(Machine machine, Content content)
+    /// <summary>Called before a machine unpins a content. A release for a move ends no grace, even if a removal overtakes it.</summary>
+    public void OnUnpinning(Machine machine, Content content, bool isRelease)
     {
         Observe(machine);
         var facts = GetFacts(machine);
-        var isEarly = IsInGrace(machine, content) && !_purged.Contains(content) && !_wrongClocks.Contains(machine);
+        var isEarly = !isRelease && IsInGrace(machine, content) && !_purged.Contains(content) && !_wrongClocks.Contains(machine);
         if (!facts.LastHeld.Remove(content, out var lastHeld) || !isEarly)
             return;
         cluster.Note("graces ended early", $"  {machine} ends the grace of {content}; {Describe(machine)}", content);
