@@ -17,8 +17,8 @@ public interface IRequestSink
 
 /// <summary>The end of one request.</summary>
 /// <param name="Error">Null on success.</param>
-/// <param name="IsPinned">Result of a check.</param>
-public readonly record struct RequestResult(ulong Id, string? Error, RequestFailureKind Failure, bool IsPinned = false);
+/// <param name="Found">Result of a check.</param>
+public readonly record struct RequestResult(ulong Id, string? Error, RequestFailureKind Failure, IpfsPinStatus Found = IpfsPinStatus.Unpinned);
 
 /// <summary>
 /// The <see cref="OperationTracker"/> with its index, its clock and a lock around them. Every change is committed before the lock is
@@ -186,7 +186,7 @@ public sealed partial class PinTracker : IDisposable
         foreach (var result in results)
         {
             if (result.Error is null)
-                _core.Completed(result.Id, now, result.IsPinned);
+                _core.Completed(result.Id, now, result.Found);
             else
                 Fail(result, now);
         }

@@ -147,7 +147,7 @@ internal sealed class ConnectorSession : IRequestSink
             EndSpan(result.Error?.Message);
             session._completed.Add(result.Error is { } error
                 ? CreateResult(id, (StatusCode)error.Code, error.Message, result.PinFailure)
-                : new RequestResult(id, null, default, result.Status?.Pin is DaemonPin.Recursive or DaemonPin.Direct));
+                : new RequestResult(id, null, default, (IpfsPinStatus)(int)(result.Status?.Pin ?? DaemonPin.Unpinned)));
         }
 
         protected override void Report(ConnectorCallResult interim) => session._tracker.ReportProgress(id, interim.Progress ?? new());

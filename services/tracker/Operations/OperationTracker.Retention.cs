@@ -80,7 +80,7 @@ public sealed partial class OperationTracker
         var row = Row(wanted, before, isMeta ? TrackedPinState.Sharded : TrackedPinState.Remote, now);
         Cancel(operation, now);
         if (!isMeta && settings.CopyBeforeRelease && operation is null
-            && before is { HasCopy: true })
+            && before is { HasCopy: true } && (before.MaxDepth != 0 || wanted.MaxDepth == 0))
         {
             index.Replace(before, row with { State = TrackedPinState.Retained });
             Retentions++;
@@ -103,12 +103,15 @@ public sealed partial class OperationTracker
             Add(NewOperation(OperationType.Release, row.Cid, 0, false, now));
     }
 
-    private void CompleteRelease(TrackedPin pin, bool isPinned)
+    private void CompleteRelease(TrackedPin pin, IpfsPinStatus found)
     {
+        var isPinned = found is IpfsPinStatus.Recursive or IpfsPinStatus.Direct;
         if (isPinned)
             Retentions++;
-        StoreOrOmit(pin, (isPinned ? pin : WithoutCopy(pin)) with
+        StoreOrOmit(pin, (pin.IsSatisfiedBy(found) ? pin : WithoutCopy(pin)) with
         {
+            // A retained row describes the copy, so that a root block does not count as all of a recursive pin.
+            MaxDepth = found == IpfsPinStatus.Direct ? 0 : pin.MaxDepth,
             State = pin.State == TrackedPinState.Sharded ? pin.State : isPinned ? TrackedPinState.Retained : TrackedPinState.Remote,
             MayBePinned = false,
             RetryAt = null,

@@ -59,14 +59,14 @@ public sealed partial class OperationTracker
     /// <summary>Returns the CID of a running operation.</summary>
     public Cid? FindRunning(ulong id) => _running.TryGetValue(id, out var operation) ? operation.Cid : null;
 
-    /// <summary>A request succeeded. <paramref name="isPinned"/> is the result of a <see cref="StartCheck"/> or a release.</summary>
-    public void Completed(ulong id, DateTimeOffset now, bool isPinned = false)
+    /// <summary>A request succeeded. <paramref name="found"/> is the result of a <see cref="StartCheck"/> or a release.</summary>
+    public void Completed(ulong id, DateTimeOffset now, IpfsPinStatus found = IpfsPinStatus.Unpinned)
     {
         if (!TryGetRunning(id, out var operation))
             return;
         Release(operation);
         if (!operation.Cancelled)
-            Complete(operation, isPinned, now);
+            Complete(operation, found, now);
         StartNext(now);
     }
 
@@ -110,7 +110,7 @@ public sealed partial class OperationTracker
         StartNext(now);
     }
 
-    private void Complete(Operation operation, bool isPinned, DateTimeOffset now)
+    private void Complete(Operation operation, IpfsPinStatus found, DateTimeOffset now)
     {
         if (operation.RestartRequired)
         {
@@ -134,7 +134,7 @@ public sealed partial class OperationTracker
                 index.Replace(pin, null);
                 break;
             case OperationType.Release:
-                CompleteRelease(pin, isPinned);
+                CompleteRelease(pin, found);
                 break;
         }
     }

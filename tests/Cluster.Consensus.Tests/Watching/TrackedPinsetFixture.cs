@@ -125,7 +125,7 @@ internal sealed class TrackedPinsetFixture : IDisposable
         }
 
         var isPinned = command is StartCheck check && Ipfs.Contains(BitConverter.ToInt32(check.Cid.Bytes[4..]));
-        return new RequestResult(command.Id, null, default, isPinned);
+        return new RequestResult(command.Id, null, default, isPinned ? IpfsPinStatus.Recursive : IpfsPinStatus.Unpinned);
     }
 
     private void Restart(Action meanwhile)

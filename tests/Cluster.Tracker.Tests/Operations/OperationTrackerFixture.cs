@@ -97,10 +97,12 @@ internal sealed class OperationTrackerFixture
 
     public void Complete(int number) => Complete(RequestOf(number));
 
-    public void Complete(ulong id, bool isPinned = false)
+    public void Complete(ulong id, bool isPinned = false) => Complete(id, isPinned ? IpfsPinStatus.Recursive : IpfsPinStatus.Unpinned);
+
+    public void Complete(ulong id, IpfsPinStatus found)
     {
         Forget(id);
-        Tracker.Completed(id, Now, isPinned);
+        Tracker.Completed(id, Now, found);
         Take();
     }
 

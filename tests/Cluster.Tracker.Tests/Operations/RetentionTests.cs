@@ -46,6 +46,19 @@ public sealed class RetentionTests
         Assert.Empty(_peer.Index.Rows);
     }
 
+    [Theory]
+    [InlineData(IpfsPinStatus.Direct, 0)]
+    [InlineData(IpfsPinStatus.Recursive, -1)]
+    public void A_direct_pin_that_becomes_recursive_elsewhere_is_retained_as_what_the_daemon_has(IpfsPinStatus found, int depth)
+    {
+        _peer.Track(2, depth: 0);
+        _peer.Complete(2);
+        _peer.Track(2, here: false);
+        _peer.Complete(_peer.RequestOf(2), found);
+        var row = _peer.Tracker.View(OperationTrackerFixture.CidOf(2)).Pin!;
+        Assert.Equal((TrackedPinState.Retained, depth), (row.State, row.MaxDepth));
+    }
+
     [Fact]
     public void An_unpin_releases_a_copy()
     {

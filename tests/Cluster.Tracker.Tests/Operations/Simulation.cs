@@ -188,6 +188,7 @@ internal sealed class Simulation
         foreach (var row in _bench.Index.Rows.Where(r => r.RequiresVerification || r.State == TrackedPinState.PinQueued).ToArray())
         {
             _bench.Tracker.Observe(row.Cid, pins.GetValueOrDefault(row.Cid), asOf, _bench.Now);
+            _bench.Take();
             if (recover && _bench.State(_numbers[row.Cid]) == TrackedPinState.UnexpectedlyUnpinned)
                 _bench.Recover(_numbers[row.Cid]);
         }
@@ -249,7 +250,7 @@ internal sealed class Simulation
         else
         {
             TakeEffect(action);
-            _bench.Complete(id, action is StartCheck check && _daemon.ContainsKey(check.Cid));
+            _bench.Complete(id, action is StartCheck check ? _daemon.GetValueOrDefault(check.Cid) : IpfsPinStatus.Unpinned);
         }
     }
 
