@@ -77,7 +77,10 @@ public sealed partial class OperationTracker
             return;
         }
 
-        var row = Row(wanted, before, isMeta ? TrackedPinState.Sharded : TrackedPinState.Remote, now);
+        // Shards hold all blocks of their file, and no peer would ever confirm the root for an earlier version that waits for it.
+        var row = isMeta
+            ? Row(wanted, before, TrackedPinState.Sharded, now) with { NeededVersions = [] }
+            : Row(wanted, before, TrackedPinState.Remote, now);
         Cancel(operation, now);
         if (!isMeta && settings.CopyBeforeRelease && operation is null
             && before is { HasCopy: true } && (before.MaxDepth != 0 || wanted.MaxDepth == 0))
