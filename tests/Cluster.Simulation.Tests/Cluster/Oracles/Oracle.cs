@@ -75,7 +75,12 @@ internal sealed class Oracle(SimCluster cluster)
         CheckRoot(machine, content);
         cluster.Deltas.OnUnpinned(machine, content);
         if (!facts.Ledger.IsProtected)
+        {
+            // A direct pin has won against the recursive one. A later recursive pin is a first fetch again, as after an unpin.
+            facts.HasHadCopy &= !machine.Repo.DirectPins.Contains(content) || CountCopies(content) > 0;
             return;
+        }
+
         cluster.Count("releases of wanted content");
         if (wasKept && !machine.ReleasesAtOnce && IsLost(content))
             cluster.Fail($"check 1: {machine} has unpinned the last good copy of {content}, which is still wanted", content);
