@@ -16,6 +16,7 @@ public static class IdempotentMethods
     [
         "grpc.health.v1.Health",
         .. Qualify(Internal, "AccessService", "CensusService", "ClusterScrubService", "Connector", "ContentService", "CopyReportService"),
+        .. Qualify(Internal, "RoundService", "SpareService"),
         .. Qualify(Internal, "CopyService", "FiguresService", "FileService", "HealingService", "JournalService", "Monitor"),
         .. Qualify(Internal, "PeerNetwork", "ReleaseService", "ScrubService", "SearchService", "SeriesService", "ServiceInfo"),
         .. Qualify(Internal, "ReaderService", "SetupService", "SigningService", "SizeService", "State", "Tracker", "HolderService"),
