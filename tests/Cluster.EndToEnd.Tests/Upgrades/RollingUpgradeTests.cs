@@ -5,7 +5,7 @@ using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.EndToEnd.Tests.Upgrades;
 
-/// <summary>Three peers of the last release are replaced one by one, while clients pin through all of them.</summary>
+/// <summary>Three peers of the last release are replaced one by one, while clients pin, upload and unpin through all of them.</summary>
 [Trait("Category", "Long")]
 public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released)
     : IClassFixture<ReleasedProgramsFixture>
@@ -48,8 +48,10 @@ public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released
     {
         var family = _peers.IndexOf(upgraded) * _peers.Count;
         var posters = _peers.ToDictionary(peer => peer, peer => new PinPoster(peer, family++, connections: 1, limit: int.MaxValue));
+        var uploaders = _peers.ToDictionary(peer => peer, peer => new UploadingClient(peer));
         using var stop = new CancellationTokenSource();
         var posting = Task.WhenAll(posters.Values.Select(poster => poster.RunAsync(stop.Token)));
+        var uploading = Task.WhenAll(uploaders.Values.Select(uploader => uploader.RunAsync(stop.Token)));
         try
         {
             await WaitForProgressAsync();
@@ -62,15 +64,22 @@ public sealed partial class RollingUpgradeTests(ReleasedProgramsFixture released
         finally
         {
             await stop.CancelAsync();
-            await posting;
+            await Task.WhenAll(posting, uploading);
         }
+
+        foreach (var (cid, file) in uploaders.Values.SelectMany(uploader => uploader.Kept))
+            _files.Add(cid, file);
+        _unpinned.AddRange(uploaders.Values.SelectMany(uploader => uploader.Unpinned));
 
         return posters.Values.SelectMany(poster => poster.Acknowledged);
 
         Task WaitForProgressAsync() => Task.WhenAll(_peers.Where(peer => peer.Runs).Select(peer =>
         {
             var wanted = posters[peer].Acknowledged.Count + 20;
-            return WaitUntilAsync($"{peer.Id} accepts no pins", () => Task.FromResult(posters[peer].Acknowledged.Count >= wanted));
+            var unpinned = uploaders[peer].Unpinned.Count;
+            return Task.WhenAll(
+                WaitUntilAsync($"{peer.Id} accepts no pins", () => Task.FromResult(posters[peer].Acknowledged.Count >= wanted)),
+                WaitUntilAsync($"{peer.Id} accepts no uploads", () => Task.FromResult(uploaders[peer].Unpinned.Count > unpinned)));
         }));
     }
 
