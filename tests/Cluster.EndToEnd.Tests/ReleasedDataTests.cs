@@ -10,6 +10,7 @@ namespace Cluster.EndToEnd.Tests;
 public sealed class ReleasedDataTests
 {
     private const int RecordedContentPort = 19401;
+    private const string LinkedFile = "QmVp6Xbrkc5QCLhsxPV8J12LKAEVmdMakvr6pPKP1fRFhL/1";
 
     private static readonly Dictionary<string, string> Released = new[] { "../shared/released", "tests/data/released" }
         .Select(static path => Path.GetFullPath(path, RepositoryPaths.Root)).Where(Directory.Exists).SelectMany(Directory.GetDirectories)
@@ -54,22 +55,31 @@ public sealed class ReleasedDataTests
         Task<string[]> ExpectedAsync(string file) => File.ReadAllLinesAsync(Path.Combine(folder, file));
     }
 
-    [KuboFact]
-    public async Task The_backup_of_a_released_version_restores_whole()
+    [KuboTheory]
+    [InlineData("ee916624-crdt", false)]
+    [InlineData("bfee8140-crdt", false)]
+    [InlineData("bfee8140-crdt", true)]
+    public async Task The_backup_of_a_released_version_restores_whole(string version, bool isEncrypted)
     {
-        var folder = Released["ee916624-crdt"];
+        var folder = Released[version];
+        string[] location = isEncrypted ? ["--key-file", "encrypted/backup.key", "encrypted/backup"] : ["backup"];
         await using var cluster = await ClusterBuilder.DefaultPeers().CreateAsync();
         var peer = cluster.Peer;
         await KeepPreviewsAliveAsync(peer, folder);
         await peer.StartDaemonAsync();
-        await RunAsync("tar", "-xf", Path.Combine(folder, "backup.tar.xz"));
+        await RunAsync("tar", "-xf", Path.Combine(folder, isEncrypted ? "encrypted.tar.xz" : "backup.tar.xz"));
 
-        var listed = await RunAsync(PublishedPrograms.Ctl, "--enc", "json", "backup", "ls", "backup");
-        Assert.Empty(FindDifferences(await ReadIfRecordedAsync(folder, "backups.json"), JsonNode.Parse(listed)));
-        await RunAsync(PublishedPrograms.Ctl, "backup", "verify", "--read-data", "backup");
+        var listed = await RunAsync(PublishedPrograms.Ctl, ["--enc", "json", "backup", "ls", .. location]);
+        var summary = (await ReadIfRecordedAsync(folder, "backups.json"))!;
+
+        // The encrypted backup has the same pins, but was made after the recorded one.
+        if (isEncrypted)
+            summary = new JsonObject { ["pins"] = summary["pins"]!.DeepClone(), ["cluster"] = summary["cluster"]!.DeepClone() };
+        Assert.Empty(FindDifferences(summary, JsonNode.Parse(listed)));
+        await RunAsync(PublishedPrograms.Ctl, ["backup", "verify", "--read-data", .. location]);
         await RunAsync(PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "users", "add", "--role", "admin", "operator");
         var key = (await RunAsync("sh", "-c", $"\"$0\" --host {peer.Rest} --enc json keys create operator 2>notes | jq -r .secret", PublishedPrograms.Ctl)).Trim();
-        await RunAsync("env", $"CLUSTER_API_KEY={key}", PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "backup", "restore", "backup");
+        await RunAsync("env", [$"CLUSTER_API_KEY={key}", PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "backup", "restore", .. location]);
 
         peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", key);
         var recorded = await File.ReadAllLinesAsync(Path.Combine(folder, "allocations.jsonl"));
@@ -86,12 +96,39 @@ public sealed class ReleasedDataTests
             return $"{pin["cid"]} {pin["type"]} {pin["mode"]} {pin["name"]} {pin["expire_at"]} {pin["metadata"]}";
         }
 
-        async Task<string> RunAsync(string program, params string[] arguments)
+        Task<string> RunAsync(string program, params string[] arguments) => RunInAsync(peer.Folder, program, arguments);
+    }
+
+    [KuboFact]
+    public async Task A_link_that_a_released_version_has_signed_serves_its_file()
+    {
+        var folder = Released["bfee8140-crdt"];
+        var unpacked = Directory.CreateTempSubdirectory("released-").FullName;
+        await RunInAsync(unpacked, "tar", "-xf", Path.Combine(folder, "peer.tar.xz"));
+        await RunInAsync(unpacked, "tar", "-xf", Path.Combine(folder, "backup.tar.xz"));
+
+        await using var ipfs = await IpfsDaemon.StartAsync();
+        await using (var peer = await PeerProcess.OpenAsync(Path.Combine(unpacked, "peer1"), ipfs.ApiMultiaddress))
         {
-            var (code, output) = await PublishedPrograms.RunAsync(program, arguments, peer.Folder);
-            Assert.True(code == 0, output);
-            return output;
+            peer.Variables["CLUSTER_CONTENT_LISTENMULTIADDRESS"] = $"/ip4/127.0.0.1/tcp/{ContentPort(peer)}";
+            peer.Variables["CLUSTER_CONTENT_ACCESS"] = "keys";
+            await KeepPreviewsAliveAsync(peer, folder);
+            await peer.StartDaemonAsync();
+            var key = $"CLUSTER_API_KEY={(await ReadIfRecordedAsync(folder, "credentials.json"))!["admin"]}";
+            await RunInAsync(unpacked, "env", key, PublishedPrograms.Ctl, "--host", $"{peer.Rest}", "backup", "restore", "backup");
+
+            var link = new UriBuilder((await File.ReadAllTextAsync(Path.Combine(folder, "link.txt"))).Trim()) { Port = ContentPort(peer) };
+            using var stored = await peer.Http.PostAsync(new Uri(ipfs.ApiUri, $"cat?arg={LinkedFile}&offline=true"), null);
+            Assert.Equal(await stored.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(), await peer.Http.GetByteArrayAsync(link.Uri));
         }
+        Directory.Delete(unpacked, recursive: true);
+    }
+
+    private static async Task<string> RunInAsync(string folder, string program, params string[] arguments)
+    {
+        var (code, output) = await PublishedPrograms.RunAsync(program, arguments, folder);
+        Assert.True(code == 0, output);
+        return output;
     }
 
     /// <summary>If the data has a preview, sets the peer's clock to an hour after it was made, because previews and pieces expire.</summary>
