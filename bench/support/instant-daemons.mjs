@@ -21,11 +21,13 @@ function listPins(pins, [cid], query) {
 }
 
 // Returns the status and the lines of a response.
-function answer({ id, pins }, { pathname, searchParams: query }) {
+function answer({ id, port, pins }, { pathname, searchParams: query }) {
   const cids = query.getAll('arg').map((path) => path.replace('/ipfs/', ''));
   switch (pathname.replace('/api/v0/', '')) {
     case 'id':
-      return [200, [{ ID: id, Addresses: [] }]];
+      return [200, [{ ID: id, Addresses: [`/ip4/127.0.0.1/tcp/${port}/p2p/${id}`] }]];
+    case 'swarm/connect':
+      return [200, [{ Strings: [] }]];
     case 'version':
       return [200, [{ Version: '0.40.1' }]];
     case 'repo/stat':
