@@ -30,10 +30,10 @@ public sealed partial class PinTracker
     });
 
     /// <inheritdoc cref="OperationTracker.ConfirmCopy"/>
-    internal CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset ipfsUpSince, StopTerms? stop = null)
+    internal CopyStatus ConfirmCopy(Cid cid, bool direct, StopTerms? stop = null)
     {
         var status = CopyStatus.NotPinned;
-        ApplyInput(now => status = _core.ConfirmCopy(cid, direct, ipfsUpSince, now, stop));
+        ApplyInput(now => status = _core.ConfirmCopy(cid, direct, now, stop));
         return status;
     }
 

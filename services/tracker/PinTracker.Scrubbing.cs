@@ -1,4 +1,5 @@
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -14,6 +15,9 @@ public sealed partial class PinTracker
 
     /// <summary>The number of damaged copies, without the pieces of unfinished uploads.</summary>
     public long DamagedCount => Math.Max(0, Copies.Damaged - _index.CountPieces(static piece => piece.HasCopy && piece.IsDamaged));
+
+    /// <inheritdoc cref="KnownStore.IsUnchecked"/>
+    internal bool IsStoreUnchecked => _index.Store.IsUnchecked;
 
     /// <summary>Completes when further copies are selected, urgent or damaged.</summary>
     internal Task ScrubWorkAdded
@@ -42,7 +46,7 @@ public sealed partial class PinTracker
     {
         lock (_lock)
         {
-            var remaining = _core.IsSelectingChecks ? Enum.GetValues<ScrubQueue>() : [ScrubQueue.Urgent, ScrubQueue.Healing];
+            var remaining = _core.Checks.IsSelecting ? Enum.GetValues<ScrubQueue>() : [ScrubQueue.Urgent, ScrubQueue.Healing];
             return new ScrubResponse
             {
                 Copies = (ulong)Copies.Count,
@@ -58,40 +62,59 @@ public sealed partial class PinTracker
         }
     }
 
-    /// <inheritdoc cref="OperationTracker.RequestCheck"/>
+    /// <inheritdoc cref="CopyChecks.RequestCheck"/>
     internal bool RequestCheck(Cid cid)
     {
         var hasCopy = false;
-        ApplyInput(_ => hasCopy = _core.RequestCheck(cid));
+        ApplyInput(_ => hasCopy = _core.Checks.RequestCheck(cid));
         return hasCopy;
     }
 
     /// <summary>Selects all copies for an urgent check.</summary>
-    internal void SelectAllChecks() => ApplyInput(now => _core.SelectChecks(DateTimeOffset.MinValue, now));
+    internal void SelectAllChecks() => ApplyInput(now => _core.Checks.Select(DateTimeOffset.MinValue, now));
 
     /// <summary>Queues some of the selected checks. Returns whether more are left.</summary>
     internal bool QueueSelectedChecks()
     {
         var hasMore = false;
-        ApplyInput(_ =>
+        ApplyInput(now =>
         {
-            _core.QueueSelectedChecks(ChangesPerCommit);
-            hasMore = _core.IsSelectingChecks;
+            _core.Checks.QueueSelected(ChangesPerCommit, now);
+            hasMore = _core.Checks.IsSelecting;
         });
         return hasMore;
     }
 
-    /// <inheritdoc cref="OperationTracker.Verified"/>
-    internal bool ReportVerified(Cid cid, Verification verification, long bytes)
+    /// <inheritdoc cref="CopyChecks.BeginLife"/>
+    internal void BeginLife(string ipfsId) => ApplyInput(_ => _core.Checks.BeginLife(ipfsId));
+
+    /// <summary>Returns the present row of a copy, and whether it is known only from another store.</summary>
+    internal (TrackedPin Row, bool IsInherited) ReviewCopy(TrackedPin listed)
+    {
+        lock (_lock)
+            return !_disposed && _index.TryGet(listed.Cid, out var row) ? (row, _core.Checks.IsInherited(row)) : (listed, true);
+    }
+
+    /// <inheritdoc cref="StoreLife.BeginHash"/>
+    internal HashEvidence BeginHash(TrackedPin pin)
+    {
+        // The empty input reads the clocks.
+        ApplyInput(static _ => { });
+        lock (_lock)
+            return _core.Checks.Life.BeginHash(pin);
+    }
+
+    /// <inheritdoc cref="CopyChecks.Verified"/>
+    internal bool ReportVerified(HashEvidence hash, Verification verification, long bytes)
     {
         var isStored = false;
-        ApplyInput(now => isStored = _core.Verified(cid, verification, now, bytes));
+        ApplyInput(now => isStored = _core.Checks.Verified(hash, verification, now, bytes));
         return isStored;
     }
 
     private void SignalScrubWork()
     {
-        if (_arrivals == Copies.Arrivals && !_core.IsSelectingChecks)
+        if (_arrivals == Copies.Arrivals && !_core.Checks.IsSelecting)
             return;
         _arrivals = Copies.Arrivals;
         _scrubWork?.SetResult();

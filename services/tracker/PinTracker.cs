@@ -412,7 +412,9 @@ public sealed partial class PinTracker : IDisposable
     {
         try
         {
-            input(_time.GetUtcNow());
+            var now = _time.GetUtcNow();
+            _core.Checks.Advance(now, _time.GetElapsedTime(0));
+            input(now);
             _index.Commit(reached is null ? null : reached with { Confirmed = _confirmed });
             NoteCompletedUnpins();
             _core.OnCommitted();

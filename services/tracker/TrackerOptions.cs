@@ -68,6 +68,12 @@ public sealed record TrackerOptions
     /// <summary>Time for which a verified copy is confirmed without hashing it again.</summary>
     public TimeSpan VerificationTtl { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>The marks of the datastores of the peer's own Kubo, which tell one disk from another. Empty if there are none.</summary>
+    public string StoreMarks { get; init; } = string.Empty;
+
+    /// <summary>The largest step of the time of day that is taken for an inexact reading.</summary>
+    public TimeSpan ClockTolerance { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>Time after which a copy is hashed again; zero for never.</summary>
     public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromHours(720);
 
@@ -76,6 +82,9 @@ public sealed record TrackerOptions
 
     /// <summary>Timeout for the end of a cancelled operation on the same CID.</summary>
     public TimeSpan CancelGrace { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns whether a stored date was written by a clock that has been set back since.</summary>
+    public bool IsInFuture(DateTimeOffset date, DateTimeOffset now) => date - now > ClockTolerance;
 
     /// <summary>
     /// Wait before try number <paramref name="attempts"/> + 1: a quarter of the recover interval, doubled with each failure up to the

@@ -85,6 +85,8 @@ public sealed class ConnectorConnection(
                 var hasReturned = now.Up && (before is not { Up: true } || before.Id?.Id != now.Id?.Id);
                 if (hasReturned)
                     IpfsRun++;
+                if (hasReturned || (now.Up && !Equals(before?.Since, now.Since)))
+                    tracker.BeginLife(now.Id?.Id ?? string.Empty);
                 _health = now;
                 // The daemon keeps its name while it is away.
                 DaemonId = now.Id is { Id.Length: > 0 } id ? id.Id : DaemonId;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
+using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
 using Ipld;
@@ -83,9 +84,10 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
             var obstacle = pin.IsDamaged
                 ? (await _healing.HealContentAsync(new HealContentRequest { Cid = cid, Direct = direct }, options)).Obstacle
                 : string.Empty;
+            var hash = tracker.BeginHash(pin);
             var startedAt = timeProvider.GetUtcNow();
             var request = new VerifyContentRequest { Cid = cid, Direct = direct, Throttled = throttled };
-            Report(pin, startedAt, await _content.VerifyContentAsync(request, options), obstacle);
+            Report(pin, hash, startedAt, await _content.VerifyContentAsync(request, options), obstacle);
         }
         catch (RpcException error)
         {
@@ -97,7 +99,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         }
     }
 
-    private void Report(TrackedPin pin, DateTimeOffset startedAt, VerifyContentResponse response, string obstacle)
+    private void Report(TrackedPin pin, HashEvidence hash, DateTimeOffset startedAt, VerifyContentResponse response, string obstacle)
     {
         var damage = response.Damage.Length > 0 && obstacle.Length > 0 ? $"{response.Damage}; not healed: {obstacle}" : response.Damage;
 
@@ -116,6 +118,6 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         if (response.Unpinned)
             tracker.Observe([(pin.Cid, IpfsPinStatus.Unpinned)], startedAt, recover: pin.IsDamaged);
 
-        bool Store() => tracker.ReportVerified(pin.Cid, new Verification(startedAt, damage), (long)response.Bytes);
+        bool Store() => tracker.ReportVerified(hash, new Verification(startedAt, damage), (long)response.Bytes);
     }
 }

@@ -1,6 +1,7 @@
 using Cluster.Hosting;
 using Cluster.Hosting.Clocks;
 using Cluster.Hosting.Configuration;
+using Cluster.Hosting.Stores;
 using Cluster.Storage;
 
 namespace Cluster.Tracker.HostedServices;
@@ -28,6 +29,7 @@ public static class TrackerFactory
             ClockMayBeAhead = () => clock.MayBeAhead,
             ReleaseDelay = configuration.Replicas.ReleaseDelay.ToTimeSpan(),
             ScrubInterval = configuration.Replicas.ScrubInterval.ToTimeSpan(),
+            StoreMarks = new StoreRecordFile(context.Folder).Read().GetRepositoryMarks(),
 
             // Followers may request confirmations only where they are the peers that store the content.
             CopyBeforeRelease = configuration.Replicas.CopyBeforeRelease

@@ -7,7 +7,7 @@ namespace Cluster.Tracker.Index;
 /// <summary>
 /// Keys of the index: <c>p</c> CID → row; <c>s</c> state CID → nothing; <c>r</c> time CID → nothing (retries, big endian ticks); <c>m</c> name → metadata of the
 /// tracker; <c>u</c> CID CID → nothing (a version, and an update that needs it); <c>c</c> queue order CID → nothing (scrubbing);
-/// <c>i</c> CID → nothing (pieces of unfinished uploads).
+/// <c>i</c> CID → nothing (pieces of unfinished uploads); <c>h</c> CID → the last hash of the copy.
 /// </summary>
 internal static class IndexKeys
 {
@@ -23,6 +23,8 @@ internal static class IndexKeys
     public static ReadOnlySpan<byte> Pieces => "i"u8;
 
     public static byte[] Piece(Cid cid) => [.. Pieces, .. cid.Bytes];
+
+    public static byte[] Hash(Cid cid) => [(byte)'h', .. cid.Bytes];
 
     public static int Length(Cid cid) => ScrubHead + cid.Bytes.Length;
 

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Cluster.Storage;
 using Cluster.Tracker.Operations;
 using Ipld;
@@ -60,6 +59,8 @@ public sealed partial class PinIndex
     private void ReplaceCopy(Span<byte> buffer, TrackedPin? before, TrackedPin? after)
     {
         Copies.Replace(before, after);
+        if (before?.Verification is not null && after?.Verification is null)
+            DeleteHash(before.Cid);
         var (left, entered) = (ScrubPosition.FromPin(before), ScrubPosition.FromPin(after));
         if (left == entered)
             return;
@@ -69,20 +70,14 @@ public sealed partial class PinIndex
             _batch.Put(IndexKeys.Scrub(buffer, entered.Value), default);
     }
 
-    private void WriteCopyTotals()
-    {
-        Span<byte> bytes = stackalloc byte[Copies.Values.Length * 8];
-        for (var i = 0; i < Copies.Values.Length; i++)
-            BinaryPrimitives.WriteInt64LittleEndian(bytes[(i * 8)..], Copies.Values[i]);
-        _batch.Put(CopyTotalsKey, bytes);
-    }
+    private void WriteCopyTotals() => _batch.Put(CopyTotalsKey, EncodeNumbers(Copies.Values));
 
     private bool TryReadCopyTotals()
     {
         if (_database.GetBytes(CopyTotalsKey) is not { } bytes)
             return Total == 0;
         for (var i = 0; i < Copies.Values.Length; i++)
-            Copies.Values[i] = BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(i * 8));
+            Copies.Values[i] = GetNumber(bytes, i);
         return true;
     }
 }

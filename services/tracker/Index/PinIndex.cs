@@ -187,6 +187,7 @@ public sealed partial class PinIndex : IPinIndex, IDisposable
         _database.Write(_batch, Durability.Buffered);
         _batch.Clear();
         _pending.Clear();
+        _pendingHashes.Clear();
         _hasPendingUpdates = false;
         if (_pending.Capacity > 8192)
             _pending.TrimExcess();

@@ -40,6 +40,9 @@ public sealed class CopyTotals
     /// <summary>Returns the sum of the known sizes in a queue.</summary>
     public long GetBytes(ScrubQueue queue) => _values[Queues + (int)queue];
 
+    /// <summary>Takes back a <see cref="LastCheck"/> that a wrong clock has put into the future.</summary>
+    public void LimitLastCheck(DateTimeOffset now) => _values[LastCheckAt] = Math.Min(_values[LastCheckAt], now.UtcTicks);
+
     /// <summary>Applies the change of a row.</summary>
     public void Replace(TrackedPin? before, TrackedPin? after)
     {

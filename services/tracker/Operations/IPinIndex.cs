@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Cluster.Tracker.Evidence;
 using Ipld;
 
 namespace Cluster.Tracker.Operations;
@@ -18,6 +19,13 @@ public interface IPinIndex
 
     /// <summary>Sums over the items that have a copy.</summary>
     CopyTotals Copies { get; }
+
+    KnownStore Store { get; set; }
+
+    /// <summary>Returns the last hash of a copy. It is removed together with the row's <see cref="TrackedPin.Verification"/>.</summary>
+    HashEvidence? FindHash(Cid cid);
+
+    void PutHash(HashEvidence hash);
 
     /// <summary>Returns the copies that follow a position in its queue. Changes that are not committed may be missing.</summary>
     IReadOnlyList<TrackedPin> PageScrubQueue(ScrubPosition after, int limit);

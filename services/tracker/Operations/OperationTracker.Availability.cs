@@ -22,7 +22,7 @@ public sealed partial class OperationTracker
         IsDaemonAway = true;
 
         // Now already: a probe may complete a pin before the return is reported, and would hide the time of the outage.
-        Restarted(now);
+        Checks.Restarted(now);
         _pausedUntil = _nextStallCheck = null;
         Array.Fill(_nextProbe, now);
         StartNext(now);
@@ -34,7 +34,7 @@ public sealed partial class OperationTracker
     /// </summary>
     public void DaemonReturned(DateTimeOffset now)
     {
-        Restarted(now);
+        Checks.Restarted(now);
         if (IsDaemonAway)
         {
             IsDaemonAway = false;

@@ -11,7 +11,7 @@ public sealed partial class OperationTracker
         switch (pin.State)
         {
             case TrackedPinState.PinError when pin.IsDamaged:
-                return RequestCheck(pin.Cid);
+                return Checks.RequestCheck(pin.Cid);
             case TrackedPinState.PinError:
                 QueuePin(pin, pin, pin.Attempts, now);
                 return true;
@@ -115,7 +115,7 @@ public sealed partial class OperationTracker
 
     private void MarkPinned(TrackedPin pin, long bytes, DateTimeOffset startedAt, DateTimeOffset now, Contracts.V1.FetchRoute route)
     {
-        var isUrgent = pin.IsCheckUrgent || SpansRestart(pin, startedAt);
+        var isUrgent = pin.IsCheckUrgent || Checks.SpansRestart(pin, startedAt);
         var size = pin.Size > 0 ? pin.Size : bytes;
         index.Replace(pin, WithStateOfCopy(pin with { Since = now, Size = size, IsCheckUrgent = isUrgent, Route = route }));
         UnpinEarlierVersions(pin, now);

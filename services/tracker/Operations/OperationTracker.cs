@@ -1,3 +1,4 @@
+using Cluster.Tracker.Evidence;
 using Ipld;
 
 namespace Cluster.Tracker.Operations;
@@ -33,6 +34,9 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     /// <summary>Number of the last snapshot of the pinset.</summary>
     public uint Generation { get; private set; } = generation;
 
+    /// <summary>The checks of the local copies.</summary>
+    public CopyChecks Checks { get; } = new(index, settings);
+
     /// <summary>Whether a snapshot of the pinset is being read.</summary>
     public bool InSnapshot { get; private set; }
 
@@ -64,7 +68,7 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
     /// <summary>Continues the operations that were queued or active when the last process ended.</summary>
     public void Load(DateTimeOffset now)
     {
-        Restarted(now);
+        Checks.Restarted(now);
         var found = new List<Operation>();
         foreach (var state in (ReadOnlySpan<TrackedPinState>)[TrackedPinState.PinQueued, TrackedPinState.UnpinQueued])
         {
@@ -162,6 +166,15 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
         var state = pin.IsSatisfiedBy(kind) ? TrackedPinState.Pinned : TrackedPinState.UnexpectedlyUnpinned;
         if (state != pin.State)
             index.Replace(pin, pin with { State = state, Since = now, RetryAt = state == TrackedPinState.Pinned ? null : now + settings.LostPinDelay });
+    }
+
+    /// <summary>Handles the request of a peer that retains a copy. A failed pin is queued again, because that peer is a source.</summary>
+    public CopyStatus ConfirmCopy(Cid cid, bool direct, DateTimeOffset now, StopTerms? stop = null)
+    {
+        var pin = InSnapshot ? null : View(cid).Pin;
+        if (pin is { State: TrackedPinState.PinError, IsDamaged: false } && (now - pin.Since).Duration() >= settings.Backoff(pin.Attempts))
+            Recover(cid, now);
+        return ConfirmationRule.Judge(pin, direct, stop, Checks, settings, now);
     }
 
     /// <summary>Returns the status of one CID according to the index.</summary>
@@ -278,11 +291,11 @@ public sealed partial class OperationTracker(IPinIndex index, TrackerOptions set
 
     private void TrackHeld(PinsetEntry wanted, TrackedPin? before, Operation? operation, DateTimeOffset now)
     {
-        var mayBeLost = (wanted.IsRenewed && before is not { HasCopy: true }) || MayBeLost(wanted, before, now);
+        var mayBeLost = (wanted.IsRenewed && before is not { HasCopy: true }) || Checks.MayBeLost(wanted, before, now);
         var row = Row(wanted, before, TrackedPinState.PinQueued, now) with { MayBeLost = mayBeLost };
         if (before is null && wanted.IsListed)
         {
-            index.Replace(null, WithStateOfCopy(row with { IsCheckUrgent = SpansRestart(row, now) }));
+            index.Replace(null, WithStateOfCopy(row with { IsCheckUrgent = Checks.SpansRestart(row, now) }));
             return;
         }
 

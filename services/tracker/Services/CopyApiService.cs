@@ -18,7 +18,9 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
     {
         CopyLimits.ThrowIfTooMany(request.Copies.Count);
         var copies = request.Copies.Select(copy => (Cid: copy.Cid.ToCid(), copy.Direct)).ToList();
-        var stop = request.Stop is { } terms ? new StopTerms(terms.AfterReleaseDelay, TimeSpan.FromSeconds(terms.WaitedSeconds)) : null;
+        var stop = request.Stop is { } terms
+            ? new StopTerms(terms.AfterReleaseDelay, TimeSpan.FromSeconds(terms.WaitedSeconds)) { IsDrain = terms.Drain }
+            : null;
         var confirmations = await Task.WhenAll(copies.Select(copy => request.Probe
             ? ProbeAsync(copy.Cid, copy.Direct, context.CancellationToken)
             : ConfirmAsync(copy.Cid, copy.Direct, stop, context.CancellationToken)));
@@ -72,9 +74,9 @@ public sealed class CopyApiService(PinTracker tracker, ConnectorConnection conne
 
     private string? FindObstacle(Cid cid, bool direct, StopTerms? stop)
     {
-        if (connector.Health is not { Up: true } health)
+        if (connector.Health is not { Up: true })
             return "its IPFS daemon is unavailable";
-        var status = tracker.ConfirmCopy(cid, direct, health.Since.ToDateTimeOffset(), stop);
+        var status = tracker.ConfirmCopy(cid, direct, stop);
         if (status == CopyStatus.Unverified)
             verifier.Enqueue(cid);
         return status switch

@@ -15,6 +15,7 @@ public sealed class CopyReportApiService(
 {
     private const int MaxPageBytes = 64 << 10;
     private const string DiskFull = "the disk of its tracker is full";
+    private const string Inherited = "its IPFS repository or one of its disks was exchanged, and it has not hashed this copy since";
 
     private static readonly TimeSpan SequenceTimeout = TimeSpan.FromSeconds(5);
 
@@ -34,17 +35,22 @@ public sealed class CopyReportApiService(
         page.Header.ListsGood = request.ListGood;
         if (presence == PeerPresence.Present && cids.Length == 0)
             page.Header.MayRetainMore = !await finder.TryRefreshAsync(cancellationToken);
-        var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : List(request);
+        var isUnchecked = tracker.IsStoreUnchecked;
+        page.Header.MayRetainMore |= isUnchecked && tracker.Count(TrackedPinState.Retained) > 0;
+        var rows = presence != PeerPresence.Present ? [] : cids.Length > 0 ? Find(cids) : List(request, isUnchecked);
         if (request.Measure && presence == PeerPresence.Present)
             Measure(cids);
         var (now, bytes) = (timeProvider.GetUtcNow(), 0);
         var running = tracker.GetRunningPins();
         var ipfsUpSince = connector.Health?.Since?.ToDateTimeOffset();
-        foreach (var row in rows)
+        foreach (var listed in rows)
         {
+            var (row, isInherited) = isUnchecked ? tracker.ReviewCopy(listed) : (listed, false);
             var fetch = running.GetValueOrDefault(row.Cid);
             if (CopyReportMapper.ToMessage(row, tracker.Settings.ScrubInterval, now, fetch, ipfsUpSince) is not { } copy)
                 continue;
+            if (isInherited && copy.State is CopyState.Good or CopyState.Retained)
+                (copy.State, copy.Error, copy.Verified) = (CopyState.Unknown, Inherited, false);
             page.Copies.Add(copy);
             bytes += copy.CalculateSize();
             if (bytes < MaxPageBytes)
@@ -66,10 +72,12 @@ public sealed class CopyReportApiService(
             tracker.RequestCheck(row.Cid);
     }
 
-    private IEnumerable<TrackedPin> List(ReportCopiesRequest request)
+    private IEnumerable<TrackedPin> List(ReportCopiesRequest request, bool isUnchecked)
     {
         var after = request.After.ToOptionalCid();
-        var states = request.ListGood ? CopyReportMapper.Exceptions.Append(TrackedPinState.Pinned) : CopyReportMapper.Exceptions;
+        var states = request.ListGood || isUnchecked
+            ? CopyReportMapper.Exceptions.Append(TrackedPinState.Pinned)
+            : CopyReportMapper.Exceptions;
         using var reader = tracker.OpenRows(states, after.IsDefined ? after : null)
             ?? throw new RpcException(new Status(StatusCode.Unavailable, DiskFull));
         while (reader.MoveNext())

@@ -50,7 +50,8 @@ public static class CopyReportMapper
             FetchRoute = running?.Route ?? (state == CopyState.Good ? pin.Route : default),
             Size = (ulong)pin.Size,
             CheckedAt = pin.Verification?.StartedAt.ToMessage(),
-            Verified = state is CopyState.Good or CopyState.Retained && now - pin.Verification?.StartedAt < scrubInterval,
+            Verified = state is CopyState.Good or CopyState.Retained
+                && pin.Verification?.StartedAt is { } date && date <= now && now - date < scrubInterval,
         };
         if (state == CopyState.Failed)
             copy.LacksSpace = pin is { State: TrackedPinState.PinError, LacksSpace: true };

@@ -66,8 +66,8 @@ internal sealed class ScrubPeer
 
     public async Task WorkAsync()
     {
-        while (_tracker.IsSelectingChecks)
-            _tracker.QueueSelectedChecks(2);
+        while (_tracker.Checks.IsSelecting)
+            _tracker.Checks.QueueSelected(2, _world.Now);
         foreach (var root in _world.Roots.Where(Ipfs.Pinned.Contains))
             _tracker.Observe(root, IpfsPinStatus.Recursive, _world.Now, _world.Now);
         foreach (var pin in Enum.GetValues<ScrubQueue>().SelectMany(queue => _index.PageScrubQueue(new(queue), 10).TakeWhile(IsDue)))
@@ -115,7 +115,8 @@ internal sealed class ScrubPeer
         var damage = await new DamageWalker(Ipfs, root, direct: false).FindNextAsync(default);
         if (_world.Broken == BrokenScrubRule.RootsAreNotHashed && damage == new BlockDamage(root, IsMissing: false))
             damage = null;
-        _tracker.Verified(root, new Verification(_world.Now, damage?.ToString() ?? string.Empty), _world.Now);
+        var hash = _tracker.Checks.Life.BeginHash(_tracker.View(root).Pin!);
+        _tracker.Checks.Verified(hash, new Verification(_world.Now, damage?.ToString() ?? string.Empty), _world.Now);
         if (!IsKept(root) && _world.Broken != BrokenScrubRule.LostPinsCount)
             _tracker.Observe(root, IpfsPinStatus.Unpinned, _world.Now, _world.Now);
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Cluster.Tracker.Evidence;
 using Cluster.Tracker.Operations;
 using Ipld;
 
@@ -8,6 +9,7 @@ namespace Cluster.Tracker.Tests.Operations;
 internal sealed class InMemoryPinIndex : IPinIndex
 {
     private readonly SortedDictionary<Cid, TrackedPin> _rows = [];
+    private readonly Dictionary<Cid, HashEvidence> _hashes = [];
 
     public IReadOnlyCollection<TrackedPin> Rows => _rows.Values;
 
@@ -16,6 +18,12 @@ internal sealed class InMemoryPinIndex : IPinIndex
     public Omissions Omissions { get; set; }
 
     public CopyTotals Copies { get; } = new();
+
+    public KnownStore Store { get; set; } = new();
+
+    public HashEvidence? FindHash(Cid cid) => _hashes.GetValueOrDefault(cid);
+
+    public void PutHash(HashEvidence hash) => _hashes[hash.Cid] = hash;
 
     public IReadOnlyList<TrackedPin> PageScrubQueue(ScrubPosition after, int limit) =>
     [
@@ -34,6 +42,8 @@ internal sealed class InMemoryPinIndex : IPinIndex
         _rows.TryGetValue(cid, out var present);
         Assert.Equal(present, before);
         Copies.Replace(before, after);
+        if (after?.Verification is null)
+            _hashes.Remove(cid);
         if (after is null)
         {
             _rows.Remove(cid);

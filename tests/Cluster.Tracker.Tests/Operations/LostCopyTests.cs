@@ -116,14 +116,15 @@ public sealed class LostCopyTests
         Assert.Equal((CopyStatus.Confirmed, CopyStatus.TooRecent), (Confirm(stop), Confirm(stop with { AfterReleaseDelay = true })));
 
         _peer.Pass(TimeSpan.FromHours(1));
+        _peer.Tracker.Checks.BeginLife("kubo");
         Assert.Equal((CopyStatus.Confirmed, CopyStatus.Unverified), (Confirm(stop), Confirm(null)));
         _peer.Pass(_peer.Settings.VerificationTtl);
         var patient = stop with { Waited = TimeSpan.FromHours(2) };
         Assert.Equal((CopyStatus.Unverified, CopyStatus.Confirmed), (Confirm(stop), Confirm(patient)));
-        _peer.Tracker.RequestCheck(CidOf(1));
+        _peer.Tracker.Checks.RequestCheck(CidOf(1));
         Assert.Equal(CopyStatus.Unverified, Confirm(patient));
 
-        CopyStatus Confirm(StopTerms? terms) => _peer.Tracker.ConfirmCopy(CidOf(1), false, ipfsUpSince: _peer.Now, _peer.Now, terms);
+        CopyStatus Confirm(StopTerms? terms) => _peer.Tracker.ConfirmCopy(CidOf(1), false, _peer.Now, terms);
     }
 
     [Fact]

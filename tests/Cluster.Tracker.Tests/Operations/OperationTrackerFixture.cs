@@ -13,6 +13,7 @@ internal sealed class OperationTrackerFixture
     {
         Settings = settings ?? new TrackerOptions();
         Tracker = new OperationTracker(Index, Settings);
+        Pass(TimeSpan.Zero);
         if (connected)
             Tracker.Connected(Now);
     }
@@ -24,6 +25,8 @@ internal sealed class OperationTrackerFixture
     public OperationTracker Tracker { get; private set; }
 
     public DateTimeOffset Now { get; private set; } = Start;
+
+    public TimeSpan Uptime { get; private set; }
 
     /// <summary>Requests that the connector has and that have not ended.</summary>
     public Dictionary<ulong, TrackerCommand> Requests { get; } = [];
@@ -41,7 +44,18 @@ internal sealed class OperationTrackerFixture
     public static PinsetEntry Wanted(int number, DateTimeOffset? created = null, bool here = true, int depth = -1, PinsetEntryType kind = PinsetEntryType.Data) =>
         new() { Cid = CidOf(number), ShouldBePinnedHere = here, Created = created ?? Start, MaxDepth = depth, Kind = kind };
 
-    public void Pass(TimeSpan time) => Now += time;
+    public void Pass(TimeSpan time)
+    {
+        Uptime += time;
+        StepClock(time);
+    }
+
+    /// <summary>Moves only the time of day.</summary>
+    public void StepClock(TimeSpan step)
+    {
+        Now += step;
+        Tracker.Checks.Advance(Now, Uptime);
+    }
 
     public void Tick(TimeSpan time)
     {
@@ -122,6 +136,7 @@ internal sealed class OperationTrackerFixture
         Requests.Clear();
         Cancelled.Clear();
         Tracker = new OperationTracker(Index, Settings, Tracker.Generation);
+        Pass(TimeSpan.Zero);
         Tracker.Load(Now);
         Tracker.Connected(Now);
         Take();

@@ -130,7 +130,6 @@ public sealed class RetentionTests
         _peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now);
         _peer.Pass(TimeSpan.FromHours(23));
         Assert.Equal(CopyStatus.Confirmed, Confirm());
-        Assert.Equal(CopyStatus.Unverified, Confirm(ipfsUpSince: _peer.Now));
         _peer.Pass(TimeSpan.FromHours(1));
         Assert.Equal(CopyStatus.Unverified, Confirm());
     }
@@ -176,5 +175,5 @@ public sealed class RetentionTests
         Assert.Equal(TrackedPinState.Pinning, _peer.State(1));
     }
 
-    private CopyStatus Confirm(DateTimeOffset ipfsUpSince = default) => _peer.Tracker.ConfirmCopy(CidOf(1), false, ipfsUpSince, _peer.Now);
+    private CopyStatus Confirm() => _peer.Tracker.ConfirmCopy(CidOf(1), false, _peer.Now);
 }

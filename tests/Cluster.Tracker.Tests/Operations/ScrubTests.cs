@@ -24,7 +24,7 @@ public sealed class ScrubTests
         Assert.Equal(1, _peer.Index.Copies.Damaged);
         Verify(1);
         Assert.Equal((TrackedPinState.Pinned, "", 0L), (_peer.State(1), _peer.View(1).Error, _peer.Index.Copies.Damaged));
-        Assert.Equal(CopyStatus.TooRecent, _peer.Tracker.ConfirmCopy(CidOf(1), false, Start, _peer.Now));
+        Assert.Equal(CopyStatus.TooRecent, _peer.Tracker.ConfirmCopy(CidOf(1), false, _peer.Now));
     }
 
     [Fact]
@@ -83,8 +83,7 @@ public sealed class ScrubTests
         _peer.Complete(4);
         _peer.Pass(TimeSpan.FromSeconds(1));
         Pin(5);
-        while (_peer.Tracker.IsSelectingChecks)
-            _peer.Tracker.QueueSelectedChecks(2);
+        _peer.QueueAllSelected();
         AssertQueue(ScrubQueue.Urgent, 4, 3, 2);
     }
 

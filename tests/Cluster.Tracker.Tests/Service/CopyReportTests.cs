@@ -43,6 +43,29 @@ public sealed class CopyReportTests
         Assert.Equal(expected.Order(), report.Copies.Select(copy => (copy.Cid.ToCid(), copy.State)));
     }
 
+    [Fact]
+    public async Task A_copy_is_unknown_after_a_change_of_disks_until_it_is_hashed()
+    {
+        await using var peer = await TrackerFixture.OpenAsync(new() { StoreMarks = "stand-in" });
+        peer.State.Put(FakeState.PinOf(CidOf(1)));
+        await peer.UntilAsync(CidOf(1), TrackerStatus.Pinned);
+        await WaitUntilPresentAsync(peer);
+        Hash();
+        for (var starts = 0; starts < 2; starts++)
+        {
+            await peer.StopTrackerAsync();
+            peer.Settings = peer.Settings with { StoreMarks = "disk" };
+            await peer.StartTrackerAsync();
+            Assert.Equal(CopyState.Unknown, Assert.Single((await WaitUntilPresentAsync(peer)).Copies).State);
+        }
+
+        Hash();
+        Assert.Equal(CopyState.Good, Assert.Single((await peer.ReportCopiesAsync(listGood: true)).Copies).State);
+
+        void Hash() => Assert.True(peer.Tracker.ReportVerified(
+            peer.Tracker.BeginHash(peer.Tracker.View(CidOf(1)).Pin!), new(peer.Time.GetUtcNow(), string.Empty), bytes: 0));
+    }
+
     /// <summary>Returns the first report whose copies count.</summary>
     private static async Task<ReportCopiesResponse> WaitUntilPresentAsync(TrackerFixture peer)
     {

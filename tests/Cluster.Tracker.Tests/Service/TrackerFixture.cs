@@ -38,7 +38,7 @@ internal sealed class TrackerFixture : IAsyncDisposable
         });
     }
 
-    public TrackerOptions Settings { get; }
+    public TrackerOptions Settings { get; set; }
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

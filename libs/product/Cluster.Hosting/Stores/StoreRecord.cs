@@ -61,6 +61,11 @@ public sealed partial record StoreRecord(int Version, IReadOnlyDictionary<string
     public StoreRecord WithStore(string name, StoreEntry entry) =>
         this with { Stores = new Dictionary<string, StoreEntry>(Stores) { [name] = entry } };
 
+    /// <summary>Returns a text that changes whenever the repository of the peer's own Kubo, or a datastore in it, is exchanged.</summary>
+    public string GetRepositoryMarks() => string.Join(' ', Stores
+        .Where(static store => store.Key.Split('/')[0] == StoreLocation.RepositoryName)
+        .Select(static store => store.Value.Id).Order(StringComparer.Ordinal));
+
     public string ToJson() => JsonSerializer.Serialize(this, RecordJson.Default.StoreRecord) + "\n";
 
     [JsonSourceGenerationOptions(

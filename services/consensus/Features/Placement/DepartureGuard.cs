@@ -101,7 +101,7 @@ public sealed class DepartureGuard(
 
     /// <summary>A departure ends the cluster peer, but not an IPFS daemon that it shares with another one.</summary>
     private Task<CensusSummary> CheckStopAsync(PeerId peer, TimeSpan waited, CancellationToken cancellationToken) =>
-        stopChecks.Create(new StopCheckOptions { Waited = waited })
+        stopChecks.Create(new StopCheckOptions { IsDrain = true, Waited = waited })
             .CountAsync(new CensusQuery { Leaving = [peer], LosesIpfsDaemons = false, Refresh = true }, cancellationToken);
 
     /// <summary>Waits until every pin of the peer has a confirmed copy elsewhere, for as long as the others make progress.</summary>

@@ -153,6 +153,7 @@ public sealed class StopCheck(ICopyCensus census, ICopyConfirmer peers, StopChec
             var terms = new V1.ConfirmCopiesRequest.Types.Stop
             {
                 AfterReleaseDelay = request.Key.IsDelayed,
+                Drain = options.IsDrain,
                 WaitedSeconds = uint.CreateSaturating(options.Waited.TotalSeconds),
             };
             var confirmations = await peers.ConfirmForStopAsync(request.Key.Peer, [.. request], terms, cancellationToken);

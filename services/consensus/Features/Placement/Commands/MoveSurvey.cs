@@ -28,6 +28,7 @@ public sealed class MoveSurvey(
         var drain = CreateDrainRule(peer, job);
         var options = new StopCheckOptions
         {
+            IsDrain = true,
             NeedsHash = drain.NeedsHash,
             RequestsHashes = job is not null,
             NeedsReleaseDelay = pin => !drain.IsLater(pin),

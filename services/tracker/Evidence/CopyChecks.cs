@@ -1,0 +1,164 @@
+using Cluster.Tracker.Operations;
+using Ipld;
+
+namespace Cluster.Tracker.Evidence;
+
+/// <summary>Decides which copies must be hashed ahead of their turn, and stores the results. Does no I/O. Not thread-safe.</summary>
+public sealed class CopyChecks(IPinIndex index, TrackerOptions settings)
+{
+    private DateTimeOffset _restartedAt;
+    private CheckSelection? _selection;
+
+    // After an exchange of the store, a walk makes the checks of all rows urgent. A restart before the last of them repeats the walk.
+    private bool _isWalkingStore = index.Store.IsUnchecked;
+    private Cid? _walkedUpTo;
+
+    public StoreLife Life { get; } = new(index, settings);
+
+    /// <summary>Whether <see cref="QueueSelected"/> has work.</summary>
+    public bool IsSelecting => _selection is not null || _isWalkingStore;
+
+    /// <summary>Takes the readings of both clocks. Call it before every other input of the tracker.</summary>
+    public void Advance(DateTimeOffset now, TimeSpan monotonic)
+    {
+        if (Life.SetTime(now, monotonic))
+            Select(writtenSince: now, now);
+        if (index.Store.IsUnchecked && !_isWalkingStore && index.Copies.GetCount(ScrubQueue.Urgent) == 0)
+            index.Store = index.Store with { IsUnchecked = false };
+    }
+
+    /// <summary>Handles an IPFS daemon that has started, or that this process sees for the first time.</summary>
+    public void BeginLife(string ipfsId)
+    {
+        if (Life.Begin(ipfsId))
+            (_isWalkingStore, _walkedUpTo) = (true, null);
+    }
+
+    /// <summary>Handles a start of the tracker or of the IPFS daemon, which may follow a power cut.</summary>
+    public void Restarted(DateTimeOffset now)
+    {
+        _restartedAt = now;
+        var outage = Math.Min(index.Copies.LastCheck.UtcTicks, now.UtcTicks);
+        if (index.Copies.Count > 0)
+            Select(new DateTimeOffset(Math.Max(0, outage - settings.RecentPinAge.Ticks), TimeSpan.Zero), now);
+    }
+
+    /// <summary>Returns whether a copy is known only from another store. Its pin may be listed although its blocks are elsewhere.</summary>
+    public bool IsInherited(TrackedPin pin) =>
+        index.Store.IsUnchecked && (_isWalkingStore || pin.IsCheckUrgent) && !Life.WasHashedInStore(pin);
+
+    /// <summary>Makes the check of a copy urgent, or its healing if it is damaged. Returns false if there is no copy.</summary>
+    public bool RequestCheck(Cid cid)
+    {
+        if (!index.TryGet(cid, out var pin) || !pin.HasCopy)
+            return false;
+        index.Replace(pin, pin with { IsCheckUrgent = true, RetryAt = pin.State == TrackedPinState.PinError ? null : pin.RetryAt });
+        return true;
+    }
+
+    /// <summary>Selects the copies that were written since a time, that are damaged, or whose last check is dated in the future.</summary>
+    public void Select(DateTimeOffset writtenSince, DateTimeOffset now)
+    {
+        if (_selection?.WrittenSince < writtenSince)
+            writtenSince = _selection.WrittenSince;
+        _selection = new CheckSelection(writtenSince, now, new ScrubPosition(ScrubQueue.Routine, writtenSince.UtcTicks));
+    }
+
+    /// <summary>Makes the checks of the next selected copies urgent.</summary>
+    public void QueueSelected(int limit, DateTimeOffset now)
+    {
+        if (_isWalkingStore)
+            WalkStore(limit, now);
+        else if (_selection is { } selection)
+            WalkSelection(selection, limit, now);
+    }
+
+    /// <summary>Stores the result of a hash. Returns false if the copy has changed since its start, or the life has ended.</summary>
+    /// <param name="hash">The result of <see cref="StoreLife.BeginHash"/>.</param>
+    /// <param name="verification">The damage, and the date for the order of scrubs.</param>
+    /// <param name="now">The time of day.</param>
+    /// <param name="bytes">Bytes that were read; they are the size of a whole copy that has none yet.</param>
+    public bool Verified(HashEvidence hash, Verification verification, DateTimeOffset now, long bytes = 0)
+    {
+        if (!index.TryGet(hash.Cid, out var pin) || !Life.Covers(hash, pin))
+            return false;
+        var isDamaged = verification.Damage.Length > 0;
+        var date = LimitTo(now, verification.StartedAt);
+        var row = pin with
+        {
+            Verification = verification with { StartedAt = date },
+            CheckedAt = date,
+            IsCheckUrgent = isDamaged && !pin.IsDamaged,
+            Size = pin.Size > 0 || isDamaged ? pin.Size : bytes,
+
+            // Healed blocks are as young as fetched ones, for the release delay and for the checks after a restart.
+            Since = isDamaged == pin.IsDamaged ? LimitTo(date, pin.Since) : date,
+        };
+        index.Replace(pin, pin.State == TrackedPinState.Retained ? row : WithStateOfCopy(row));
+        Life.Record(hash with { CopySince = row.Since });
+        return true;
+    }
+
+    /// <summary>Whether a pin may have reused blocks from before a restart: it was interrupted, or the index lost its completion.</summary>
+    public bool SpansRestart(TrackedPin pin, DateTimeOffset startedAt) =>
+        IsBeforeRestart(pin.Created) && startedAt - _restartedAt < settings.RecentPinAge;
+
+    /// <summary>
+    /// Returns whether content that is to be fetched may have had a copy before. A peer with a replaced disk remembers nothing, and can
+    /// only tell that the pin was made before its start. The receiver of a move must assume it too, because a drain drops a holder
+    /// that has lost its copy, and with it the only peer that knew.
+    /// If a pin is dated more than a minute ahead, some clock is wrong, so the pin may be older than the start too.
+    /// </summary>
+    public bool MayBeLost(PinsetEntry wanted, TrackedPin? before, DateTimeOffset now) => before is null
+        ? wanted.IsMoving || IsBeforeRestart(wanted.Created) || wanted.Created - now > TimeSpan.FromMinutes(1)
+        : before.MayBeLost || before.State == TrackedPinState.UnexpectedlyUnpinned || (wanted.IsMoving && !before.HasCopy);
+
+    /// <remarks>Records have whole seconds, so one of the restart's own second may be younger than the restart.</remarks>
+    private bool IsBeforeRestart(DateTimeOffset created) => _restartedAt - created >= TimeSpan.FromSeconds(1);
+
+    private void WalkStore(int limit, DateTimeOffset now)
+    {
+        // A row without a copy is marked too, because the IPFS daemon reads no block when it is asked for a pin that it lists already.
+        var page = index.Page(_walkedUpTo, limit);
+        foreach (var pin in page.Where(pin => !Life.WasHashedInStore(pin)))
+            ForgetCheck(pin.Cid, now);
+        _isWalkingStore = page.Count == limit;
+        _walkedUpTo = _isWalkingStore ? page[^1].Cid : null;
+    }
+
+    private void WalkSelection(CheckSelection selection, int limit, DateTimeOffset now)
+    {
+        var page = index.PageScrubQueue(selection.After, limit);
+        foreach (var pin in page)
+        {
+            var checkedAt = pin.CheckedAt ?? pin.Since;
+            if (settings.IsInFuture(checkedAt, now))
+                ForgetCheck(pin.Cid, now);
+            else if (checkedAt <= selection.At && (pin.IsDamaged || pin.Since >= selection.WrittenSince))
+                RequestCheck(pin.Cid);
+        }
+
+        index.Copies.LimitLastCheck(now);
+        _selection = page.Count == limit ? selection with { After = ScrubPosition.FromPin(page[^1])!.Value }
+            : selection.After.Queue == ScrubQueue.Routine ? selection with { After = new ScrubPosition(ScrubQueue.Damaged) }
+            : null;
+    }
+
+    /// <summary>Treats an item as never hashed, and makes its check urgent. Damage stays until a hash finds the copy whole.</summary>
+    private void ForgetCheck(Cid cid, DateTimeOffset now)
+    {
+        if (!index.TryGet(cid, out var pin))
+            return;
+        index.Replace(pin, pin with
+        {
+            Verification = pin.IsDamaged ? pin.Verification : null,
+            CheckedAt = pin.HasCopy ? null : pin.CheckedAt,
+            Since = pin.HasCopy ? LimitTo(now, pin.Since) : pin.Since,
+            IsCheckUrgent = true,
+        });
+    }
+
+    private DateTimeOffset LimitTo(DateTimeOffset now, DateTimeOffset date) => settings.IsInFuture(date, now) ? now : date;
+
+    private sealed record CheckSelection(DateTimeOffset WrittenSince, DateTimeOffset At, ScrubPosition After);
+}

@@ -1,0 +1,129 @@
+using Cluster.Tracker.Evidence;
+using Cluster.Tracker.Operations;
+using static Cluster.Tracker.Tests.Operations.OperationTrackerFixture;
+
+namespace Cluster.Tracker.Tests.Operations;
+
+public sealed class EvidenceTests
+{
+    private static readonly StopTerms Stop = new(AfterReleaseDelay: false, TimeSpan.Zero);
+    private static readonly StopTerms Drain = Stop with { IsDrain = true };
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+    private static readonly TimeSpan Month = TimeSpan.FromDays(30);
+
+    private readonly OperationTrackerFixture _peer = new();
+
+    public EvidenceTests() => Checks.BeginLife("disk");
+
+    private CopyChecks Checks => _peer.Tracker.Checks;
+
+    private TrackedPin Row => _peer.View(1).Pin!;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_hash_of_an_earlier_life_serves_a_stop_but_no_release_or_drain(bool restartsTracker)
+    {
+        PinAndHash();
+        Assert.Equal((true, true, true), Confirm());
+        if (restartsTracker)
+            _peer.Restart();
+        Checks.BeginLife("disk");
+        _peer.QueueAllSelected();
+        _peer.Pass(Hour);
+        Assert.Equal((false, false, true), Confirm());
+        Assert.False(Checks.IsInherited(Row));
+    }
+
+    [Fact]
+    public void A_returning_disk_inherits_nothing_even_if_the_tracker_restarts_at_once()
+    {
+        Checks.BeginLife("stand-in");
+        _peer.QueueAllSelected();
+        PinAndHash();
+        Checks.BeginLife("disk");
+        _peer.Restart();
+        Checks.BeginLife("disk");
+        _peer.Pass(Hour);
+        Assert.Equal((true, (false, false, false)), (Checks.IsInherited(Row), Confirm()));
+        _peer.QueueAllSelected();
+        _peer.Pass(Hour);
+        Assert.Equal((true, (false, false, false)), (Checks.IsInherited(Row), Confirm()));
+        Assert.Null(Row.Verification);
+
+        Hash();
+        _peer.Pass(Hour);
+        Assert.Equal((false, (true, true, true)), (_peer.Index.Store.IsUnchecked, Confirm()));
+    }
+
+    [Fact]
+    public void A_hash_that_spans_a_restart_of_the_IPFS_daemon_is_dropped()
+    {
+        Pin();
+        var hash = Checks.Life.BeginHash(Row);
+        Checks.BeginLife("disk");
+        Assert.False(Checks.Verified(hash, new Verification(_peer.Now, string.Empty), _peer.Now));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_check_that_is_dated_in_the_future_counts_as_never(bool restarts)
+    {
+        _peer.StepClock(Month);
+        PinAndHash();
+        _peer.StepClock(-Month);
+        if (restarts)
+            _peer.Restart();
+        _peer.QueueAllSelected();
+        Assert.True(Row is { IsCheckUrgent: true, Verification: null });
+        Assert.Equal(_peer.Now, _peer.Index.Copies.LastCheck);
+
+        Hash();
+        _peer.Pass(_peer.Settings.ReleaseDelay);
+        Assert.Equal((true, true, true), Confirm());
+    }
+
+    [Fact]
+    public void A_clock_that_is_set_back_does_not_prolong_a_hash()
+    {
+        PinAndHash();
+        _peer.Pass(_peer.Settings.VerificationTtl);
+        _peer.StepClock(-12 * Hour);
+        _peer.QueueAllSelected();
+        _peer.Pass(Hour);
+        Assert.Equal((false, false, false), Confirm());
+    }
+
+    [Fact]
+    public void A_clock_that_jumps_ahead_neither_ends_the_release_delay_nor_a_hash()
+    {
+        _peer.Pass(Hour);
+        Pin();
+        Hash();
+        _peer.StepClock(Month);
+        Assert.False(Confirm().Release);
+        _peer.Pass(_peer.Settings.ReleaseDelay);
+        Assert.True(Confirm().Release);
+    }
+
+    private void Pin()
+    {
+        _peer.Track(1);
+        _peer.Complete(1);
+    }
+
+    private void Hash() => Assert.True(_peer.Tracker.Verified(CidOf(1), new Verification(_peer.Now, string.Empty), _peer.Now));
+
+    /// <summary>Makes a copy that is too old to be checked after every restart.</summary>
+    private void PinAndHash()
+    {
+        Pin();
+        _peer.Pass(Hour);
+        Hash();
+    }
+
+    private (bool Release, bool Drain, bool Stop) Confirm() => (Confirms(null), Confirms(Drain), Confirms(Stop));
+
+    private bool Confirms(StopTerms? terms) => _peer.Tracker.ConfirmCopy(CidOf(1), false, _peer.Now, terms) == CopyStatus.Confirmed;
+}
