@@ -111,7 +111,9 @@ public sealed class ClusterSimulationTests
     }
 
     private static Task<(int ExitCode, string[] Lines)> RunProgramAsync(int first, int count, BrokenFeature broken) =>
-        RunProgramAsync($"{first}", $"{count}", $"{broken}");
+        broken == BrokenFeature.None
+            ? RunProgramAsync($"{first}", $"{count}")
+            : RunProgramAsync($"{first}", $"{count}", $"{broken}", "unshrunk");
 
     internal static async Task<(int ExitCode, string[] Lines)> RunProgramAsync(params string[] arguments)
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -12,6 +11,9 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// </summary>
 internal static class SimulationProgram
 {
+    /// <summary>A fault that fails most seeds must not make the run many times as long.</summary>
+    private const int MaxShrunkSeeds = 3;
+
     public static int Main(string[] args)
     {
         if (args is ["traffic", var size, .. var rest] && rest is [] or ["mesh"] && byte.TryParse(size, out var peers) && peers > 3)
@@ -21,30 +23,22 @@ internal static class SimulationProgram
             return 0;
         }
 
-        var broken = Array.Find(Enum.GetValues<BrokenFeature>(), feature => args.Contains(feature.ToString()));
-        int[] numbers =
-        [
-            .. args.Where(text => text != broken.ToString())
-                .Select(text => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0),
-        ];
-        if (numbers is not ([> 0] or [> 0, > 0]))
+        if (SeedOptions.Parse(args) is not { } options)
         {
-            Console.Error.WriteLine("usage: dotnet Cluster.Simulation.Tests.dll SEED [COUNT] [BROKEN-FEATURE] | traffic PEERS [mesh]");
+            Console.Error.WriteLine($"usage: dotnet Cluster.Simulation.Tests.dll {SeedOptions.Usage} | traffic PEERS [mesh]");
             return 2;
         }
 
         Scheduler.UseOneThread();
-        var count = numbers is [_, var given] ? given : 1;
-        var trace = numbers.Length == 1 ? Console.Out : null;
-        return Task.Run(() => RunAsync(numbers[0], count, broken, trace)).GetAwaiter().GetResult();
+        return Task.Run(() => RunAsync(options)).GetAwaiter().GetResult();
     }
 
-    private static async Task<int> RunAsync(int first, int count, BrokenFeature broken, TextWriter? trace)
+    private static async Task<int> RunAsync(SeedOptions options)
     {
         var (tally, failures) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
-        foreach (var seed in Enumerable.Range(first, count))
+        foreach (var seed in options.Seeds)
         {
-            var cluster = await RunAsync(seed, broken, trace);
+            var cluster = await RunAsync(seed, options);
             foreach (var (kind, times) in cluster.Tally)
                 tally[kind] = tally.GetValueOrDefault(kind) + times;
             var digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', cluster.History))))[..12];
@@ -53,9 +47,8 @@ internal static class SimulationProgram
             if (cluster.Failure is null)
                 continue;
             failures++;
-            Console.WriteLine($"seed {seed}: {cluster.Failure}");
-            Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {seed} {broken}\n");
-            if (broken != BrokenFeature.None)
+            await ReportAsync(cluster, options with { Shrinks = options.Shrinks && failures <= MaxShrunkSeeds });
+            if (options.Broken != BrokenFeature.None)
                 break;
         }
 
@@ -64,8 +57,34 @@ internal static class SimulationProgram
         return failures == 0 ? 0 : 1;
     }
 
-    private static Task<SimCluster> RunAsync(int seed, BrokenFeature broken, TextWriter? trace) => RunAsync(
-        folder => new SimCluster(seed, folder, trace) { BrokenFeature = broken }, cluster => new ClusterScenario(cluster).RunAsync());
+    private static async Task ReportAsync(SimCluster failed, SeedOptions options)
+    {
+        var shortest = failed;
+        if (options.Shrinks)
+            await Shrinker.ShrinkAsync([.. failed.StartedSteps], FailsAlikeAsync);
+        var steps = shortest.SelectedSteps is { } selected ? $" steps={string.Join(',', selected)}" : string.Empty;
+        Console.WriteLine($"seed {failed.Seed}: {shortest.Failure}");
+        if (shortest != failed)
+            Console.WriteLine($"shrunk from {failed.StartedSteps.Count} steps to {shortest.StartedSteps.Count}");
+        Console.WriteLine($"replay: dotnet {typeof(SimulationProgram).Assembly.Location} {failed.Seed} {options.Broken}{steps}\n");
+
+        // A violation begins with the number of its check.
+        async Task<bool> FailsAlikeAsync(int[] fewer)
+        {
+            var run = await RunAsync(failed.Seed, options with { Steps = fewer });
+            if (run.Failure?.Split(':', '\n')[0] == failed.Failure!.Split(':', '\n')[0])
+                shortest = run;
+            return shortest == run;
+        }
+    }
+
+    private static Task<SimCluster> RunAsync(int seed, SeedOptions options) => RunAsync(
+        folder => new SimCluster(seed, folder, options.Count is null ? Console.Out : null)
+        {
+            BrokenFeature = options.Broken,
+            SelectedSteps = options.Steps,
+        },
+        cluster => new ClusterScenario(cluster).RunAsync());
 
     private static Task<SimCluster> MeasureTrafficAsync(int peers, bool isDirect)
     {

@@ -15,33 +15,29 @@ internal sealed class SimCluster : IDisposable
     private readonly List<(string Text, Content? Subject)> _history = [];
     private readonly List<IDisposable> _disposables = [];
     private readonly List<Content> _allContents;
+    private readonly HashSet<RunFeature> _features;
     private readonly TextWriter? _trace;
 
     /// <param name="seed">Decides everything.</param>
     /// <param name="folder">Receives the databases.</param>
     /// <param name="trace">Receives the whole history and the logs of the peers, if it is not null.</param>
     /// <param name="settings">Replaces the settings that the seed chooses, if it is not null.</param>
-    public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null)
+    /// <param name="features">The features that go with such settings.</param>
+    public SimCluster(int seed, string folder, TextWriter? trace, ClusterSettings? settings = null, params RunFeature[] features)
     {
-        (Folder, _trace, Random) = (folder, trace, new Random(seed));
+        (Seed, Folder, _trace, Random, Choices) = (seed, folder, trace, new Random(seed), new StepRandom(seed));
         Scheduler = new Scheduler(Random);
-        HasOnlyPartitions = seed % 300 is > 100 and <= 115;
-        HasOnlyRot = seed % 300 is > 60 and <= 75;
-        HasLimits = seed % 300 is > 75 and <= 100;
-        HasDirectPins = seed % 300 is (> 90 and <= 100) or (> 180 and <= 210);
-        HasSite = seed % 300 is > 200 and <= 260;
-        Settings = settings ?? ClusterSettings.Choose(Random);
-        HasVersions = seed % 300 is (> 20 and <= 50) or (> 195 and <= 200) or (> 240 and <= 260);
-        if (seed % 300 is (> 50 and <= 60) or (> 115 and <= 120))
-            Settings = Settings.WithFollowers(storeEverything: seed % 3 > 0);
+        _features = settings is null ? RunFeatures.Draw(seed) : [.. features];
+        Settings = settings ?? ClusterSettings.Choose(Choices);
+        if (Has(RunFeature.Followers))
+            Settings = Settings.WithFollowers(storeEverything: !Choices.OneIn(3));
         if (HasOnlyPartitions)
             Settings = Settings with { Cluster = Settings.Cluster with { DisableRepinning = false, AutoRebalance = false } };
-        Files = seed % 300 > 260 ? ShardedFile.Create(seed) : [];
+        Files = Has(RunFeature.Shards) ? ShardedFile.Create(seed) : [];
 
         // Such a grace lasts as long as the users act.
-        if (Files.Count > 0 && seed % 2 == 0)
+        if (Files.Count > 0 && Choices.OneIn(2))
             Settings = Settings with { Tracker = Settings.Tracker with { UnpinGrace = TimeSpan.FromSeconds(70) } };
-        HasSmallDisks = seed % 300 is > 120 and <= 180;
         if (HasSmallDisks)
             Settings = Settings.WithCollectionAndGrace();
         Network = new SimNetwork(this);
@@ -64,26 +60,35 @@ internal sealed class SimCluster : IDisposable
         Fetches = new FetchOracle(this);
     }
 
+    public int Seed { get; }
+
+    /// <summary>Decides latencies and the order of events, and is the generator of the product.</summary>
     public Random Random { get; }
+
+    public StepRandom Choices { get; }
+
+    /// <summary>The numbers of the steps to run; null for all. A step is one action of a user or an operator, or one fault.</summary>
+    public int[]? SelectedSteps { get; init; }
+
+    public List<int> StartedSteps { get; } = [];
 
     public Scheduler Scheduler { get; }
 
     public ClusterSettings Settings { get; }
 
-    /// <summary>
-    /// Whether the run has only adds and partitions, as one in twenty does. Nearly everything else gives a copy a reason to move, and so
-    /// hides the moves that have none.
-    /// </summary>
-    public bool HasOnlyPartitions { get; }
+    public bool HasOnlyPartitions => Has(RunFeature.OnlyPartitions);
 
-    /// <summary>
-    /// Whether the run has only adds, rotten blocks and machines that are retired, as one in twenty does. In the other runs, the machine
-    /// to be retired seldom has the last good copy of a content.
-    /// </summary>
-    public bool HasOnlyRot { get; }
+    public bool HasOnlyRot => Has(RunFeature.OnlyRot);
 
-    /// <summary>Whether the disks fill up, as they do in one run of five. They are enlarged when the faults end.</summary>
-    public bool HasSmallDisks { get; }
+    public bool HasSmallDisks => Has(RunFeature.SmallDisks);
+
+    public bool HasLimits => Has(RunFeature.Limits);
+
+    public bool HasDirectPins => Has(RunFeature.DirectPins);
+
+    public bool HasVersions => Has(RunFeature.Versions);
+
+    public bool HasSite => Has(RunFeature.Site);
 
     public string Folder { get; }
 
@@ -124,18 +129,6 @@ internal sealed class SimCluster : IDisposable
 
     public FetchOracle Fetches { get; }
 
-    /// <summary>Whether two users have a fetch timeout and a quota, and a machine that is cut off loses the IPFS network too.</summary>
-    public bool HasLimits { get; }
-
-    /// <summary>Whether the administrator also pins root blocks alone.</summary>
-    public bool HasDirectPins { get; }
-
-    /// <summary>Whether the contents are versions of one folder, which are mostly sent as deltas and have their true sizes.</summary>
-    public bool HasVersions { get; }
-
-    /// <summary>Whether the users also publish a site.</summary>
-    public bool HasSite { get; }
-
     /// <summary>How often each kind of event has happened.</summary>
     public Dictionary<string, int> Tally { get; } = [];
 
@@ -150,6 +143,8 @@ internal sealed class SimCluster : IDisposable
     public bool IsTracing => _trace is not null;
 
     public IEnumerable<string> History => _history.Select(entry => entry.Text);
+
+    public bool Has(RunFeature feature) => _features.Contains(feature);
 
     public Content FindContent(ByteString cid) => AllContents.First(content => content.Cid == cid);
 
@@ -174,7 +169,7 @@ internal sealed class SimCluster : IDisposable
     }
 
     /// <summary>Returns the peer through which a user or an operator makes a call, or null if all are down.</summary>
-    public PeerProcess? PickPeer() => Random.PickOrNull(Members.Select(machine => machine.Process).OfType<PeerProcess>());
+    public PeerProcess? PickPeer() => Choices.PickOrNull(Members, machine => machine.Process is not null)?.Process;
 
     /// <summary>Adds a line to the history and counts its kind.</summary>
     public void Note(string kind, string text, Content? subject = null)
@@ -203,7 +198,8 @@ internal sealed class SimCluster : IDisposable
     public void Fail(string violation, Content? subject = null)
     {
         var history = _history.Where(entry => subject is null || (entry.Subject ?? subject) == subject).Select(entry => entry.Text);
-        Failure ??= string.Join('\n', [violation, $"  {Settings}", .. history.TakeLast(HistoryLines), Stamp("the violation")]);
+        var setup = $"  {Settings}, features [{string.Join(' ', _features)}]";
+        Failure ??= string.Join('\n', [violation, setup, .. history.TakeLast(HistoryLines), Stamp("the violation")]);
     }
 
     public void DisposeAtEnd(IDisposable disposable) => _disposables.Add(disposable);

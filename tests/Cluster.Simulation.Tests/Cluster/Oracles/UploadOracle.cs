@@ -74,7 +74,7 @@ internal sealed class UploadOracle(SimCluster cluster)
         foreach (var machine in cluster.Machines)
         {
             var state = machine.Replica!.State;
-            foreach (var owner in cluster.HasVersions ? Users.Owners : [])
+            foreach (var owner in cluster.HasVersions && !machine.IsFollower ? Users.Owners : [])
             {
                 if (state.Owners.GetUsage(owner).Bytes is var charged && charged < GetKeptBytes(owner))
                     return $"check 17: {machine} charges {owner} {charged} bytes for {GetKeptBytes(owner)}";

@@ -14,6 +14,10 @@ internal static class RandomExtensions
     public static T? PickOrNull<T>(this Random random, IEnumerable<T> items)
         where T : class => items.ToArray() is [_, ..] all ? random.Pick(all) : null;
 
+    /// <summary>Returns one of the items that fit, or null. The choice seldom changes when other items begin or cease to fit.</summary>
+    public static T? PickOrNull<T>(this Random random, IEnumerable<T> items, Predicate<T> fits)
+        where T : class => Array.Find(random.Sample(items, int.MaxValue), fits);
+
     /// <summary>Returns up to so many items, in a random order.</summary>
     public static T[] Sample<T>(this Random random, IEnumerable<T> items, int count) => [.. items.OrderBy(_ => random.Next()).Take(count)];
 

@@ -3,6 +3,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>One run: the cluster starts, users, operators and faults act at random, and then the cluster must come to rest.</summary>
 internal sealed class ClusterScenario
 {
+    private static readonly TimeSpan CallsBegin = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan FaultsBegin = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(65);
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
@@ -29,10 +30,11 @@ internal sealed class ClusterScenario
     private readonly Operators _operators;
     private readonly Faults _faults;
     private readonly List<Task> _actions = [];
+    private readonly List<(TimeSpan Time, Func<Task> Act)> _steps = [];
 
     public ClusterScenario(SimCluster cluster)
     {
-        (_cluster, _scheduler, _random) = (cluster, cluster.Scheduler, cluster.Random);
+        (_cluster, _scheduler, _random) = (cluster, cluster.Scheduler, StepRandom.Derive(cluster.Seed, "plan"));
         _users = new Users(cluster);
         _faults = new Faults(cluster);
         _operators = new Operators(cluster, _faults);
@@ -104,40 +106,44 @@ internal sealed class ClusterScenario
             _faults.RotAsync, _faults.SkewClockAsync, _faults.SlowDownAsync, _faults.UnmountDiskAsync,
         ];
         var faults = _random.Sample(kinds, _random.Next(1, 5));
-        if (_cluster.Files.Count == 0 && (_cluster.HasVersions || _random.OneIn(4)))
+        if (_cluster.HasVersions || _random.OneIn(4))
             faults = [.. faults, StrikeAndUploadAsync];
         if (_cluster.Settings.Followers > 0)
             faults = [.. faults.Take(2), _faults.LieAsync, _faults.LieAsync];
-        if (_cluster.HasOnlyPartitions)
-            (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
         if (_cluster.HasSmallDisks)
             calls = [.. calls, _users.AddAsync, _users.UnpinAsync, _users.UnpinAsync, _users.PinEverywhereAsync];
-        if (_cluster.HasOnlyRot)
-            (calls, commands, faults) = ([_users.AddAsync], [_operators.StopIfSafeAsync, _operators.DrainAsync], [_faults.RotAsync]);
 
         if (_cluster.Files.Count > 0)
         {
             backups = _random.OneIn(2) ? [_users.BackUpAsync, _users.RestoreShardedBackupAsync, _users.RestoreShardedBackupAsync] : [];
             calls =
             [
+                .. Choose(calls),
                 _users.AddShardedAsync, _users.ChangeShardedAsync, _users.ChangeShardedAsync, _users.UnpinShardedAsync,
                 _users.UnpinShardedAsync, .. Choose(_users.RestoreShardedAsync, _users.PurgeShardedAsync), .. backups,
             ];
             faults = [.. faults.Skip(1), _faults.PartitionAsync];
         }
 
+        if (_cluster.HasOnlyPartitions)
+            (calls, commands, faults) = ([_users.AddAsync], [_operators.CheckHealthAsync], [_faults.PartitionAsync]);
+        if (_cluster.HasOnlyRot)
+            (calls, commands, faults) = ([_users.AddAsync], [_operators.StopIfSafeAsync, _operators.DrainAsync], [_faults.RotAsync]);
+
         // A version shares its charge only with one that is stored, so such a site begins with two uploads.
         if (_cluster is { HasSite: true, HasVersions: true })
-            _actions.Add(GuardAsync(PublishTwiceAsync));
-        await ActAsync([_cluster.Files.Count > 0 ? _users.AddShardedAsync : _users.AddAsync], 2, TimeSpan.FromSeconds(12));
+            _steps.Add((_scheduler.Now, PublishTwiceAsync));
+        Plan([_users.AddAsync], _cluster.Files.Count > 0 ? 6 : 2, _scheduler.Now, CallsBegin);
+        if (_cluster.Files.Count > 0)
+            Plan([_users.AddShardedAsync], 2, _scheduler.Now, CallsBegin);
         if (calls.Contains(_users.BackUpAsync))
-            _actions.Add(GuardAsync(_users.BackUpAsync));
+            _steps.Add((CallsBegin, _users.BackUpAsync));
         if (_cluster.HasLimits)
-            _actions.Add(GuardAsync(PinAndPartitionAsync));
-        var userCalls = ActAsync(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), FaultsEnd);
-        await _scheduler.DelayAsync(FaultsBegin - _scheduler.Now);
-        await Task.WhenAll(userCalls, ActAsync(commands, 8, FaultsEnd), ActAsync(faults, _random.Pick([10, 20]), FaultsEnd));
-        await Task.WhenAll(_actions);
+            _steps.Add((CallsBegin, PinAndPartitionAsync));
+        Plan(calls, _cluster.HasSmallDisks ? 3 : _random.Pick([3, 6, 12]), CallsBegin, FaultsEnd);
+        Plan(commands, 8, FaultsBegin, FaultsEnd);
+        Plan(faults, _random.Pick([10, 20]), FaultsBegin, FaultsEnd);
+        await RunStepsAsync();
         while (_cluster.Machines.Exists(machine => machine.IsClaimed))
             await _scheduler.DelayAsync(Tick);
         if (_cluster.HasSmallDisks)
@@ -168,7 +174,7 @@ internal sealed class ClusterScenario
     private async Task PublishTwiceAsync()
     {
         await _users.PublishFolderAsync();
-        await _scheduler.DelayAsync(_random.Seconds(0, 10));
+        await _scheduler.DelayAsync(_cluster.Choices.Seconds(0, 10));
         await _users.PublishFolderAsync();
     }
 
@@ -177,8 +183,8 @@ internal sealed class ClusterScenario
     {
         var content = _users.PickContent(isUnused: false);
         var fault = _faults.StrikeHoldersAsync(content);
-        await _scheduler.DelayAsync(_random.Seconds(0, 20));
-        if (_random.OneIn(2))
+        await _scheduler.DelayAsync(_cluster.Choices.Seconds(0, 20));
+        if (_cluster.Choices.OneIn(2))
             await _users.RestoreBackupAsync(content);
         await Task.WhenAll(fault, _users.AddAgainAsync(content));
     }
@@ -187,20 +193,34 @@ internal sealed class ClusterScenario
     private async Task PinAndPartitionAsync()
     {
         await _users.PinEverywhereAsOwnerAsync();
-        await _scheduler.DelayAsync(_random.Seconds(0.04, 0.3));
+        await _scheduler.DelayAsync(_cluster.Choices.Seconds(0.04, 0.3));
         await _faults.PartitionAsync();
     }
 
     private Func<Task>[] Choose(params Func<Task>[] actions) => Array.FindAll(actions, _ => _random.OneIn(2));
 
-    /// <summary>Starts random actions until a time, without waiting for them. The pauses last up to so many seconds.</summary>
-    private async Task ActAsync(Func<Task>[] actions, double maxPause, TimeSpan end)
+    /// <summary>Plans random actions for a period. The pauses between them last up to so many seconds.</summary>
+    private void Plan(Func<Task>[] actions, double maxPause, TimeSpan begin, TimeSpan end)
     {
-        while (_scheduler.Now < end)
+        for (var time = begin; time < end; time += _random.Seconds(0, maxPause))
+            _steps.Add((time, _random.Pick(actions)));
+    }
+
+    /// <summary>Starts each step at its time, and then waits for all of them.</summary>
+    private async Task RunStepsAsync()
+    {
+        var (previous, number) = (_scheduler.Now, 0);
+        foreach (var (time, act) in _steps.OrderBy(step => step.Time))
         {
-            _actions.Add(GuardAsync(_random.Pick(actions)));
-            await _scheduler.DelayAsync(_random.Seconds(0, maxPause));
+            await _scheduler.DelayAsync(time - previous);
+            (previous, number) = (time, number + 1);
+            if (_cluster.SelectedSteps?.Contains(number) == false)
+                continue;
+            _cluster.StartedSteps.Add(number);
+            _actions.Add(_cluster.Choices.RunAsync(number, () => GuardAsync(act)));
         }
+
+        await Task.WhenAll(_actions);
     }
 
     private async Task GuardAsync(Func<Task> action)

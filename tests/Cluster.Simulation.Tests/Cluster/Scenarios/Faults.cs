@@ -3,7 +3,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>The things that go wrong. Each fault ends by itself, except for lost and rotten data and a lying follower.</summary>
 internal sealed partial class Faults(SimCluster cluster)
 {
-    private readonly Random _random = cluster.Random;
+    private readonly Random _random = cluster.Choices;
     private readonly Oracle _oracle = cluster.Oracle;
     private bool _isPartitioned;
 

@@ -10,7 +10,7 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan DrainPatience = TimeSpan.FromSeconds(30);
 
-    private readonly Random _random = cluster.Random;
+    private readonly Random _random = cluster.Choices;
     private readonly Oracle _oracle = cluster.Oracle;
     private bool _isRetiring;
 
@@ -78,7 +78,7 @@ internal sealed class Operators(SimCluster cluster, Faults faults)
 
     public Task MoveAsync() => CallAsync("pin move", async peer =>
     {
-        var movable = cluster.Files.Count > 0 ? [.. cluster.Files.Select(file => file.Root)] : cluster.Contents;
+        var movable = cluster.Files.Count > 0 && _random.OneIn(2) ? [.. cluster.Files.Select(file => file.Root)] : cluster.Contents;
         var (content, targets) = (_random.Pick(movable), _random.Sample(cluster.Machines, _random.Next(1, 3)));
         _oracle.SetSettledHolders(content, []);
         await Connect(peer).MovePinAsync(new MovePinRequest { Cid = content.Cid, Peers = { targets.Select(target => target.Peer) } });

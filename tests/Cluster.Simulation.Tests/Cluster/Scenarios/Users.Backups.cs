@@ -60,8 +60,9 @@ internal sealed partial class Users
     /// <summary>Restores a pin that was removed or has lost its copies, or else one that is removed for the purpose.</summary>
     public async Task RestoreBackupAsync()
     {
-        var missed = _random.PickOrNull(_backup.Keys.Where(each => !_oracle.GetLedger(each).IsWanted || _oracle.CountCopies(each) == 0));
-        if ((missed ?? _random.PickOrNull(_backup.Keys)) is not { } content)
+        var saved = _backup.Keys.Intersect(cluster.Contents).ToList();
+        var missed = _random.PickOrNull(saved, each => !_oracle.GetLedger(each).IsWanted || _oracle.CountCopies(each) == 0);
+        if ((missed ?? _random.PickOrNull(saved)) is not { } content)
             return;
         if (missed is null)
         {

@@ -18,7 +18,7 @@ internal sealed partial class Users
     public async Task CreateSiteAsync()
     {
         var options = PickOptions();
-        var knowsOwner = cluster.Machines.First(machine => machine.Replica!.State.Access.Current.Users.ContainsKey(Owners[0]));
+        var knowsOwner = cluster.Members.First(machine => machine.Replica!.State.Access.Current.Users.ContainsKey(Owners[0]));
         _site = await new Api.SiteService.SiteServiceClient(knowsOwner.Process!.Channel).CreateSiteAsync(new Api.CreateSiteRequest
         {
             Name = "docs",

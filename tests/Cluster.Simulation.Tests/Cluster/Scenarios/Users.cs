@@ -18,7 +18,7 @@ internal sealed partial class Users(SimCluster cluster)
 
     public static readonly string[] Owners = ["alice", "bob"];
 
-    private readonly Random _random = cluster.Random;
+    private readonly Random _random = cluster.Choices;
     private readonly Oracle _oracle = cluster.Oracle;
     private readonly List<Request> _requests = [];
 
@@ -202,8 +202,8 @@ internal sealed partial class Users(SimCluster cluster)
         !cluster.HasOnlyRot && _random.OneIn(cluster.HasVersions ? 2 : 3) ? _random.Pick(Owners) : Wish.Administrator;
 
     public Content PickContent(bool isUnused, bool isWanted = true) =>
-        _random.PickOrNull(cluster.Contents.Where(content => _oracle.GetLedger(content) is var ledger
-            && (isUnused ? ledger.IsUnused : !ledger.IsUnused && ledger.IsWanted == isWanted))) ?? _random.Pick(cluster.Contents);
+        _random.PickOrNull(cluster.Contents, content => _oracle.GetLedger(content) is var ledger
+            && (isUnused ? ledger.IsUnused : !ledger.IsUnused && ledger.IsWanted == isWanted)) ?? _random.Pick(cluster.Contents);
 
     private PinOptions PickOptions()
     {

@@ -1,0 +1,55 @@
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>Something that only some runs have. A seed draws each feature by itself, so any two of them can meet.</summary>
+internal enum RunFeature
+{
+    /// <summary>Two users have a fetch timeout and a quota, and a machine that is cut off loses the IPFS network too.</summary>
+    Limits,
+
+    /// <summary>The administrator also pins root blocks alone.</summary>
+    DirectPins,
+
+    /// <summary>The users also publish a site.</summary>
+    Site,
+
+    /// <summary>The contents are versions of one folder, which are mostly sent as deltas and have their true sizes.</summary>
+    Versions,
+
+    /// <summary>Three trusted peers have followers, one of which may lie.</summary>
+    Followers,
+
+    /// <summary>The administrator also adds files in shards.</summary>
+    Shards,
+
+    /// <summary>The disks fill up. They are enlarged when the faults end.</summary>
+    SmallDisks,
+
+    /// <summary>
+    /// The only actions are adds and partitions. Nearly everything else gives a copy a reason to move, and so hides the moves that have
+    /// none.
+    /// </summary>
+    OnlyPartitions,
+
+    /// <summary>
+    /// The only actions are adds, rotten blocks and retirements of machines. In the other runs, the machine to be retired seldom has the
+    /// last good copy of a content.
+    /// </summary>
+    OnlyRot,
+}
+
+/// <summary>Draws the features of a seed.</summary>
+internal static class RunFeatures
+{
+    public static HashSet<RunFeature> Draw(int seed) =>
+        [.. Enum.GetValues<RunFeature>().Where(feature => StepRandom.Derive(seed, $"{feature}").OneIn(GetRarity(feature)))];
+
+    /// <summary>Returns the number of seeds among which one has a feature.</summary>
+    private static int GetRarity(RunFeature feature) => feature switch
+    {
+        RunFeature.OnlyPartitions or RunFeature.OnlyRot => 20,
+        RunFeature.Followers => 15,
+        RunFeature.Limits => 10,
+        RunFeature.DirectPins or RunFeature.Shards => 7,
+        _ => 5,
+    };
+}

@@ -1,0 +1,44 @@
+using System.Globalization;
+
+namespace Cluster.Simulation.Tests.Clusters;
+
+/// <summary>The arguments of a run of seeds.</summary>
+/// <param name="First">The first seed.</param>
+/// <param name="Count">The number of seeds; null to run one and print its whole history.</param>
+internal sealed record SeedOptions(int First, int? Count)
+{
+    public const string Usage = "SEED [COUNT] [BROKEN-FEATURE] [with=FEATURE] [steps=1,2,...] [unshrunk]";
+
+    public BrokenFeature Broken { get; init; }
+
+    /// <summary>Selects the seeds that have all these features.</summary>
+    public RunFeature[] Required { get; init; } = [];
+
+    /// <summary>The steps to run; null for all.</summary>
+    public int[]? Steps { get; init; }
+
+    public bool Shrinks { get; init; } = Count is not null;
+
+    public IEnumerable<int> Seeds =>
+        Enumerable.Range(First, int.MaxValue - First).Where(seed => RunFeatures.Draw(seed).IsSupersetOf(Required)).Take(Count ?? 1);
+
+    /// <summary>Returns null if the arguments do not fit the <see cref="Usage"/>.</summary>
+    public static SeedOptions? Parse(string[] arguments)
+    {
+        int[] numbers = [.. arguments.Select(ToNumber).TakeWhile(number => number > 0)];
+        var options = numbers.Length is 1 or 2 ? new SeedOptions(numbers[0], numbers is [_, var count] ? count : null) : null;
+        return arguments.Skip(numbers.Length).Aggregate(options, (parsed, argument) => parsed?.Add(argument));
+    }
+
+    private static int ToNumber(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    private SeedOptions? Add(string argument) => argument.Split(['=', ','], StringSplitOptions.RemoveEmptyEntries) switch
+    {
+        ["unshrunk"] => this with { Shrinks = false },
+        ["steps", .. var steps] when steps.All(step => ToNumber(step) > 0) => this with { Steps = [.. steps.Select(ToNumber)] },
+        ["with", var name] when Enum.IsDefined(typeof(RunFeature), name) =>
+            this with { Required = [.. Required, Enum.Parse<RunFeature>(name)] },
+        [var name] when Enum.IsDefined(typeof(BrokenFeature), name) => this with { Broken = Enum.Parse<BrokenFeature>(name) },
+        _ => null,
+    };
+}
