@@ -36,7 +36,8 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton(parts => new PinKeeper(
             parts.GetRequiredService<KuboClient>(),
             parts.GetRequiredService<UploadJournal>(),
-            new PinsetClient(channels.For(ServiceName.Consensus), parts.GetRequiredService<TimeProvider>()),
+            new PinsetClient(
+                channels.For(ServiceName.Consensus), channels.For(ServiceName.Tracker), parts.GetRequiredService<TimeProvider>()),
             parts.GetRequiredService<TimeProvider>(),
             logger,
             parts.GetRequiredService<StallGuard>(),

@@ -12,6 +12,7 @@ public static class Program
     {
         var parts = await TrackerFactory.OpenAsync(service.Context, TimeProvider.System, CancellationToken.None);
         service.MapGrpc<CopyReportApiService>();
+        service.MapGrpc<KeptRootApiService>();
         service.MapGrpc<TrackerService>();
         service.MapGrpc<ScrubApiService>();
         service.MapGrpc<GraceApiService>();
@@ -19,6 +20,7 @@ public static class Program
         service.MapGrpc<CopyApiService>();
         service.AnnounceStop("pintracker", "stopping StatelessPinTracker");
         service.Services.AddSingleton(parts.Reports);
+        service.Services.AddSingleton(parts.KeptRoots);
         service.Services.AddSingleton(parts.Service);
         service.Services.AddSingleton(parts.Scrubs);
         service.Services.AddSingleton(new GraceApiService(parts.Tracker, parts.Removed));

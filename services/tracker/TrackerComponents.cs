@@ -36,6 +36,7 @@ public sealed class TrackerComponents : IDisposable
         var state = new Contracts.V1.State.StateClient(consensus);
         _unpins = new UnpinReporter(Tracker, state, time, logger);
         var comparison = new PinReconciler(Tracker, _link, time);
+        KeptRoots = new KeptRootApiService(Tracker, comparison, state, time);
         _watcher = new StateWatcher(Tracker, state, peer, time, logger) { Observer = new LoadObserver(Tracker, comparison, time, logger) };
         _finder = new CopyFinder(Tracker, _link, state, peer, time, logger);
         _watcher.Handled += _finder.Signal;
@@ -55,6 +56,8 @@ public sealed class TrackerComponents : IDisposable
     }
 
     public PinTracker Tracker { get; }
+
+    public KeptRootApiService KeptRoots { get; }
 
     public CopyReportApiService Reports { get; }
 

@@ -209,6 +209,36 @@ public class UploadPinTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDaemonFi
         Assert.Equal(3, await CountBlocksAsync());
     }
 
+    [KuboTheory]
+    [InlineData(2, 0)]
+    [InlineData(3, 0)]
+    [InlineData(3, 700)]
+    public async Task A_collection_spares_wanted_blocks_without_a_pin(int stored, int otherRoots)
+    {
+        KuboBlock[] others = [.. Enumerable.Range(0, otherRoots).Select(static _ => AnchorBuilder.CreateNode([]))];
+        var (wanted, garbage) = (_blocks[..stored].Concat(others).ToList(), AnchorBuilder.CreateNode([]));
+        await _kubo.PutBlocksAsync(wanted.Append(garbage).ToAsyncEnumerable()).CountAsync();
+        Commit();
+        Array.ForEach(others, other => _pinset.Records[other.Cid] = _pinset.Records[Root]);
+
+        _pinset.IsDown = true;
+        Assert.Contains("nothing was collected", (await Assert.ThrowsAsync<RpcException>(CollectAsync)).Message);
+        Assert.NotNull(await _kubo.ReadLocalBlockAsync(garbage.Cid));
+        _pinset.IsDown = false;
+        await Task.WhenAll(CollectAsync(), CollectAsync());
+
+        Assert.Null(await _kubo.ReadLocalBlockAsync(garbage.Cid));
+        foreach (var chunk in wanted.Select(static block => block.Cid).Chunk(100))
+            Assert.Empty(await _kubo.FindMissingBlocksAsync(chunk, default));
+        Assert.Equal(0, await CountBlocksAsync());
+
+        async Task CollectAsync()
+        {
+            using var collection = _connector.Client.RepoGc(new Empty());
+            await collection.ResponseStream.ReadAllAsync().ToListAsync();
+        }
+    }
+
     [KuboFact]
     public async Task A_part_that_is_allocated_elsewhere_stays_until_it_is_pinned_there()
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Connector.Uploads;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -8,10 +9,11 @@ using Ipld;
 namespace Cluster.Connector.Clients;
 
 /// <summary>Reads the pinset from the consensus service.</summary>
-internal sealed class PinsetClient(CallInvoker consensus, TimeProvider timeProvider) : IPinsetReader
+internal sealed class PinsetClient(CallInvoker consensus, CallInvoker tracker, TimeProvider timeProvider) : IPinsetReader
 {
     // A status waits up to 15 s for other peers.
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromHours(1);
 
     private readonly State.StateClient _state = new(consensus);
     private readonly Contracts.V1.Cluster.ClusterClient _cluster = new(consensus);
@@ -34,6 +36,15 @@ internal sealed class PinsetClient(CallInvoker consensus, TimeProvider timeProvi
     {
         var status = await _cluster.StatusAsync(new StatusRequest { Cid = cid.ToByteString() }, CreateOptions(cancellationToken));
         return status.Peers.Count(static peer => peer.Status == TrackerStatus.Pinned);
+    }
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<Cid> ListUnpinnedRootsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var deadline = timeProvider.GetUtcNow().UtcDateTime + ListTimeout;
+        using var call = new KeptRootService.KeptRootServiceClient(tracker).ListUnpinnedRoots(new(), null, deadline, cancellationToken);
+        await foreach (var cid in call.ResponseStream.ReadAllAsync(cancellationToken).SelectMany(static page => page.Cids))
+            yield return cid.ToCid();
     }
 
     private CallOptions CreateOptions(CancellationToken cancellationToken) =>

@@ -8,6 +8,9 @@ public interface IPinsetReader
     /// <summary>Returns the record of a CID; null if it has none that makes a peer pin it.</summary>
     Task<PinRecord?> GetAsync(Cid cid, CancellationToken cancellationToken);
 
+    /// <summary>Returns the roots that this peer keeps but its IPFS daemon does not pin, once the pinset has caught up.</summary>
+    IAsyncEnumerable<Cid> ListUnpinnedRootsAsync(CancellationToken cancellationToken);
+
     /// <summary>Returns the number of peers that report a CID as pinned.</summary>
     Task<int> CountCopiesAsync(Cid cid, CancellationToken cancellationToken);
 }

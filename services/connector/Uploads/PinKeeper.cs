@@ -23,6 +23,8 @@ public sealed class PinKeeper
     private readonly UncommittedUploads _uncommitted;
     private readonly TimeProvider _timeProvider;
     private readonly ILogger _logger;
+    private readonly IPinsetReader _pinset;
+    private GarbageCollector? _collector;
 
     /// <summary>Continues with the pins in a journal. A <paramref name="fetcher"/> takes the place of the client for pins.</summary>
     public PinKeeper(
@@ -33,6 +35,7 @@ public sealed class PinKeeper
         _journal = journal;
         _timeProvider = timeProvider;
         _logger = logger;
+        _pinset = pinset;
         _uncommitted = new UncommittedUploads(timeProvider);
         _sweeper = new UploadPinSweeper(client, journal, _gate, pinset, new(timeProvider, lastRun), timeProvider, logger);
         Room = new RoomGuard(fetcher ?? client, timeProvider, logger);
@@ -141,8 +144,13 @@ public sealed class PinKeeper
     }
 
     /// <summary>Collects garbage. All pins pause meanwhile, because Kubo would wait for them.</summary>
-    public IAsyncEnumerable<RepoGcItem> CollectGarbageAsync(CancellationToken cancellationToken) =>
-        new GarbageCollector(_client, Fetches, _timeProvider, _logger).CollectAsync(cancellationToken);
+    public IAsyncEnumerable<RepoGcItem> CollectGarbageAsync(CancellationToken cancellationToken)
+    {
+        var journalled = _journal.GetAll().Select(static entry => entry.Pin).Distinct().ToAsyncEnumerable()
+            .Where(async (pin, token) => !await _client.IsPinnedAsync(pin, token));
+        var collector = LazyInitializer.EnsureInitialized(ref _collector, () => new(_client, Fetches, _timeProvider, _logger));
+        return collector.CollectAsync(_pinset.ListUnpinnedRootsAsync(cancellationToken).Concat(journalled), cancellationToken);
+    }
 
     /// <summary>Sweeps the journal at intervals.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)

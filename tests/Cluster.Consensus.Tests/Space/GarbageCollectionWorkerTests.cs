@@ -33,14 +33,14 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
     public Task DisposeAsync() => _peer.DisposeAsync().AsTask();
 
     [Fact]
-    public async Task A_routine_collection_waits_until_no_pin_is_queued()
+    public async Task A_peer_does_not_collect_before_it_has_a_pinset()
     {
-        _services.Queue.PinQueued = 1;
+        _services.Queue.Sequence = 0;
         _peer.Clock.Advance(Day);
         await _worker.StepAsync(default);
         Assert.Empty(_services.Changes);
 
-        _services.Queue.PinQueued = 0;
+        _services.Queue.Sequence = 1;
         await _worker.StepAsync(default);
         Assert.Equal(["RepoGc"], _services.Changes);
     }
@@ -147,7 +147,7 @@ public sealed class GarbageCollectionWorkerTests : IAsyncLifetime
 
         public V1.RepoStatResponse Stat { get; } = new() { RepoSize = 100, StorageMax = 1000 };
 
-        public V1.QueueSizeResponse Queue { get; } = new();
+        public V1.QueueSizeResponse Queue { get; } = new() { Sequence = 1 };
 
         public V1.RepoGcResponse Collected { get; } = new();
 

@@ -19,6 +19,9 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>Whether peers are added and removed by agreement. Otherwise every peer with valid metrics is a member.</summary>
     bool HasExplicitPeerset => false;
 
+    /// <summary>Whether changes of other peers are known to be on their way.</summary>
+    bool IsFetching => false;
+
     /// <summary>This peer's replica.</summary>
     PinStore State { get; }
 

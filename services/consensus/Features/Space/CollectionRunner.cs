@@ -72,7 +72,7 @@ public sealed class CollectionRunner(
         (_scrubbedFor, _healed) = ([], []);
         return error.Length == 0
             ? new(CollectionOutcome.Collected, duration)
-            : new(CollectionOutcome.Failed, duration, $"the IPFS daemon has failed: {error}");
+            : new(CollectionOutcome.Failed, duration, $"the last attempt has failed: {error}");
     }
 
     private static async Task<bool> WaitForStartAsync(AsyncServerStreamingCall<V1.RepoGcResponse> call, Deadline deadline)

@@ -57,8 +57,8 @@ public sealed class GarbageCollectionWorker(
         if (_planner.ExpectsUnpins(Now))
             return await room.HasQueuedUnpinsAsync(cancellationToken);
 
-        // The blocks of a queued pin may be stored here without a pin yet. Only a lack of space is worth the risk of deleting them.
-        return !space.IsShort && await room.HasQueuedPinsAsync(cancellationToken);
+        // A peer that was set up again beside its old blocks looks like a new cluster until it meets another peer.
+        return space is { Unpins: 0, HasWaitingUploads: false } && !await room.HasPinsetAsync(cancellationToken);
     }
 
     /// <returns>The space after the collection.</returns>

@@ -14,9 +14,8 @@ public sealed class RoomMaker(
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns whether the tracker has pins to make that have not begun.</summary>
-    public async Task<bool> HasQueuedPinsAsync(CancellationToken cancellationToken) =>
-        await ReadQueueAsync(cancellationToken) is var queue && queue.PinQueued + queue.UnexpectedlyUnpinned > 0;
+    /// <summary>Returns whether the tracker has ever received a change of the pinset.</summary>
+    public async Task<bool> HasPinsetAsync(CancellationToken cancellationToken) => (await ReadQueueAsync(cancellationToken)).Sequence > 0;
 
     /// <summary>Returns whether the tracker has unpins to make or to complete.</summary>
     public async Task<bool> HasQueuedUnpinsAsync(CancellationToken cancellationToken) =>

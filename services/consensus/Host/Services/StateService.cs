@@ -23,8 +23,31 @@ public class StateService(
 {
     private const int MaxLookups = 10_000;
 
+    private static readonly TimeSpan FetchPollInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly ILogger _logger = loggers.CreateLogger("dsstate");
     private readonly PinStore _state = consensus.State;
+    private volatile bool _hasCaughtUp;
+
+    /// <summary>See the contract.</summary>
+    public override async Task<V1.StateInfoResponse> CatchUp(V1.Empty request, ServerCallContext context)
+    {
+        if (!_hasCaughtUp)
+        {
+            await consensus.CaughtUpAsync(context.CancellationToken);
+            var contact = await consensus.CatchUpWithPeersAsync(context.CancellationToken);
+
+            // Peers of v1.1.6 cannot be asked. They send their changes by themselves.
+            while (consensus.IsFetching)
+                await Task.Delay(FetchPollInterval, timeProvider, context.CancellationToken);
+            var isNew = _state.Totals.Sequence == 0;
+            if (isNew && contact == PeerContact.None)
+                throw new ClusterException(ClusterErrorKind.Unavailable, "this peer has no pinset yet, and no other peer responds");
+            _hasCaughtUp = !isNew && contact == PeerContact.Current;
+        }
+
+        return await Info(request, context);
+    }
 
     /// <summary>See the contract.</summary>
     public override Task<V1.StateGetResponse> Get(V1.StateGetRequest request, ServerCallContext context)

@@ -16,6 +16,9 @@ public sealed partial class CrdtConsensus
     private TimeSpan MissingBlockTimeout => _settings.HistoryInterval * 8;
 
     /// <inheritdoc/>
+    public bool IsFetching => _writer.CatchUp.IsFetching;
+
+    /// <inheritdoc/>
     public async Task<PeerContact> CatchUpWithPeersAsync(CancellationToken cancellationToken)
     {
         if (_network is null || await _network.RequestHeadsAsync(cancellationToken) is not { } responses)

@@ -1,0 +1,82 @@
+using Cluster.Contracts;
+using Cluster.Contracts.V1;
+using Cluster.Hosting.Workers;
+using Cluster.Tracker.Operations;
+using Cluster.Tracker.Reconciliation;
+using Grpc.Core;
+using Ipld;
+
+namespace Cluster.Tracker.Services;
+
+/// <summary>Tells the connector what a garbage collection must spare, because the IPFS daemon can lose its pins. Thread-safe.</summary>
+public sealed class KeptRootApiService(PinTracker tracker, PinReconciler reconciler, State.StateClient state, TimeProvider timeProvider)
+    : KeptRootService.KeptRootServiceBase
+{
+    private const int CidsPerMessage = 512;
+
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
+
+    /// <inheritdoc/>
+    public override async Task ListUnpinnedRoots(
+        Empty request, IServerStreamWriter<UnpinnedRoots> responseStream, ServerCallContext context)
+    {
+        await CatchUpAsync(context.CancellationToken);
+        for (var pins = new PinHashSet(PinReconciler.PinsInMemory); tracker.Total > 0;)
+        {
+            await reconciler.ListAsync(pins, null, context.CancellationToken);
+            foreach (var cids in FindUnpinned(pins).Chunk(CidsPerMessage))
+                await responseStream.WriteAsync(new() { Cids = { cids.Select(static cid => cid.ToByteString()) } });
+            if (pins.To == ulong.MaxValue)
+                return;
+            pins = new(PinReconciler.PinsInMemory, pins.To + 1, pins.Seed);
+        }
+    }
+
+    /// <summary>The blocks of a first fetch that does not fit are not kept, because they would fill the peer for good.</summary>
+    private static bool KeepsBlocks(TrackedPin pin) => pin.State is TrackedPinState.Remote or TrackedPinState.Sharded
+        ? pin.MayBePinned
+        : pin is not { State: TrackedPinState.PinError or TrackedPinState.PinQueued, LacksSpace: true, MayBeLost: false };
+
+    private IEnumerable<Cid> FindUnpinned(PinHashSet pins)
+    {
+        using var reader = tracker.OpenListing(null).Reader;
+        while (reader.MoveNext())
+        {
+            var pin = reader.Current;
+            var isDirect = pin.MaxDepth == 0;
+            var isMissing = pins.Has(pin.Cid, isDirect ? IpfsPinStatus.Direct : IpfsPinStatus.Recursive) == false;
+            if (KeepsBlocks(pin) && isMissing && pins.Satisfies(pin.Cid, pin.MaxDepth) != true)
+                yield return isDirect ? Cid.CreateV1(Multicodec.Raw, pin.Cid.Multihash) : pin.Cid;
+        }
+    }
+
+    private async Task CatchUpAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = new Deadline(CatchUpTimeout, timeProvider, cancellationToken);
+        try
+        {
+            var sequence = await GetSequenceAsync(deadline.Token);
+
+            // On a full disk the index cannot follow, and only a collection makes room. The index must be a complete one, though.
+            if (tracker.DiskSpaceAvailable.IsCompleted || tracker.Sequence.Current == 0)
+                await tracker.Sequence.WaitAsync(sequence, deadline.Token);
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException && deadline.HasExpired)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "this peer is still catching up with the pinset; try again later"));
+        }
+    }
+
+    private async Task<ulong> GetSequenceAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await state.CatchUpAsync(new(), cancellationToken: cancellationToken)).Sequence;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // The consensus service of the previous release, during an upgrade.
+            return (await state.InfoAsync(new(), cancellationToken: cancellationToken)).Sequence;
+        }
+    }
+}
